@@ -24,7 +24,7 @@ const commit = (): string | undefined => {
 
 /** A digest of the sources, if the commit does not identify them. */
 const sources = (commit: string | undefined): string | undefined =>
-  commit === undefined || commit.endsWith("-dirty") ? digestOf(join(import.meta.dirname, "src")) : undefined
+  commit === undefined || commit.endsWith("-dirty") ? digestOf(import.meta.dirname) : undefined
 
 const built = commit()
 const define = {
@@ -36,7 +36,7 @@ const define = {
 const templates: Plugin = {
   name: "templates",
   generateBundle() {
-    const folder = join(import.meta.dirname, "src/cli/init/templates")
+    const folder = join(import.meta.dirname, "workbench/cli/init/templates")
     for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())) {
       const file = join(entry.parentPath, entry.name)
       this.emitFile({ type: "asset", fileName: join("templates", relative(folder, file)), source: readFileSync(file) })
@@ -55,7 +55,7 @@ const node: Plugin = {
   resolveId: (source) => (source === "./node/startNode.ts" ? { id: "./glomers-node.mjs", external: true } : undefined),
   async generateBundle() {
     const { output } = await build({
-      input: join(import.meta.dirname, "src/cli/node/startNode.ts"),
+      input: join(import.meta.dirname, "workbench/cli/node/startNode.ts"),
       platform: "node",
       write: false,
       transform: target,
@@ -68,7 +68,7 @@ const node: Plugin = {
 // Maelstrom starts a single file, which also runs on Node 20 and without node_modules. Code that a node does not need is in
 // chunks beside it.
 export default defineConfig({
-  input: { glomers: "src/cli/main.ts" },
+  input: { glomers: "workbench/cli/main.ts" },
   platform: "node",
   plugins: [node, reportPage, templates],
   transform: { ...target, define },

@@ -2,15 +2,17 @@ import { createHash } from "node:crypto"
 import { readdirSync, readFileSync } from "node:fs"
 import { join, relative } from "node:path"
 
-/** A digest of the names and contents of all files in a folder. */
-export const digestOf = (folder: string): string => {
+/** A digest of the names and contents of the sources in a clone: the solutions, and the workbench without its tests. */
+export const digestOf = (root: string): string => {
   const hash = createHash("sha256")
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+  const files = ["src", "workbench"]
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .filter((file) => !/^workbench[/\\](test|bench)[/\\]/.test(file))
   for (const file of files.toSorted()) {
-    const content = readFileSync(file)
-    hash.update(`${relative(folder, file)} ${content.length} `).update(content)
+    const content = readFileSync(join(root, file))
+    hash.update(`${file} ${content.length} `).update(content)
   }
   return hash.digest("hex").slice(0, 12)
 }

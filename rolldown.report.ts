@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
-import * as Frame from "./src/pages/shared/Frame.ts"
+import * as Frame from "./workbench/pages/shared/Frame.ts"
 
 const source = (path: string) => readFileSync(join(import.meta.dirname, path), "utf8")
 
@@ -15,7 +15,7 @@ const page = async (folder: string, header: string, styles: ReadonlyArray<string
     input: join(import.meta.dirname, folder, "main.tsx"),
     platform: "browser",
     write: false,
-    tsconfig: join(import.meta.dirname, "src/pages/tsconfig.json"),
+    tsconfig: join(import.meta.dirname, "workbench/pages/tsconfig.json"),
     output: { format: "esm", minify: true }
   })
   // Functions, because `$` has a meaning in a replacement string. A script must not contain its own end tag.
@@ -25,10 +25,10 @@ const page = async (folder: string, header: string, styles: ReadonlyArray<string
     .replace("/* script */", () => output[0].code.replaceAll("</script", String.raw`<\/script`))
 }
 
-const styles = ["node_modules/uplot/dist/uPlot.min.css", "src/pages/report/style.css"]
+const styles = ["node_modules/uplot/dist/uPlot.min.css", "workbench/pages/report/style.css"]
 
 /** The report page, without the data of a run. */
-export const reportHtml = (): Promise<string> => page("src/pages/report", Frame.header("#", []), styles)
+export const reportHtml = (): Promise<string> => page("workbench/pages/report", Frame.header("#", []), styles)
 
 /** Adds the pages to the files of the program. */
 export const reportPage: Plugin = {
@@ -39,7 +39,10 @@ export const reportPage: Plugin = {
       { href: "/", name: "Runs" },
       { href: "/sweeps", name: "Sweeps" }
     ]
-    const runs = await page("src/pages/runs", Frame.header("/", parts), [...styles, "src/pages/runs/runs.css"])
+    const runs = await page("workbench/pages/runs", Frame.header("/", parts), [
+      ...styles,
+      "workbench/pages/runs/runs.css"
+    ])
     this.emitFile({ type: "asset", fileName: "report.html", source: report })
     this.emitFile({ type: "asset", fileName: "runs.html", source: runs })
   }

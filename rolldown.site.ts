@@ -12,13 +12,13 @@ import { gfmHeadingId } from "marked-gfm-heading-id"
 import { build } from "rolldown"
 import { official } from "./src/challenges/Official.ts"
 import { challenges } from "./src/challenges/registry.ts"
-import * as NodeRun from "./src/pages/workshop/NodeRun.ts"
+import * as NodeRun from "./workbench/pages/workshop/NodeRun.ts"
 import { reportHtml } from "./rolldown.report.ts"
-import { planOf } from "./src/runner/ScenarioPlan.ts"
-import { entryOf, fromCommand, type Scenario, toLink } from "./src/runner/Scenario.ts"
-import * as Nemesis from "./src/workbench/nemesis/Nemesis.ts"
-import * as Frame from "./src/pages/shared/Frame.ts"
-import * as Reference from "./src/pages/workshop/Reference.ts"
+import { planOf } from "./workbench/runner/ScenarioPlan.ts"
+import { entryOf, fromCommand, type Scenario, toLink } from "./workbench/runner/Scenario.ts"
+import * as Nemesis from "./workbench/engine/nemesis/Nemesis.ts"
+import * as Frame from "./workbench/pages/shared/Frame.ts"
+import * as Reference from "./workbench/pages/workshop/Reference.ts"
 
 const root = import.meta.dirname
 /** The output folder, which is replaced: the first argument, or `site`. */
@@ -55,10 +55,10 @@ const sharedStyle = (page = ""): string => `@import url("${posix.relative(posix.
 /** Bundles a module into one script without imports. */
 const bundle = async (input: string, format: "esm" | "iife"): Promise<string> => {
   const { output } = await build({
-    input: join(root, "src", input),
+    input: join(root, "workbench", input),
     platform: "browser",
     write: false,
-    tsconfig: join(root, "src/pages/tsconfig.json"),
+    tsconfig: join(root, "workbench/pages/tsconfig.json"),
     output: { format, minify: true }
   })
   return output[0].code.replaceAll("</script", String.raw`<\/script`)
@@ -148,14 +148,14 @@ const fill = (template: string, parts: { readonly [name: string]: string }): str
 
 /** The programs of the workshop by name. Challenges begin with one, and show another as a way to solve them. */
 const programs = Object.fromEntries(
-  readdirSync(join(root, "src/pages/workshop/nodes")).map((file) => [
+  readdirSync(join(root, "workbench/pages/workshop/nodes")).map((file) => [
     file.replace(".mjs", ""),
-    source("src/pages/workshop/nodes", file)
+    source("workbench/pages/workshop/nodes", file)
   ])
 )
 
 /** What nodes import to talk to each other, as `glomers init` writes it. */
-const library = source("src/cli/init/templates/js/maelstrom.mjs")
+const library = source("workbench/cli/init/templates/js/maelstrom.mjs")
 
 /** Records the two runs of the landing page. In both the same link breaks, just as a value is about to pass it. */
 const stories = async () => {
@@ -183,8 +183,8 @@ const stories = async () => {
 const landing = async () =>
   write(
     "index.html",
-    fill(source("src/pages/landing/page.html"), {
-      "/* style */": [sharedStyle(), source("src/pages/landing/landing.css")].join("\n"),
+    fill(source("workbench/pages/landing/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/landing/landing.css")].join("\n"),
       "<!-- header -->": header("index.html"),
       "<!-- route -->": Frame.route(),
       "/* stories */": JSON.stringify(await stories()),
@@ -195,13 +195,13 @@ const landing = async () =>
 const workshop = async () =>
   write(
     "workshop.html",
-    fill(source("src/pages/workshop/page.html"), {
-      "/* style */": [sharedStyle(), source("src/pages/workshop/workshop.css")].join("\n"),
+    fill(source("workbench/pages/workshop/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/workshop/workshop.css")].join("\n"),
       "<!-- header -->": header("workshop.html"),
       "<!-- route -->": Frame.route(),
       "/* programs */": JSON.stringify({ library, programs }),
       "/* choices */": JSON.stringify({ challenges: challenges.map(entryOf), faults: Nemesis.kinds }),
-      "/* reference */": JSON.stringify(Reference.html(source("src/pages/workshop/api.html"))),
+      "/* reference */": JSON.stringify(Reference.html(source("workbench/pages/workshop/api.html"))),
       "/* worker */": await bundle("pages/workshop/worker.ts", "iife"),
       "/* script */": await bundle("pages/workshop/main.tsx", "esm")
     })
@@ -342,9 +342,9 @@ const document = async (page: string, player: string) => {
   const text = await markdown(page).parse(source(page))
   write(
     html,
-    fill(source("src/pages/guide/page.html"), {
+    fill(source("workbench/pages/guide/page.html"), {
       "<!-- title -->": titleOf(page),
-      "/* style */": [sharedStyle(html), source("src/pages/guide/guide.css")].join("\n"),
+      "/* style */": [sharedStyle(html), source("workbench/pages/guide/guide.css")].join("\n"),
       "<!-- header -->": header(html),
       "<!-- contents -->": contents,
       // What scrolls sideways on a narrow screen has to be reached with keys.
@@ -367,7 +367,7 @@ const documentation = async () => {
 
 rmSync(out, { recursive: true, force: true })
 write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
-cpSync(join(root, "src/pages/landing/preview.png"), join(out, "preview.png"))
+cpSync(join(root, "workbench/pages/landing/preview.png"), join(out, "preview.png"))
 await landing()
 await workshop()
 await report()

@@ -1,31 +1,52 @@
+import { existsSync } from "node:fs"
 import { defineConfig } from "vitest/config"
 
-/** Builds the program once for all files that run it as it is shipped. */
-const globalSetup = ["test/cli/buildProgram.ts"]
+/** The solutions' tests also run in a copy of the repository that has no workbench. */
+const hasWorkbench = existsSync(`${import.meta.dirname}/workbench`)
 
-/** What is slow by nature: much simulated time, long lines, many processes, pages in a browser. */
-const slow = "test/**/*.slow.test.ts"
+/** Builds the program once for all files that run it as it is shipped. */
+const globalSetup = ["workbench/test/cli/buildProgram.ts"]
+
+/** Tests that are slow by nature: much simulated time, long lines, many processes, pages in a browser. */
+const slow = "workbench/test/**/*.slow.test.ts"
 
 /**
- * What starts processes, compilers among them. Without the two tests that tell which lists lack a new flag or challenge:
- * they start none, and `npm test` has to run them.
+ * Tests that start processes, compilers among them. The two tests that report which lists lack a new flag or challenge
+ * are left out: they start no process, and `npm test` has to run them.
  */
 const processes = [
-  "test/cli/**/!(surface|maelstromPage).test.ts",
-  "test/pages/report/**/*.test.ts",
-  "test/services/nats/**/*.test.ts",
-  "test/workbench/nodes/{guest,process}/**/*.test.ts"
+  "workbench/test/cli/**/!(surface|maelstromPage).test.ts",
+  "workbench/test/pages/report/**/*.test.ts",
+  "workbench/test/nats/**/*.test.ts",
+  "workbench/test/engine/nodes/{guest,process}/**/*.test.ts"
 ]
 
 /** Each runs over a few seeds, or with `SWEEP=all` over all of them. */
-const sweeps = "test/**/*.sweep.test.ts"
+const sweeps = "workbench/test/**/*.sweep.test.ts"
 
-// `npm test` runs the project `unit`; `npm run test:all` runs all others.
+/** Every command line of the docs, as it is written there. */
+const docs = "workbench/test/docs/**/*.test.ts"
+
+/** The projects of `npm run test:all`. */
+const longProjects = [
+  { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
+  { name: "slow", include: [slow], globalSetup },
+  { name: "docs", include: [docs], globalSetup },
+  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup }
+]
+
+/** The project of `npm test`: tests that run within one process, in seconds. */
+const unit = {
+  name: "unit",
+  include: ["test/**/*.test.ts", ...(hasWorkbench ? ["workbench/test/**/*.test.ts", "examples/*.test.ts"] : [])],
+  exclude: [slow, sweeps, docs, ...processes]
+}
+
 export default defineConfig({
   resolve: {
     alias: [
-      { find: /^glomers$/, replacement: `${import.meta.dirname}/src/exports/index.ts` },
-      { find: /^glomers\/(.*)$/, replacement: `${import.meta.dirname}/src/exports/$1.ts` }
+      { find: /^glomers$/, replacement: `${import.meta.dirname}/workbench/exports/index.ts` },
+      { find: /^glomers\/(.*)$/, replacement: `${import.meta.dirname}/workbench/exports/$1.ts` }
     ]
   },
   test: {
@@ -36,28 +57,8 @@ export default defineConfig({
     hookTimeout: 240_000,
     // For guests in JavaScript, see `JavaScript.flags`.
     execArgv: ["--experimental-vm-modules", "--experimental-import-meta-resolve"],
-    // Tests share no state, and a worker a file would load Effect 120 times.
+    // Tests share no state, and a worker per file would load Effect 120 times.
     isolate: false,
-    projects: [
-      // What runs within one process, in seconds.
-      {
-        extends: true,
-        test: {
-          name: "unit",
-          include: ["test/**/*.test.ts", "examples/*.test.ts"],
-          exclude: [slow, sweeps, ...processes, "test/docs/**"]
-        }
-      },
-      // The commands, nodes as processes, and NATS servers.
-      { extends: true, test: { name: "program", include: processes, exclude: [slow, sweeps], globalSetup } },
-      { extends: true, test: { name: "slow", include: [slow], globalSetup } },
-      // Every command line of the docs, as it stands there: minutes of them.
-      { extends: true, test: { name: "docs", include: ["test/docs/**/*.test.ts"], globalSetup } },
-      // Properties of strategies over many seeds.
-      {
-        extends: true,
-        test: { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup }
-      }
-    ]
+    projects: [unit, ...(hasWorkbench ? longProjects : [])].map((test) => ({ extends: true, test }))
   }
 })

@@ -15,6 +15,12 @@ let
       ../rolldown.report.ts
       ../src
       ../tsconfig.json
+      (lib.fileset.difference ../workbench (
+        lib.fileset.unions [
+          ../workbench/bench
+          ../workbench/test
+        ]
+      ))
     ];
   };
 

@@ -22,7 +22,7 @@ runCommand "glomers-tests"
     chmod -R u+w .
 
     # A build has no /usr/bin/env.
-    grep -rlI '^#!/usr/bin/env node' src test node_modules |
+    grep -rlI '^#!/usr/bin/env node' src test workbench node_modules |
       xargs sed -i '1s|^#!/usr/bin/env node|#!${nodejs_24}/bin/node|'
 
     npm test

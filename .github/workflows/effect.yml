@@ -24,4 +24,4 @@ jobs:
           cache: npm
       - run: npm ci --no-audit --no-fund
       - run: npm install --no-save --no-audit --no-fund effect@latest @effect/platform-node@latest
-      - run: npx vitest run --project unit --project slow examples test/exports/vitest/runners
+      - run: npx vitest run --project unit --project slow examples workbench/test/exports/vitest/runners

@@ -1,6 +1,6 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
 import type { NodeLayer } from "../services/NodeProgram.ts"
-import type { ConsistencyModelName } from "../workbench/elle/ConsistencyModel.ts"
+import type { ConsistencyModelName } from "../../workbench/engine/elle/ConsistencyModel.ts"
 import type { Official } from "./Official.ts"
 
 /** One way to solve a challenge. */

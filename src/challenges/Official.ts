@@ -2,8 +2,8 @@
  * The official flags and limits of all fourteen challenges, from the pages of Fly.io's Gossip Glomers:
  * https://fly.io/dist-sys/.
  */
-import type { Limits } from "../workbench/run/RunResults.ts"
-import type { WorkloadName } from "../workbench/workloads/Workloads.ts"
+import type { Limits } from "../../workbench/engine/run/RunResults.ts"
+import type { WorkloadName } from "../../workbench/engine/workloads/Workloads.ts"
 
 /** Maelstrom's flags for one test, in camel case. Missing ones have Maelstrom's defaults. */
 export interface Flags {

@@ -11,7 +11,7 @@ import type { TestBody } from "../../src/services/Transport.ts"
 const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.makeTempDirectoryScoped()
-  yield* fileSystem.copy(`test/fixtures/journals/${stored}`, folder)
+  yield* fileSystem.copy(`test/challenges/journals/${stored}`, folder)
   const challenge = challenges.find(({ id }) => id === stored.replace("-restarted", ""))!
   const [strategy] = Object.values(challenge.strategies)
   const storage = Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystem))

@@ -1,12 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Fiber, Random, Schedule, Schema } from "effect"
+import { Clock, Duration, Effect, Fiber, Random, Schedule } from "effect"
 import { TestClock } from "effect/testing"
-import { Crash, PreconditionFailed, Timeout } from "../../src/protocol/RpcError.ts"
-import * as Kv from "../../src/services/Kv.ts"
+import { Crash, Timeout } from "../../src/protocol/RpcError.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import * as Seeds from "../../src/workbench/simulation/Seeds.ts"
-import * as VirtualTime from "../../src/workbench/simulation/VirtualTime.ts"
-import { counters, increment, sentOf } from "./counters.ts"
+import { counters, sentOf } from "./counters.ts"
 import { settle } from "./settle.ts"
 
 describe("Policy.retryForever", () => {
@@ -95,31 +92,6 @@ describe("Policy.idempotent", () => {
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(cas))._tag, "PreconditionFailed")
       assert.strictEqual(asked, 2)
-    })
-  )
-})
-
-describe("Policy.retry", () => {
-  it.effect("gives up as early when the wall clock is set back meanwhile", () =>
-    Effect.gen(function* () {
-      const time = VirtualTime.make()
-      const machine = new VirtualTime.MachineClock()
-      const conflict = new PreconditionFailed({ text: "another write came first" })
-      const contended = Kv.fromStore("lin-kv", {
-        read: () => Effect.succeed(1),
-        write: () => Effect.void,
-        cas: () => Effect.fail(conflict)
-      }).collection({ key: Schema.String, value: Schema.Int })
-      time.after(1_000_000_000, () => machine.set(time.nowNanos(), { aheadMillis: -60_000, driftPpm: 0 }))
-      const error = yield* time.run(
-        Effect.provide(
-          Effect.flip(contended.update("a", increment)),
-          time.layer({ random: Seeds.random("0", "retries"), machine })
-        )
-      )
-      assert.deepStrictEqual(error, conflict)
-      assert.isAtLeast(time.nowNanos() / 1e9, 4)
-      assert.isAtMost(time.nowNanos() / 1e9, 4.2)
     })
   )
 })

@@ -1,4 +1,3 @@
-import { readdirSync, readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { explain } from "../../src/protocol/Text.ts"
@@ -14,21 +13,6 @@ const Counts = versioned(format, Schema.Struct({ count: Schema.Int }), (stored) 
 const decode = Schema.decodeUnknownEffect(Counts)
 
 describe("stored data", () => {
-  it("has its formats in the manual, with their versions and releases", () => {
-    const sources = readdirSync("src", { recursive: true, encoding: "utf8" })
-      .filter((file) => file.endsWith(".ts"))
-      .map((file) => readFileSync(`src/${file}`, "utf8"))
-      .join("")
-    const formats = Array.from(
-      sources.matchAll(/\{ name: "(\w+)", version: (\d+), since: "([\d.]+)" \}/g),
-      ([, ...columns]) => columns
-    )
-    const manual = readFileSync("docs/compatibility.md", "utf8")
-    const rows = Array.from(manual.matchAll(/^\| `(\w+)` +\| (\d+) +\| ([\d.]+) +\|/gm), ([, ...columns]) => columns)
-    assert.isAbove(rows.length, 3)
-    assert.sameDeepMembers(formats, rows)
-  })
-
   it.effect("begins with its format, and is read back without it", () =>
     Effect.gen(function* () {
       const stored = yield* Schema.encodeEffect(Counts)({ count: 3 })

@@ -6,7 +6,6 @@ import { arbitraryMessage } from "../protocol/arbitraryMessage.ts"
 import * as LogRecorder from "./LogRecorder.ts"
 import { bytes, line, open, request, textInput } from "./TestStdio.ts"
 import { settle } from "./settle.ts"
-import { canonical } from "../../src/workbench/json/JsonValue.ts"
 
 /** Reads the whole input. */
 const receiveAll = Effect.fnUntraced(function* (stdin: Stream.Stream<Uint8Array, PlatformError>) {
@@ -41,8 +40,8 @@ describe("Transport.layerStdio, reading", () => {
       Effect.gen(function* () {
         const text = messages.map((message) => JSON.stringify(message)).join(ending) + (endsLine ? ending : "")
         const received = yield* receiveAll(Stream.fromIterable(cut(bytes(text), sizes)))
-        // As text, since integers that do not fit a double keep their digits.
-        assert.deepStrictEqual(received.map(canonical), messages.map(canonical))
+        // Through text, since integers that do not fit a double keep their digits.
+        assert.deepStrictEqual(JSON.parse(JSON.stringify(received)), JSON.parse(JSON.stringify(messages)))
       })
   )
 

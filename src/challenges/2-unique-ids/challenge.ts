@@ -3,8 +3,8 @@ import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
-import * as sequential from "./sequential.ts"
-import * as snowflake from "./snowflake.ts"
+import * as sequential from "./further/sequential.ts"
+import * as snowflake from "./further/snowflake.ts"
 
 /** 2: three nodes, totally available during partitions. */
 export const challenge2: Challenge = {

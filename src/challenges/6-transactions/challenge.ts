@@ -5,10 +5,10 @@
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import { abortable } from "./AbortRate.ts"
-import * as raft from "./raft.ts"
+import * as raft from "./further/raft.ts"
 import * as replicated from "./replicated.ts"
 import * as simple from "./simple.ts"
-import * as totalOrder from "./totalOrder.ts"
+import * as totalOrder from "./further/totalOrder.ts"
 import * as unreplicated from "./unreplicated.ts"
 
 /** 6a: one node. */

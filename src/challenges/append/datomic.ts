@@ -27,7 +27,7 @@ import { Node } from "../../services/Node.ts"
 import type { NodeLayer } from "../../services/NodeProgram.ts"
 import * as Policy from "../../services/Policy.ts"
 import { fnv1a } from "../../services/replication/hash.ts"
-import { optimistic } from "../6-transactions/optimistic.ts"
+import { optimistic } from "../6-transactions/further/optimistic.ts"
 import * as Lists from "./Lists.ts"
 
 /** A node keeps nothing but cached tree nodes. */

@@ -1,0 +1,97 @@
+/**
+ * A counter in one key of `seq-kv`. A node repeats its compare-and-set until it succeeds.
+ *
+ * A compare-and-set that changes the store is applied to the newest state, so no addition is lost. But a timeout does
+ * not prove that it was not applied. Neither does a refusal: if the network delivers a request twice, the second copy
+ * is refused. Therefore the value also names the latest compare-and-set of each node, and a node looks there before it
+ * tries again. Since every value is unique, an old request can no longer succeed by then.
+ *
+ * Additions that arrive while a compare-and-set is under way are combined into the next one. It costs four messages if
+ * no other node interferes, and so does a read. Before it reads, a node writes a key of its own, because `seq-kv` then
+ * returns data at least as new as that write. The weakness is availability: two round trips to the store may take
+ * longer than a client waits, if a hop takes a second or many messages are lost.
+ */
+import { Effect, Option, Result, Schedule, Schema } from "effect"
+import { Counter } from "../../../protocol/WorkloadCalls.ts"
+import { NodeId } from "../../../protocol/NodeId.ts"
+import type { RpcError } from "../../../protocol/RpcError.ts"
+import * as GroupCommit from "../../../services/GroupCommit.ts"
+import { makeIds } from "../../../services/Incarnation.ts"
+import { SeqKv } from "../../../services/Kv.ts"
+import { Node } from "../../../services/Node.ts"
+import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import * as Policy from "../../../services/Policy.ts"
+import * as Delta from "../Delta.ts"
+
+export const layer = (kind: Delta.Kind): NodeLayer =>
+  Counter.toLayer(
+    Effect.gen(function* () {
+      const node = yield* Node
+      const kv = yield* SeqKv
+      const totals = kv.collection({ key: Schema.String, value: Total })
+      const reads = kv.collection({ key: Schema.String, value: Schema.String })
+      const nextId = yield* makeIds
+
+      const additions = yield* GroupCommit.make({
+        run: Effect.fnUntraced(function* (deltas: ReadonlyArray<number>) {
+          /** The outcome of each addition, by the name of the compare-and-set that would apply it. */
+          const outcomes = new Map<string, ReadonlyArray<Outcome>>()
+          const attempt = Effect.gen(function* () {
+            const stored = yield* totals.readOption(key)
+            const current = Option.getOrElse(stored, () => initial)
+            const known = outcomes.get(current.newest[node.id] ?? "")
+            if (known !== undefined) {
+              return known
+            }
+            const [total, outcome] = yield* sum(kind, current.total, deltas)
+            const name = nextId()
+            outcomes.set(name, outcome)
+            const next = { total, newest: { ...current.newest, [node.id]: name } }
+            yield* Option.isNone(stored) ? totals.createIfNotExists(key, next) : totals.cas(key, current, next)
+            return outcome
+          })
+          return yield* Effect.provideService(Policy.retryForever(attempt), Policy.RetryForever, retrySoon)
+        })
+      })
+
+      return {
+        add: ({ delta }) => additions.submit(delta).pipe(Effect.flatMap(Effect.fromResult), Effect.as({})),
+        read: Effect.fnUntraced(function* () {
+          yield* Policy.idempotent(reads.write(`newest read of ${node.id}`, nextId()))
+          const stored = yield* totals.readOption(key)
+          return { value: Option.getOrElse(stored, () => initial).total }
+        })
+      }
+    })
+  )
+
+/** The counter, and the name of the latest applied compare-and-set of each node. */
+const Total = Schema.Struct({ total: Schema.Int, newest: Schema.Record(NodeId, Schema.String) })
+
+const initial: typeof Total.Type = { total: 0, newest: {} }
+
+const key = "counter"
+
+/**
+ * Delays after a refusal. A read may return old data and only gradually catches up with the newest state, so a node
+ * that backs off too long starves.
+ */
+const retrySoon = Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]).pipe(
+  Schedule.jittered,
+  Schedule.setInputType<RpcError>()
+)
+
+/** The total after an addition, or the reason why the addition is rejected. */
+type Outcome = Result.Result<number, RpcError>
+
+/** Applies all valid additions in order. */
+const sum = Effect.fnUntraced(function* (kind: Delta.Kind, from: number, deltas: ReadonlyArray<number>) {
+  let total = from
+  const outcomes: Array<Outcome> = []
+  for (const delta of deltas) {
+    const outcome = yield* Effect.result(Delta.add(kind, total, delta))
+    total = Result.getOrElse(outcome, () => total)
+    outcomes.push(outcome)
+  }
+  return [total, outcomes] as const
+})

@@ -1,4 +1,0 @@
-import type { Answer } from "../../../src/workbench/services/Services.ts"
-
-/** What a test says of an answer: a reply's payload, or an error's code and text. */
-export const outcome = ({ code, text, type, ...payload }: Answer) => (type === "error" ? [code, text] : payload)

@@ -1,0 +1,55 @@
+/**
+ * Figures of an earlier commit that those of this one are compared with, and the machine that they were measured on.
+ *
+ * CPU time is in yardsticks, so that it compares with what any other machine takes.
+ */
+import { Effect, FileSystem, Schema } from "effect"
+
+/** `reference.json`, beside this file. */
+export const Reference = Schema.Struct({
+  commit: Schema.String,
+  date: Schema.String,
+  machine: Schema.Struct({
+    processor: Schema.String,
+    cores: Schema.Int,
+    node: Schema.String,
+    /** CPU milliseconds of a yardstick, the median of all that were measured. */
+    yardstick: Schema.Finite
+  }),
+  /** What to know where runs of the two commits are not the same. */
+  differences: Schema.Array(Schema.String),
+  /** One run of each challenge, the median of several. */
+  runs: Schema.Record(
+    Schema.String,
+    Schema.Struct({ simulate: Schema.Finite, check: Schema.Finite, store: Schema.Finite, together: Schema.Finite })
+  ),
+  /** The program, with all challenges. */
+  start: Schema.Finite,
+  /** The program, with `--seeds` of a challenge, from 1 to so many. */
+  sweeps: Schema.Record(Schema.String, Schema.Struct({ seeds: Schema.Int, cpu: Schema.Finite })),
+  /** The program, with a history of a workload and of so many operations. */
+  histories: Schema.Record(
+    Schema.String,
+    Schema.Record(Schema.String, Schema.Struct({ cpu: Schema.Finite, peakMegabytes: Schema.Finite }))
+  )
+})
+export interface Reference extends Schema.Schema.Type<typeof Reference> {}
+
+/** Reads the stored figures. */
+export const load = Effect.gen(function* () {
+  const fileSystem = yield* FileSystem.FileSystem
+  const text = yield* fileSystem.readFileString("workbench/bench/reference.json")
+  return yield* Schema.decodeEffect(Schema.fromJsonString(Reference))(text)
+})
+
+/** How a figure compares with a stored one, where there is one. */
+export const ratio = (figure: number, stored: number | undefined): string =>
+  stored === undefined ? "-" : (figure / stored).toFixed(2)
+
+/** Where the stored figures come from. */
+export const describe = ({ commit, date, differences, machine }: Reference): string =>
+  [
+    `Ratios are to ${commit}, measured on ${date}: ${machine.processor}, ${machine.cores} cores, Node ${machine.node}, ` +
+      `${machine.yardstick} ms a yardstick.`,
+    ...differences
+  ].join("\n")

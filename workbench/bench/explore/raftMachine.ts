@@ -1,0 +1,252 @@
+/**
+ * Raft as a machine whose states can be searched, with the invariants of Ongaro's thesis (figure 3.2), and linearizable
+ * answers to clients.
+ *
+ * Disks keep at once what they are given. Reads go by read index, which trusts no clock, or by leases.
+ */
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { Message } from "../../../src/services/raft/Message.ts"
+import * as Log from "../../../src/services/raft/Log.ts"
+import * as Server from "../../../src/services/raft/Server.ts"
+import type { Machine } from "./Machine.ts"
+import * as RaftHistory from "./RaftHistory.ts"
+import { tellEvent } from "./tellEvent.ts"
+
+interface Node {
+  server: Server.Server
+  readonly disk: Array<Log.Change>
+  now: number
+  life: number
+  /** How many operations clients have begun here. */
+  begun: number
+  /** The commands that were applied, in order. */
+  applied: ReadonlyArray<number>
+  /** The operations that wait for an answer: commands by their number, and reads by theirs. */
+  readonly commands: Map<number, number>
+  readonly reads: Map<number, number>
+}
+
+type Event = "start" | "time passes" | "crash" | "operation" | Server.Event
+
+/** What a node says of itself. */
+interface Shown {
+  readonly applied: number
+  readonly leader: string | undefined
+  readonly isLeader: boolean
+  readonly isWaiting: boolean
+}
+
+export interface Setting {
+  readonly size: number
+  /** What clients do, one after the other at each node: the first at the first node, the second at the second. */
+  readonly operations: ReadonlyArray<"write" | "read">
+  readonly step?: typeof Server.step
+  readonly hasLeases?: boolean
+  /** After how many entries a server takes a snapshot. Never by default. */
+  readonly snapshotAfter?: number
+}
+
+const electionMillis = 500
+
+export const make = ({
+  hasLeases = false,
+  operations,
+  size,
+  snapshotAfter = 1_000,
+  step = Server.step
+}: Setting): Machine<Node, Event, Message, RaftHistory.Fact, RaftHistory.History> => {
+  const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
+  const operationsAt = nodeIds.map((_, index) => [...operations.keys()].filter((number) => number % size === index))
+
+  const begin = (index: number, life: number, persistent: Log.Persistent, now: number) => {
+    const self = nodeIds[index]!
+    const timing = { electionMillis, heartbeatMillis: 120, retryMillis: 100 }
+    const settings = { nodeIds, self, ...timing, maxItems: 500, snapshotAfter, hasLeases }
+    return Server.make(settings, persistent, life, now)
+  }
+
+  return {
+    size,
+    start: "start",
+    pass: "time passes",
+    receive: (from, message) => ({ _tag: "Received", from: nodeIds[from]!, message }),
+
+    make: (index) => ({
+      server: begin(index, 0, Log.initial(), 0),
+      disk: [],
+      now: 0,
+      life: 0,
+      begun: 0,
+      applied: [],
+      commands: new Map(),
+      reads: new Map()
+    }),
+
+    own: ({ begun, server: { armed, self } }) => [
+      ...(begun < operationsAt[self]!.length ? [{ what: "operation" as const, event: "operation" as const }] : []),
+      ...Array.from(armed, (timer) => ({
+        what: "timer" as const,
+        event: { _tag: "TimerFired" as const, timer, chance: 0 }
+      })),
+      { what: "crash", event: "crash" }
+    ],
+
+    step: (node, event) => {
+      const sent: Array<{ to: number; message: Message }> = []
+      const facts: Array<RaftHistory.Fact> = []
+
+      const run = (event: Server.Event) => {
+        const { server } = node
+        const before = server.role._tag === "Leader" ? server.term : -1
+        const actions = step(server, event, node.now)
+        if (server.role._tag === "Leader" && server.term !== before) {
+          const { log, snapshot } = server
+          const entries = Log.from(log, snapshot.place.index + 1, Number.POSITIVE_INFINITY)
+          const commands = [...snapshot.elements, ...entries.flatMap(({ command }) => command ?? [])]
+          facts.push({ leads: server.term, commands })
+        }
+        actions.forEach(carryOut)
+      }
+
+      const answer = (waiting: Map<number, number>, number: number) => {
+        const operation = waiting.get(number)
+        if (operation !== undefined) {
+          waiting.delete(number)
+          facts.push({ answered: operation, shows: node.applied.length })
+        }
+      }
+
+      const carryOut = (action: Server.Action): void => {
+        switch (action._tag) {
+          case "Send":
+            sent.push({ to: nodeIds.indexOf(action.to), message: action.message })
+            return
+          case "Store":
+            node.disk.push(action.change)
+            if ("entries" in action.change && action.change.entries.length > 0) {
+              const { first, entries } = action.change
+              const previous = Log.termAt(node.server.log, first - 1)!
+              facts.push({ first, previous, entries: entries.map(({ command, term }) => [term, command]) })
+            }
+            return
+          case "Sync":
+            return run({ ...action, _tag: "Synced" })
+          case "Apply":
+            facts.push({ applies: action.command as number, as: node.applied.length })
+            node.applied = [...node.applied, action.command as number]
+            return action.number === undefined ? undefined : answer(node.commands, action.number)
+          case "TakeSnapshot":
+            return run({ _tag: "SnapshotTaken", elements: node.applied })
+          case "Compact":
+            node.disk.splice(0, Number.POSITIVE_INFINITY, ...Log.toChanges(node.server, nodeIds))
+            return
+          case "Restore":
+            node.applied = action.elements as ReadonlyArray<number>
+            return
+          case "Unknown":
+            return void node.commands.delete(action.number)
+          case "Readable":
+            return [...node.reads.keys()]
+              .filter((read) => read <= action.upTo)
+              .forEach((read) => answer(node.reads, read))
+          default:
+            return
+        }
+      }
+
+      const { self } = node.server
+      if (event === "start") {
+        run({ _tag: "Started", chance: 0, isNew: true })
+      } else if (event === "time passes") {
+        node.now += electionMillis
+      } else if (event === "crash") {
+        node.life += 1
+        node.server = begin(self, node.life, Log.recover(node.disk), node.now)
+        node.applied = node.server.snapshot.elements as ReadonlyArray<number>
+        node.commands.clear()
+        node.reads.clear()
+        run({ _tag: "Started", chance: 0, isNew: node.disk.length === 0 })
+      } else if (event === "operation") {
+        const operation = operationsAt[self]![node.begun++]!
+        facts.push({ begins: operation })
+        if (operations[operation] === "write") {
+          node.commands.set(operation, operation)
+          run({ _tag: "Submitted", number: operation, command: operation })
+        } else {
+          const read = node.server.requests.lastRead + 1
+          node.reads.set(read, operation)
+          run({ _tag: "ReadWanted", upTo: read })
+        }
+      } else {
+        node.now += event._tag === "TimerFired" ? electionMillis : 0
+        run(event)
+      }
+      return { sent, facts, ways: 1 }
+    },
+
+    key: ({ now, server, ...node }) => {
+      const { armed, requests, role, sessions, settings } = server
+      /** Timeouts are shorter than what passes at a time, and what is over is over. */
+      const left = (until: number) => Math.max(0, until - now)
+      return {
+        ...node,
+        commands: [...node.commands],
+        reads: [...node.reads],
+        ...server,
+        // What is always the same, has no effect on what comes, or is there twice.
+        disk: undefined,
+        actions: undefined,
+        now: undefined,
+        peers: undefined,
+        settings: undefined,
+        armed: [...armed].toSorted(),
+        sessions: Log.takeSessions(sessions),
+        requests: { ...requests, commands: [...requests.commands] },
+        preVotes: [...server.preVotes].toSorted(),
+        heardAt: left(server.heardAt + electionMillis),
+        electionAt: left(server.electionAt),
+        role: role._tag,
+        ...(role._tag === "Candidate" && { votes: [...role.votes].toSorted() }),
+        ...(role._tag === "Leader" && {
+          leader: {
+            ...role,
+            confirmedAt: hasLeases ? left(role.confirmedAt + settings.electionMillis) : 0,
+            roundsAt: Array.from(role.roundsAt, ([round, at]) => [round, at - now]),
+            progress: Array.from(role.progress.values(), (progress) => ({
+              ...progress,
+              waitsUntil: left(progress.waitsUntil),
+              sentAt: left(progress.sentAt + settings.heartbeatMillis)
+            }))
+          }
+        })
+      }
+    },
+
+    tell: (index, event) => tellEvent(nodeIds[index]!, event),
+
+    history: RaftHistory.empty,
+    learn: RaftHistory.learn,
+
+    show: ({ applied, commands, reads, server }): Shown => ({
+      applied: applied.length,
+      leader: server.leader,
+      isLeader: server.role._tag === "Leader",
+      isWaiting: commands.size + reads.size > 0
+    }),
+
+    lacking: (shown: ReadonlyArray<Shown>) => {
+      if (shown.some(({ isWaiting }) => isWaiting)) {
+        return "a client never gets an answer"
+      }
+      const isSame = new Set(shown.map(({ applied, leader }) => `${applied} ${leader}`)).size === 1
+      return isSame && shown.some(({ isLeader }) => isLeader) ? undefined : "not all follow one leader"
+    },
+
+    // Nodes start no election while there is a leader.
+    isDue: (event, shown: ReadonlyArray<Shown>) =>
+      typeof event === "string" ||
+      event._tag !== "TimerFired" ||
+      event.timer !== "election" ||
+      shown.every(({ isLeader }) => !isLeader)
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * Sends a node valid requests in the midst of hostile input, and looks whether each is answered once.
+ *
+ * The node reads lines as under Maelstrom, in simulated time, so that a seed gives the same run each time. It has a
+ * store, and peers that say nothing but forgeries: what the node has sent to them, changed at random.
+ */
+import { Cause, Effect, Layer, Logger, Queue, type Random, Sink, Stdio, Stream } from "effect"
+import type { Message } from "../../../src/protocol/Message.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { KeyValue } from "../../../src/protocol/Services.ts"
+import * as NodeProgram from "../../../src/services/NodeProgram.ts"
+import { Transport } from "../../../src/services/Transport.ts"
+import { keyValueStore, linearizable, timestampOracle } from "../../engine/services/Services.ts"
+import * as Draw from "../../engine/simulation/Draw.ts"
+import * as Seeds from "../../engine/simulation/Seeds.ts"
+import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
+import type { WorkloadName } from "../../engine/workloads/Workloads.ts"
+import * as HostileLines from "./HostileLines.ts"
+import * as Requests from "./Requests.ts"
+
+/** What a run has shown. */
+export interface Findings {
+  readonly characters: number
+  /** What is wrong: requests without an answer, or with several, and what died. */
+  readonly problems: ReadonlyArray<string>
+}
+
+/** Sends a strategy's node so many requests, each behind a hostile line. */
+export const run = (
+  layer: NodeProgram.NodeLayer,
+  workload: WorkloadName,
+  seed: string,
+  requests: number
+): Effect.Effect<Findings> => {
+  const time = VirtualTime.make()
+  const random = Seeds.random(seed, "fuzzer")
+  return time.run(
+    Effect.provide(program(layer, workload, random, requests), time.layer({ random: Seeds.random(seed, "node") }))
+  )
+}
+
+const program = Effect.fnUntraced(function* (
+  layer: NodeProgram.NodeLayer,
+  workload: WorkloadName,
+  random: Random.Random,
+  requests: number
+) {
+  const input = yield* Queue.unbounded<string>()
+  const answers = new Map<number, number>()
+  const problems: Array<string> = []
+  /** Some of what the node has sent to its peers. */
+  const sent: Array<Message> = []
+  const service = makeStore()
+
+  const take = (message: Message) => {
+    const { body, dest, src } = message
+    if (dest === client && body.in_reply_to !== undefined) {
+      answers.set(body.in_reply_to, (answers.get(body.in_reply_to) ?? 0) + 1)
+    } else if (dest.includes("-")) {
+      const answer = { ...service(body), in_reply_to: body.msg_id }
+      Queue.offerUnsafe(input, `${JSON.stringify({ src: dest, dest: src, body: answer })}\n`)
+    } else if (sent.length < 100) {
+      sent.push(message)
+    } else {
+      sent[Draw.integerBelow(random, sent.length)] = message
+    }
+  }
+
+  let begun = ""
+  const stdio = Stdio.layerTest({
+    stdin: Stream.encodeText(Stream.fromQueue(input)),
+    stdout: () =>
+      Sink.forEach((text: string | Uint8Array) =>
+        Effect.sync(() => {
+          const lines = (begun + String(text)).split("\n")
+          begun = lines.pop()!
+          for (const line of lines) {
+            take(JSON.parse(line) as Message)
+          }
+        })
+      )
+  })
+  const deaths = Logger.make(({ cause, message }) => {
+    const text = [message].flat().map(String).join(" ")
+    if (/died/i.test(text)) {
+      problems.push(`${text} ${Cause.pretty(cause)}`)
+    }
+  })
+
+  const node = yield* NodeProgram.run(layer).pipe(
+    Effect.provide(Layer.mergeAll(Transport.layerStdio.pipe(Layer.provide(stdio)), Logger.layer([deaths]))),
+    Effect.forkChild
+  )
+  const ask = (id: number, body: object) => ({ src: client, dest: self, body: { ...body, msg_id: id } })
+  const write = (line: string) => Queue.offer(input, `${line}\n`)
+  yield* write(JSON.stringify(ask(0, { type: "init", node_id: self, node_ids: [self, "n1", "n2"] })))
+  yield* Effect.sleep("10 seconds")
+
+  let characters = 0
+  for (let id = 1; id <= requests; id++) {
+    const body = Requests.draw(workload, random)
+    const line = JSON.stringify(ask(id, body))
+    // Of no client that is waited for, so that a changed one is no second request of the same name.
+    const template = sent.length > 0 && Draw.chance(random, 0.5) ? forged(Draw.pick(random, sent)) : stranger(body)
+    const hostile = HostileLines.draw(random, template)
+    characters += line.length + hostile.length
+    yield* write(`${hostile}\n${line}`)
+    if (id % 10 === 0) {
+      yield* Effect.sleep(Draw.integerBelow(random, 100))
+    }
+  }
+  yield* Effect.sleep("60 seconds")
+  for (let id = 0; id <= requests; id++) {
+    const count = answers.get(id) ?? 0
+    if (count !== 1) {
+      problems.push(`request ${id} has ${count} answers`)
+    }
+  }
+  if (node.pollUnsafe() !== undefined) {
+    problems.push("the node has ended")
+  }
+  return { characters, problems }
+}, Effect.scoped)
+
+const self = "n0"
+const client = "c1"
+
+const stranger = (body: object) => ({ src: "c2", dest: self, body: { ...body, msg_id: 1 } })
+
+const forged = ({ body, dest }: Message) => ({ src: dest, dest: self, body })
+
+/** All of Maelstrom's services in one, linearizable. */
+const makeStore = () => {
+  const [store, oracle] = [linearizable(keyValueStore), linearizable(timestampOracle)]
+  return (body: Message["body"]): object => (body.type in KeyValue ? store : oracle).handle(NodeId.make(self), body)
+}

@@ -1,0 +1,35 @@
+/**
+ * `npm run bench -- runs`: runs each challenge with its official flags, and draws the reports for docs/runs: verdict,
+ * figures, and latencies, throughput and each client's operations over time. Needs Chromium.
+ */
+import { Console, Effect, FileSystem } from "effect"
+import { Command } from "effect/cli"
+import { ChildProcess } from "effect/process"
+import { fileURLToPath } from "node:url"
+import { challenges } from "../../src/challenges/registry.ts"
+import { open } from "../test/pages/report/Browser.ts"
+
+/** Parts of a report that are for use, not for show. */
+const tools = "header, footer, button, section:has(.command), section:has(.diagram), section:has(.plane)"
+
+export const runs = Command.make(
+  "runs",
+  {},
+  Effect.fn("bench.runs")(function* () {
+    const fileSystem = yield* FileSystem.FileSystem
+    const folder = fileURLToPath(new URL("../../docs/runs", import.meta.url))
+    yield* fileSystem.makeDirectory(folder, { recursive: true })
+    for (const { id } of challenges.filter(({ id }) => /^\d/.test(id))) {
+      const out = yield* fileSystem.makeTempDirectoryScoped()
+      const test = yield* ChildProcess.make("node", ["dist/glomers.mjs", "test", id, "--out", out], {
+        stdout: "ignore"
+      })
+      yield* test.exitCode
+      const { page } = yield* open(`file://${out}/latest/report.html`)
+      yield* Effect.promise(() => page.getByText("Operations of each client").waitFor())
+      yield* Effect.promise(() => page.addStyleTag({ content: `${tools} { display: none !important }` }))
+      yield* Effect.promise(() => page.screenshot({ path: `${folder}/${id}.png`, fullPage: true }))
+      yield* Console.log(`docs/runs/${id}.png`)
+    }
+  }, Effect.scoped)
+).pipe(Command.withDescription("Draw an official run of each challenge for the docs"))

@@ -1,0 +1,122 @@
+/**
+ * `npm run bench -- search`: after how many runs each way to search finds the workbench's planted bugs. A summary is in
+ * docs/figures.md.
+ */
+import { Console, Duration, Effect } from "effect"
+import { Command, Flag } from "effect/cli"
+import * as Text from "../runner/Text.ts"
+import * as InProcessTest from "../engine/run/InProcessTest.ts"
+import * as TestOptions from "../engine/run/TestOptions.ts"
+import { judge } from "../engine/run/TestResult.ts"
+import * as Guide from "../engine/search/Guide.ts"
+import { usualChangePoints } from "../engine/search/DeliveryOrder.ts"
+import { reached } from "../engine/search/Guide.ts"
+import { workloads } from "../engine/workloads/Workloads.ts"
+import { bugs as ofOrder } from "../test/engine/search/numberedBroadcast.ts"
+import type { BrokenNode, Scenario } from "../test/engine/nodes/broken/BrokenNode.ts"
+import { scenarios } from "../test/engine/nodes/broken/scenarios.ts"
+import { summary } from "./Summary.ts"
+
+/** Gives the options of one run after the other, and is told what each has reached. */
+type Search = (seed: string) => Guide.Guide
+
+const plain =
+  (more: Partial<TestOptions.TestOptions>): Search =>
+  () => ({
+    next: (options) => ({ options: { ...options, ...more }, learn: () => {} })
+  })
+
+const searches: { readonly [name: string]: Search } = {
+  random: plain({}),
+  pct: plain({ changePoints: usualChangePoints }),
+  guided: Guide.make
+}
+
+/** Bugs that take three messages to overtake a fourth, which latencies of 10 ms do not make in a thousand runs. */
+const overtaken: Scenario = {
+  name: "broadcast with numbered messages",
+  workload: "broadcast",
+  options: {
+    nodeCount: 2,
+    concurrency: 2,
+    timeLimit: "5 seconds",
+    latency: "10 millis",
+    latencyDist: "exponential",
+    network: "ideal",
+    recovery: "1 second"
+  },
+  control: ofOrder[0]!.layer,
+  broken: ofOrder.map(({ bug, layer }) => ({ bug, layer, finds: "lost" }))
+}
+
+interface Setting {
+  readonly atMost: number
+  /** How many clients begin at most. */
+  readonly operations: number
+}
+
+/** How many runs it takes to find a bug; one more than there may be if none does. */
+const runsUntilFound = Effect.fnUntraced(function* (
+  { options: settings, workload }: Scenario,
+  { finds, layer }: BrokenNode,
+  { atMost, operations, search, seed }: Setting & { readonly search: Search; readonly seed: number }
+) {
+  const all = TestOptions.make(settings)
+  const rate = Math.min(all.rate, operations / Duration.toSeconds(all.timeLimit))
+  const guide = search(String(seed))
+  for (let run = 1; run <= atMost; run++) {
+    const { learn, options } = guide.next({ ...all, rate, seed: `${seed}/${run}` })
+    const record = yield* InProcessTest.run(layer, workloads[workload], options)
+    const { anomalies, warnings } = judge(workload, options, record, { strict: true })
+    if ([...anomalies, ...warnings].some(({ name }) => name === finds)) {
+      return run
+    }
+    // It takes longer than many a run.
+    if (search === Guide.make) {
+      learn(reached(record.journal))
+    }
+  }
+  return atMost + 1
+})
+
+export const search = Command.make(
+  "search",
+  {
+    atMost: Flag.Int("at-most").pipe(Flag.withDescription("After how many runs to give up"), Flag.withDefault(20)),
+    // So few that not every run shows every bug.
+    operations: Flag.Int("operations").pipe(Flag.withDescription("How many a run has"), Flag.withDefault(30)),
+    repetitions: Flag.Int("repetitions").pipe(
+      Flag.withDescription("How often each bug is looked for, of which the median counts"),
+      Flag.withDefault(5)
+    )
+  },
+  Effect.fn("bench.search")(function* ({ repetitions, ...setting }) {
+    const { atMost } = setting
+    const rows: Array<ReadonlyArray<string>> = []
+    const missed = Object.fromEntries(Object.keys(searches).map((name) => [name, 0]))
+    let bugs = 0
+    for (const scenario of [...scenarios, overtaken].filter(({ options }) => options.nodeCount !== 1)) {
+      for (const broken of scenario.broken) {
+        bugs += 1
+        const medians: Array<string> = []
+        for (const [name, search] of Object.entries(searches)) {
+          const runs: Array<number> = []
+          // The median is known once most have not found it.
+          while (runs.length < repetitions && 2 * runs.filter((count) => count > atMost).length <= repetitions) {
+            runs.push(yield* runsUntilFound(scenario, broken, { ...setting, search, seed: runs.length }))
+          }
+          const isMissed = 2 * runs.filter((count) => count > atMost).length > repetitions
+          missed[name]! += isMissed ? 1 : 0
+          medians.push(isMissed ? "-" : String(summary(runs).median))
+        }
+        // What every search finds as soon, or never, says nothing of them.
+        if (new Set(medians).size > 1) {
+          rows.push([scenario.name, broken.bug, ...medians])
+        }
+      }
+    }
+    yield* Console.log(Text.table(["test", "a node that", ...Object.keys(searches)], rows))
+    const counts = Object.entries(missed).map(([name, count]) => `${name} ${count}`)
+    yield* Console.log(`\nOf ${bugs} bugs not found within ${atMost} runs: ${counts.join(", ")}`)
+  })
+).pipe(Command.withDescription("Measure after how many runs planted bugs are found"))

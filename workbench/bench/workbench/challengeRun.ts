@@ -1,0 +1,50 @@
+/** What a run of a challenge costs in this process, with its official flags and default strategy. */
+import { Effect, Layer, Option, Record } from "effect"
+import { type Challenge, findStrategy } from "../../../src/challenges/Challenge.ts"
+import { testOptions } from "../../runner/TestFlags.ts"
+import { testFlags, type TestFlags } from "../../runner/TestFlags.ts"
+import { Durability } from "../../../src/services/Storage.ts"
+import * as InProcessTest from "../../engine/run/InProcessTest.ts"
+import * as RunFolder from "../../engine/run/RunFolder.ts"
+import { judge } from "../../engine/run/TestResult.ts"
+import { workloads } from "../../engine/workloads/Workloads.ts"
+import * as Yardstick from "../Yardstick.ts"
+
+/** CPU milliseconds of one run, those of a yardstick beside it, and how much happened in it. */
+export interface ChallengeRun {
+  readonly simulate: number
+  readonly check: number
+  readonly store: number
+  readonly yardstick: number
+  /** Messages sent and received, operations begun and ended. */
+  readonly events: number
+  readonly simulatedSeconds: number
+}
+
+const noFlags = { ...Record.map(testFlags, () => Option.none()), strict: false } as unknown as TestFlags
+
+/** Runs a challenge once, and stores it in a folder that is then removed. */
+export const challengeRun = Effect.fnUntraced(function* (challenge: Challenge, seed: number, directory: string) {
+  const { flags, limits, workload } = challenge
+  const options = testOptions(noFlags, flags, seed)
+  const layer = Layer.provide(findStrategy(challenge)!.layer, Layer.succeed(Durability, "memory"))
+  const [yardstick, run] = yield* Yardstick.beside(
+    Effect.gen(function* () {
+      const [simulate, record] = yield* Yardstick.cpuMillis(InProcessTest.run(layer, workloads[workload], options))
+      const [check, result] = yield* Yardstick.cpuMillis(
+        Effect.sync(() => judge(workload, options, record, { limits }))
+      )
+      const folder = yield* RunFolder.makeFolder(directory, workload, seed)
+      const [store] = yield* Yardstick.cpuMillis(RunFolder.write(folder, record, result))
+      yield* RunFolder.removeFolder(folder)
+      return {
+        simulate,
+        check,
+        store,
+        events: record.journal.length + record.history.length,
+        simulatedSeconds: (record.history.at(-1)?.time ?? 0) / 1e9
+      }
+    })
+  )
+  return { ...run, yardstick } satisfies ChallengeRun
+})

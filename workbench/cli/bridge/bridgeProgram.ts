@@ -1,0 +1,57 @@
+/** Carries messages between a cluster on NATS and the stdin and stdout of a program. */
+import { Cause, Effect, Exit, Option, Path, Queue, Stream } from "effect"
+import { ChildProcess } from "effect/process"
+import * as Cluster from "../../nats/Cluster.ts"
+import * as NatsNode from "../../nats/NatsNode.ts"
+import { excerpt } from "../../../src/protocol/Text.ts"
+import { decodeMessage } from "../../../src/services/Transport.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
+import type { Input } from "../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+import { cannotRun } from "../../runner/CannotRun.ts"
+
+/** Runs until it is stopped. Fails with `CannotRun` if the program cannot be started, or when it ends. */
+export const bridgeProgram = (input: Input<typeof parameters>) =>
+  Effect.gen(function* () {
+    const { args, bin, challenge, cluster, node, nodes, replicas } = input
+    const path = yield* Path.Path
+    yield* Cluster.checkReplicas(Option.getOrElse(replicas, () => 1))
+    const { lost, transport } = yield* NatsNode.join({
+      cluster,
+      // The messages between its nodes are up to the program, so any two builds of it may talk to each other.
+      candidate: {
+        challenge: challenge.id,
+        strategy: path.basename(bin),
+        build: "of its own",
+        size: Option.getOrUndefined(nodes),
+        replicas: Option.getOrUndefined(replicas)
+      },
+      node: Option.getOrUndefined(node)
+    })
+    const program = yield* ChildProcess.make(bin, args, { extendEnv: true, stderr: "inherit" })
+    const incoming = yield* Queue.unbounded<string>()
+    yield* Effect.forkScoped(
+      transport.run((message) => {
+        Queue.offerUnsafe(incoming, `${JSON.stringify(message)}\n`)
+        return Effect.void
+      })
+    )
+    yield* Stream.fromQueue(incoming).pipe(
+      Stream.encodeText,
+      Stream.run(program.stdin),
+      Effect.ignore,
+      Effect.forkScoped
+    )
+    const output = program.stdout.pipe(
+      Stream.decodeText(),
+      Stream.splitLines,
+      Stream.runForEach((line) => {
+        const message = decodeMessage(line)
+        return Exit.isSuccess(message)
+          ? transport.send(message.value)
+          : Effect.logWarning("Dropped a line that is not a message", excerpt(line), Cause.squash(message.cause))
+      })
+    )
+    yield* Effect.raceFirst(output, lost)
+    return yield* cannotRun(`${bin} has ended`)
+  }).pipe(Effect.scoped, NatsFlags.connected(input.transport, input.login))

@@ -1,0 +1,205 @@
+/** `glomers compare`: runs all strategies of a challenge at the same setting, and prints or draws the comparison. */
+import { Array, Console, Effect, Equal, FileSystem, Option, Path, Record } from "effect"
+import { type Challenge, promisedModels, type Strategy } from "../../../src/challenges/Challenge.ts"
+import { publishedResults } from "../../runner/PublishedResults.ts"
+import { challenges } from "../../../src/challenges/registry.ts"
+import type { Nodes, ProgramNodes, TestPlan } from "../../runner/TestPlan.ts"
+import type { TestReport } from "../../runner/TestReport.ts"
+import * as Text from "../../runner/Text.ts"
+import * as ChallengeLookup from "../../runner/ChallengeLookup.ts"
+import { nodesOf } from "../flags/ProgramFlags.ts"
+import { silenceOf } from "../../runner/TestRequest.ts"
+import { nodeSettings, problemOf, testFlags, testOptions, type TestFlags } from "../../runner/TestFlags.ts"
+import { type Output, prepareFolder, remark } from "../output/Output.ts"
+import { CannotRun, cannotRun, Invalid } from "../../runner/CannotRun.ts"
+import * as ThreadPool from "../thread/ThreadPool.ts"
+import * as Measurement from "./Measurement.ts"
+import type { Input } from "../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** Prints the comparison. Fails with `Invalid` if a run is not valid, unless it is that of a published design. */
+export const compareStrategies = Effect.fn("compareStrategies")(function* (input: Input<typeof parameters>) {
+  const programs = yield* Effect.forEach(new Set(input.bin), (bin) => nodesOf(bin, [], input.simulated))
+  const plan = yield* makePlan({ id: input.challenge, flags: input, seed: input.seed, programs })
+  if (Option.isSome(input.out)) {
+    const path = yield* Path.Path
+    yield* prepareFolder(path.dirname(input.out.value))
+  }
+  const measurements = yield* ThreadPool.makeFor(plan.contestants.length).pipe(
+    Effect.flatMap(({ run }) => measure(plan, (task) => run(task, output))),
+    Effect.scoped,
+    Effect.catchTag("RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
+  )
+  yield* Console.log(
+    input.json ? measurements.map((measurement) => JSON.stringify(measurement)).join("\n") : render(measurements)
+  )
+  if (Option.isSome(input.out)) {
+    const published = plan.official ? (publishedResults[plan.setting.id] ?? []) : []
+    const setting = plan.setting.id === input.challenge ? "" : ` at the setting of ${plan.setting.id}`
+    const title = `Challenge ${input.challenge}${setting}, seed ${input.seed}`
+    const { svg } = yield* Effect.promise(() => import("./Plane.ts"))
+    const fileSystem = yield* FileSystem.FileSystem
+    yield* Effect.mapError(
+      fileSystem.writeFileString(input.out.value, svg(title, measurements, published)),
+      CannotRun.because
+    )
+  }
+  const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))
+  return yield* measurements.every(({ strategy, verdict }) => verdict === "valid" || published.has(strategy))
+    ? Effect.void
+    : new Invalid()
+})
+
+export const measure = Effect.fnUntraced(function* <E, R>(
+  { contestants, limits }: ComparisonPlan,
+  run: (plan: TestPlan) => Effect.Effect<TestReport, E, R>
+) {
+  const results = yield* Effect.forEach(
+    contestants,
+    ({ name, plan }) => Effect.map(run(plan), (report): Measurement.Result => ({ name, report })),
+    { concurrency: "unbounded" }
+  )
+  return Measurement.compare(results, limits)
+})
+
+const output: Output = { directory: "store", keep: "invalid", shrink: false }
+
+/** A table with a row per strategy. Strategies on the Pareto frontier are marked, and empty columns omitted. */
+export const render = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
+  const shown = columns.filter(({ cell }) => measurements.some((measurement) => cell(measurement) !== ""))
+  return [
+    Text.table(
+      shown.map(({ name }) => name),
+      measurements.map((measurement) => shown.map(({ cell }) => cell(measurement)))
+    ),
+    "",
+    legend(measurements)
+  ].join("\n")
+}
+
+interface Column {
+  readonly name: string
+  readonly cell: (measurement: Measurement.Measurement) => string
+}
+
+const decimals = (value: number | null | undefined, count: number): string =>
+  value === null || value === undefined ? "-" : value.toFixed(count)
+
+const columns: ReadonlyArray<Column> = [
+  { name: "", cell: ({ frontier }) => (frontier ? mark : "") },
+  { name: "strategy", cell: ({ strategy }) => strategy },
+  { name: "msgs/op", cell: ({ messagesPerOperation }) => decimals(messagesPerOperation, 2) },
+  { name: "chars/op", cell: ({ charactersPerOperation }) => decimals(charactersPerOperation, 0) },
+  { name: "median ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.median, 0) },
+  { name: "p99 ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.p99, 0) },
+  { name: "max ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.maximum, 0) },
+  { name: "available", cell: ({ availability }) => decimals(availability, 3) },
+  { name: "verdict", cell: ({ verdict }) => verdict },
+  { name: "limits kept", cell: ({ within }) => within.join(", ") }
+]
+
+const mark = "●"
+
+const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
+  const stable = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
+  return [
+    `${mark} on the Pareto frontier: no other is as good in messages and median latency and better in one.`,
+    `Messages and characters are those between servers. ${
+      stable
+        ? "Latency runs from a value's acknowledgement until every node shows it."
+        : "Latency is that of successful operations, of the kind that takes longest."
+    }`
+  ].join("\n")
+}
+
+interface ComparisonPlan extends Effect.Success<ReturnType<typeof makePlan>> {}
+
+interface Comparison {
+  /** A challenge, or the number of several. */
+  readonly id: string
+  readonly flags: TestFlags
+  readonly seed: number
+  readonly programs?: ReadonlyArray<ProgramNodes>
+}
+
+/**
+ * Plans the comparison of a challenge, or of all challenges of a number: `3` stands for 3b to 3e. Several challenges
+ * use the flags of the first one with limits, or else of the last, and strategies for a single node are omitted. A
+ * strategy shared by several challenges runs once.
+ */
+export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id, programs = [], seed }: Comparison) {
+  const chosen = choose(id)
+  const setting = chosen.find(({ limits }) => limits !== undefined) ?? chosen.at(-1)
+  if (setting === undefined) {
+    const known = challenges.map((challenge) => challenge.id).join(", ")
+    return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number of these`)
+  }
+  const options = testOptions(flags, setting.flags, seed)
+  const hasProcesses = programs.some(({ kind }) => kind === "process")
+  const problem = problemOf(flags, options, hasProcesses)
+  if (problem !== undefined) {
+    return yield* cannotRun(problem)
+  }
+  const entries = distinct(chosen)
+  yield* remark(
+    entries.flatMap(({ challenge, strategy }) => ChallengeLookup.remarks(challenge, strategy, flags.durability))
+  )
+  const contestant = (name: string, challenge: Challenge, nodes: Nodes, strategy?: Strategy) => {
+    const models = Option.isSome(flags.consistencyModels)
+      ? undefined
+      : promisedModels(setting, options.nodeCount, strategy)
+    const plan: TestPlan = {
+      challenge: challenge.id,
+      workload: setting.workload,
+      nodes,
+      seed,
+      options: { ...options, ...(models && { consistencyModels: models }), ...silenceOf(nodes, flags) },
+      limits: null,
+      strict: flags.strict
+    }
+    return { name, plan, isPublished: strategy?.isPublished === true }
+  }
+  const official = Record.keys(testFlags).every((name) => !isGiven(flags[name]))
+  return {
+    /** The challenge whose official flags are used, unless overridden. */
+    setting,
+    /** Whether the official flags are unchanged. */
+    official,
+    /** The limits of the compared challenges, by id; empty with other flags, since limits assume the official ones. */
+    limits: Object.fromEntries(
+      chosen.flatMap(({ flags, id, limits }) =>
+        limits !== undefined && official && Equal.equals(flags, setting.flags) ? [[id, limits]] : []
+      )
+    ),
+    /** Strategies, prefixed with the id of their challenge if their name is ambiguous, and programs. */
+    contestants: [
+      ...entries.map(({ challenge, strategy }) => {
+        const { name } = strategy
+        const isAmbiguous = entries.filter((other) => other.strategy.name === name).length > 1
+        const nodes = { kind: "layer", strategy: name, ...nodeSettings(flags) } as const
+        return contestant(isAmbiguous ? `${challenge.id}/${name}` : name, challenge, nodes, strategy)
+      }),
+      ...programs.map((nodes) => contestant(nodes.bin, setting, nodes))
+    ]
+  }
+})
+
+const isGiven = (flag: unknown): boolean => Option.isOption(flag) && Option.isSome(flag)
+
+const choose = (id: string): ReadonlyArray<Challenge> => {
+  const exact = challenges.filter((challenge) => challenge.id === id)
+  if (exact.length > 0) {
+    return exact
+  }
+  const parts = challenges.filter((challenge) => /^\d+/.exec(challenge.id)?.[0] === id)
+  const clusters = parts.filter(({ flags }) => flags.nodeCount > 1)
+  return clusters.length > 0 ? clusters : parts
+}
+
+/** All strategies of these challenges, those that they share only once. */
+const distinct = (challenges: ReadonlyArray<Challenge>): ReadonlyArray<ChallengeLookup.Chosen> => {
+  const all = challenges.flatMap((challenge) =>
+    Record.toEntries(challenge.strategies).map(([name, strategy]) => ({ challenge, strategy: { ...strategy, name } }))
+  )
+  return Array.dedupeWith(all, (one, other) => one.strategy.layer === other.strategy.layer)
+}

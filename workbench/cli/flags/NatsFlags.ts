@@ -1,0 +1,135 @@
+/**
+ * `--transport` and `--nats-…`: the NATS server of commands that use several machines, and the credentials for it. The
+ * environment variables are those of the `nats` command.
+ */
+import { Config, Effect, type FileSystem, Layer, Option, Record, Redacted } from "effect"
+import { CliError, type Command, Flag } from "effect/cli"
+import { ClusterName } from "../../nats/Cluster.ts"
+import { Nats } from "../../nats/Nats.ts"
+import * as Settings from "../../nats/Settings.ts"
+import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import { nodeCount, whole } from "./CommonFlags.ts"
+
+const expected = "the URL of a NATS server, such as nats://127.0.0.1:4222"
+const address = Flag.mapEffect((url: string) =>
+  Effect.mapError(
+    Effect.fromOption(Settings.parse(url)),
+    () => new CliError.InvalidValue({ option: "transport", value: Settings.withoutLogin(url), expected, kind: "flag" })
+  )
+)
+
+export const usualCluster = ClusterName.make("glomers")
+
+/** `--cluster`, for commands where it is optional. */
+export const anyCluster = Flag.String("cluster").pipe(
+  Flag.withSchema(ClusterName),
+  Flag.withDescription(`The name of the cluster: letters, digits, - and _ (default: ${usualCluster})`),
+  Flag.optional
+)
+
+export const cluster = Flag.map(
+  anyCluster,
+  Option.getOrElse(() => usualCluster)
+)
+
+export const nodes = whole("nodes", nodeCount).pipe(
+  Flag.withDescription("Number of nodes; required to create a cluster")
+)
+
+export const replicas = Flag.Int("replicas").pipe(
+  Flag.filter(
+    (count) => [1, 3, 5].includes(count),
+    () => "1, 3 or 5"
+  ),
+  Flag.withDescription(
+    "Number of NATS servers that replicate the stores: 1, 3 or 5; fixed when the cluster is created"
+  ),
+  Flag.optional
+)
+
+/** `--transport`, for commands where it is optional. */
+export const transport = Flag.String("transport").pipe(
+  address,
+  Flag.withDescription("The NATS server that carries the messages, such as nats://127.0.0.1:4222"),
+  Flag.optional
+)
+
+/** `--transport`, for commands that need a server. */
+export const server = Flag.String("transport").pipe(
+  Flag.withFallbackConfig(Config.String("NATS_URL")),
+  address,
+  Flag.withDescription("The NATS server (default: NATS_URL, or else nats://127.0.0.1:4222)"),
+  Flag.withDefault(Settings.local)
+)
+
+/** The given server, or the default of {@link server}. */
+export const orUsual = Effect.fnUntraced(function* (named: Option.Option<Settings.Address>) {
+  const url = yield* Effect.orDie(Config.option(Config.String("NATS_URL")))
+  return Option.isSome(named) || Option.isNone(url)
+    ? Option.getOrElse(named, () => Settings.local)
+    : // The URL is not printed, as it may contain a password.
+      yield* Effect.mapError(read(url.value), () => cannotRun(`NATS_URL is not ${expected}`))
+})
+
+/** Parses a URL that does not come from a flag. */
+export const read = (url: string): Effect.Effect<Settings.Address, CannotRun> =>
+  Effect.mapError(Effect.fromOption(Settings.parse(url)), () =>
+    cannotRun(`expected ${expected}, got ${Settings.withoutLogin(url)}`)
+  )
+
+const variableOf = (name: string): string => `NATS_${name.toUpperCase()}`
+
+const text = (name: string, description: string) =>
+  Flag.String(`nats-${name}`).pipe(
+    Flag.withFallbackConfig(Config.String(variableOf(name))),
+    Flag.withDescription(`${description} (default: ${variableOf(name)})`),
+    Flag.optional
+  )
+
+const secret = (name: string, description: string) =>
+  Flag.Redacted(`nats-${name}`).pipe(
+    Flag.withFallbackConfig(Config.Redacted(variableOf(name))),
+    Flag.withDescription(`${description}; prefer ${variableOf(name)}, as other users may see the command line`),
+    Flag.optional
+  )
+
+/** The credentials of this client, and the authority that the server's certificate must be signed by. */
+export const login = {
+  user: text("user", "User name at the NATS server"),
+  password: secret("password", "The user's password"),
+  token: secret("token", "Token, instead of a user"),
+  creds: text("creds", "Credentials file, instead of a user"),
+  ca: text("ca", "PEM file with the certificate authority of the server"),
+  cert: text("cert", "PEM file with the certificate of this client"),
+  key: text("key", "PEM file with the key of that certificate")
+}
+
+export interface Login extends Command.Command.Config.Infer<typeof login> {}
+
+/**
+ * Runs a command with a connection to a server. Its errors become `CannotRun`, as do a missing server and a refused
+ * login.
+ */
+export const connected =
+  (address: Settings.Address, login: Login) =>
+  <A, E extends { readonly message: string }, R>(
+    command: Effect.Effect<A, E, R | Nats>
+  ): Effect.Effect<A, CannotRun, Exclude<R, Nats> | FileSystem.FileSystem> =>
+    Effect.mapError(Effect.provide(command, layer(address, login)), CannotRun.because)
+
+/** A connection to a server. Fails with `CannotRun` if the server does not answer or refuses the login. */
+export const layer = (address: Settings.Address, login: Login): Layer.Layer<Nats, CannotRun, FileSystem.FileSystem> =>
+  Nats.layer({ address, ...given(login) }).pipe(Layer.catch((error) => Layer.effect(Nats, cannotRun(error.text))))
+
+/** The flags that were given, as settings of the same names. */
+const given = (login: Login): Omit<Settings.Settings, "address"> => Record.getSomes<string, unknown>({ ...login })
+
+/** The login as variables for another process. Other users may see a command line, but not the environment. */
+export const environment = (
+  { isEncrypted: _isEncrypted, servers: _servers, ...ofUrl }: Settings.Address,
+  login: Login
+): { readonly [variable: string]: string } =>
+  Record.mapEntries({ ...ofUrl, ...given(login) } as Record<string, string | Redacted.Redacted>, (value, name) => [
+    variableOf(name),
+    Redacted.isRedacted(value) ? Redacted.value(value) : value
+  ])

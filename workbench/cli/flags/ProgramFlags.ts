@@ -1,0 +1,77 @@
+/** `--bin` and `--simulated`: the program that nodes run, and whether it runs in simulated time. */
+import { Console, Effect, Exit, Option } from "effect"
+import { type Command, Flag } from "effect/cli"
+import type { ProgramNodes } from "../../runner/TestPlan.ts"
+import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import * as CommonFlags from "./CommonFlags.ts"
+
+const bin = CommonFlags.path("bin", "a program")
+
+export const programFlags = {
+  bin: bin.pipe(
+    Flag.withDescription("A program to test instead: WebAssembly in simulated time, any other as one process a node"),
+    Flag.optional
+  ),
+  simulated: CommonFlags.toggle(
+    "simulated",
+    "Run a --bin in JavaScript or TypeScript in simulated time, as WebAssembly always is"
+  )
+}
+
+/** The flags for a command that accepts several programs. */
+export const severalProgramFlags = {
+  ...programFlags,
+  bin: bin.pipe(Flag.withDescription("A program to compare as well; may be repeated"), Flag.atLeast(0))
+}
+
+export type ProgramFlags = Command.Command.Config.Infer<typeof programFlags>
+
+/** The nodes described by the flags; undefined without `--bin`. */
+export const nodes = ({ bin, simulated }: ProgramFlags, args: ReadonlyArray<string>) =>
+  Option.match(bin, {
+    onNone: () => {
+      const text =
+        args.length > 0
+          ? "arguments after -- go to the program that --bin names, and there is no --bin"
+          : simulated
+            ? "--simulated is for a program, expected a --bin as well"
+            : undefined
+      return text === undefined ? Effect.undefined : Effect.fail(cannotRun(text))
+    },
+    onSome: (bin) => nodesOf(bin, args, simulated)
+  })
+
+/**
+ * Nodes that run a program: in simulated time if it is WebAssembly or `isSimulated`, otherwise as processes. Fails with
+ * `CannotRun` if the program cannot run in simulated time.
+ */
+export const nodesOf = Effect.fnUntraced(function* (
+  bin: string,
+  args: ReadonlyArray<string>,
+  isSimulated: boolean
+): Effect.fn.Return<ProgramNodes, CannotRun> {
+  const ProgramFile = yield* loadProgramFile
+  if (!isSimulated && ProgramFile.kindOf(bin) !== "webassembly") {
+    return { kind: "process", bin, args }
+  }
+  yield* Effect.mapError(ProgramFile.check(bin), CannotRun.because)
+  return { kind: "guest", bin, args, digest: ProgramFile.digest(bin) }
+})
+
+/** Suggests `--simulated` for a program that could run in simulated time unchanged. */
+export const suggestSimulation = Effect.fnUntraced(function* ({ bin, simulated }: ProgramFlags) {
+  if (Option.isSome(bin) && !simulated) {
+    const { check, kindOf } = yield* loadProgramFile
+    const isRunnable = Exit.isSuccess(yield* Effect.exit(check(bin.value)))
+    yield* isRunnable && kindOf(bin.value) === "javascript"
+      ? Console.error(`glomers: ${bin.value} runs as processes, in real time; --simulated runs it in simulated time`)
+      : Effect.void
+  }
+})
+
+/** The flags that produce these nodes, without the arguments of the program. */
+export const flagsOf = ({ bin, kind }: ProgramNodes): ReadonlyArray<string> =>
+  kind === "guest" && !bin.endsWith(".wasm") ? ["--bin", bin, "--simulated"] : ["--bin", bin]
+
+// Loaded on demand, as most tests run no program.
+const loadProgramFile = Effect.promise(() => import("../../engine/nodes/guest/ProgramFile.ts"))

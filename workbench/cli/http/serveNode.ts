@@ -1,0 +1,157 @@
+/**
+ * Serves the requests of a node's workload over HTTP: `POST /send` with the fields of the request as JSON returns those
+ * of the reply.
+ */
+import { Array, ByteSize, Context, Effect, Layer, Result, Schema, Struct } from "effect"
+import { HttpIncomingMessage, HttpRouter, HttpServer, HttpServerResponse, type HttpServerRequest } from "effect/http"
+import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
+import type { Challenge } from "../../../src/challenges/Challenge.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
+import { payloadOf } from "../../../src/protocol/Message.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { isPayload, type Payload, toJson } from "../../../src/protocol/Payload.ts"
+import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
+import { MalformedRequest, NotSupported, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
+import type { Transport } from "../../../src/services/Transport.ts"
+import { version } from "../../runner/Version.ts"
+import type { AnyWorkload } from "../../engine/workloads/Workload.ts"
+import { workloads } from "../../engine/workloads/Workloads.ts"
+import type { HttpAddress } from "../flags/CommonFlags.ts"
+import * as Listener from "./Listener.ts"
+import * as LocalClient from "./LocalClient.ts"
+
+/**
+ * Serves a node until the scope ends, and returns the transport on which the node must run. Fails with `CannotRun` if
+ * the port is taken.
+ */
+export const serveNode = Effect.fn("serveNode")(function* (
+  { host, port }: HttpAddress,
+  { id, title, workload }: Challenge,
+  node: NodeId,
+  network: Transport["Service"]
+) {
+  const { client, transport } = LocalClient.make(node, network)
+  const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
+  const calls = routes(`${node}: ${id}, ${title}`, summary, rpcs.calls, client)
+  const announcement = Effect.gen(function* () {
+    const { address } = yield* HttpServer.HttpServer
+    yield* Effect.logInfo(`${node} answers at ${HttpServer.formatAddress(address)}`)
+    yield* Listener.isLocal(host)
+      ? Effect.void
+      : Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
+  })
+  yield* Layer.effectDiscard(announcement).pipe(
+    Layer.provide(
+      HttpRouter.serve(Layer.merge(calls, Listener.access(host)), { disableListenLog: true, disableLogger: true })
+    ),
+    Layer.provide(Listener.layer(host, port, "port 0")),
+    Layer.build
+  )
+  return transport
+})
+
+const make = (title: string, description: string, calls: ReadonlyArray<AnyRpc>) => {
+  const [first, ...others] = calls.map(endpoint)
+  return HttpApi.make("workload")
+    .add(HttpApiGroup.make("calls", { topLevel: true }).add(first!, ...others))
+    .annotateMerge(OpenApi.annotations({ title, description, version, transform: withoutSecurity }))
+}
+
+/** The API has no login, but the page would offer one. */
+const withoutSecurity = (document: { readonly [key: string]: any }) => ({
+  ...document,
+  components: Struct.omit(document["components"], ["securitySchemes"])
+})
+
+const endpoint = ({ documentation, reply, request, type }: AnyRpc) =>
+  HttpApiEndpoint.post(type, `/${type}`, {
+    payload: withExample(request, documentation?.request),
+    success: withExample(reply, documentation?.reply),
+    error: errors
+  }).annotateMerge(
+    documentation === undefined ? Context.empty() : OpenApi.annotations({ description: documentation.description })
+  )
+
+const withExample = (schema: Schema.Codec<unknown, unknown>, example: unknown = {}): Schema.Top =>
+  toJson(schema).annotate({ examples: [example] })
+
+/**
+ * The HTTP status for an error code. After 4xx and 503, the request had no effect; it can be retried after 503. After
+ * 500 and 504, the outcome is unknown.
+ */
+const statusOf = (code: number): number => statuses.get(code) ?? 500
+
+const statuses: ReadonlyMap<number, number> = new Map([
+  [0, 504],
+  [1, 502],
+  [10, 501],
+  [11, 503],
+  [12, 400],
+  [13, 500],
+  [14, 409],
+  [20, 404],
+  [21, 409],
+  [22, 409],
+  [30, 409]
+])
+
+/** The error codes of each status, for the page. */
+const errors = Object.entries(Array.groupBy(catalogue(), ({ code }) => String(statusOf(code)))).map(([status, known]) =>
+  Schema.Struct({ code: Schema.Literals(known.map(({ code }) => code)), text: Schema.String })
+    .annotate({ description: known.map(({ code, meaning }) => `${code}: ${meaning}`).join(" ") })
+    .pipe(HttpApiSchema.status(Number(status)))
+)
+
+/**
+ * `POST /<type>` for each call, `/openapi.json`, and a page at `/` that describes the calls and can send them. The page
+ * loads nothing from other servers.
+ */
+export const routes = (
+  title: string,
+  description: string,
+  calls: ReadonlyArray<AnyRpc>,
+  client: LocalClient.LocalClient
+) => {
+  const api = make(title, description, calls)
+  // The node decodes the request with the same schemas, as for any client.
+  const posts = calls.map(({ type }) =>
+    HttpRouter.route("POST", `/${type}`, (request) => answer(client, type, request))
+  )
+  const paths = calls.map(({ type }) => `/${type}`).join(", ")
+  const unknown = refusal(new NotSupported({ text: `there is no such call, expected a POST to one of: ${paths}` }), 404)
+  return Layer.mergeAll(
+    HttpRouter.addAll(posts),
+    HttpRouter.add("GET", "/openapi.json", HttpServerResponse.jsonUnsafe(OpenApi.fromApi(api))),
+    HttpApiSwagger.layer(api, { path: "/" }),
+    HttpRouter.add("GET", "/favicon.ico", HttpServerResponse.empty()),
+    HttpRouter.add("*", "/:call", unknown)
+  )
+}
+
+/** As much as a message on NATS may have. */
+const longest = ByteSize.mebibytes(1)
+
+const answer = (client: LocalClient.LocalClient, type: string, request: HttpServerRequest.HttpServerRequest) =>
+  Effect.gen(function* () {
+    const text = yield* Effect.mapError(request.text, ({ reason }) =>
+      reason._tag === "RequestParseError" && reason.reason === "BodyTooLarge"
+        ? refusal(new MalformedRequest({ text: `expected at most ${ByteSize.format(longest)}` }), 413)
+        : refusal(new MalformedRequest({ text: "the request cannot be read" }))
+    )
+    const reply = Effect.flatMap(Effect.fromResult(parse(text)), (payload) => client.call(type, payload))
+    return HttpServerResponse.jsonUnsafe(payloadOf(yield* Effect.mapError(reply, (error) => refusal(error))))
+  }).pipe(
+    Effect.catch((refused) => Effect.succeed(refused)),
+    Effect.provideService(HttpIncomingMessage.MaxBodySize, longest)
+  )
+
+/** The fields of a request; none, where there is no body. The reserved keys of a message are not for clients to set. */
+const parse = (text: string): Result.Result<Payload, MalformedRequest> => {
+  const parsed = Result.try(() => (text === "" ? {} : parseJson(text)))
+  return Result.isSuccess(parsed) && isPayload(parsed.success)
+    ? Result.succeed(payloadOf(parsed.success))
+    : Result.fail(new MalformedRequest({ text: "expected a JSON object" }))
+}
+
+const refusal = (error: RpcError, status = statusOf(error.code)) =>
+  HttpServerResponse.jsonUnsafe(payloadOf(toBody(error)), { status })

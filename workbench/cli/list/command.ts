@@ -1,0 +1,20 @@
+import { Console } from "effect"
+import { Command } from "effect/cli"
+import type { Challenge } from "../../../src/challenges/Challenge.ts"
+import { flagArguments } from "../../../src/challenges/Official.ts"
+import { challenges } from "../../../src/challenges/registry.ts"
+import * as Text from "../../runner/Text.ts"
+
+export const list = Command.make("list", {}, () => Console.log([...challenges.map(block), legend].join("\n"))).pipe(
+  Command.withDescription("List the challenges, their strategies and how they are run officially")
+)
+
+const legend = "\n* What it has acknowledged survives a crash of all nodes."
+
+/** A challenge with its strategies and flags below it, in lines that fit a terminal of 80 columns. */
+const block = ({ flags, id, strategies, title, workload }: Challenge): string => {
+  const names = Object.entries(strategies).map(([name, { survivesCrash }]) => (survivesCrash ? `${name}*` : name))
+  const official = ["-w", workload, ...flagArguments(flags)].join(" ")
+  const lines = [names.join(", "), official].flatMap((text) => Text.wrapped(text, 76).split("\n"))
+  return [`${id}  ${title}`, ...lines.map((line) => `    ${line}`)].join("\n")
+}

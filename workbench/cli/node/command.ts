@@ -1,0 +1,104 @@
+/** `glomers node <challenge>`: runs one node, as Maelstrom starts it, or of a cluster on NATS. */
+import { Effect, Layer, Option } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
+import { challenges } from "../../../src/challenges/registry.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Durability, Storage } from "../../../src/services/Storage.ts"
+import * as ChallengeLookup from "../../runner/ChallengeLookup.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
+import * as CommonFlags from "../flags/CommonFlags.ts"
+import { abortRate, abortRateProblem, durability } from "../../runner/TestFlags.ts"
+import { cannotRun } from "../../runner/CannotRun.ts"
+import { remark } from "../output/Output.ts"
+import * as DataDirectory from "./DataDirectory.ts"
+import { runNode } from "./startNode.ts"
+
+export const parameters = {
+  challenge: Argument.ChoiceWithValue(
+    "challenge",
+    challenges.map((challenge) => [challenge.id, challenge] as const)
+  ).pipe(Argument.withDescription("The challenge that this node solves")),
+  strategy: CommonFlags.strategy("How it solves it"),
+  abortRate,
+  durability,
+  dataDir: Flag.String("data-dir").pipe(
+    Flag.withDescription("Folder for the data of nodes, each in a folder of its own; created if it does not exist"),
+    Flag.optional
+  ),
+  transport: NatsFlags.transport,
+  cluster: NatsFlags.anyCluster,
+  node: Flag.String("node").pipe(
+    Flag.withSchema(NodeId),
+    Flag.withDescription("Name of this node in the cluster, such as n0 (default: the first free name)"),
+    Flag.optional
+  ),
+  nodes: Flag.optional(NatsFlags.nodes),
+  replicas: NatsFlags.replicas,
+  http: CommonFlags.http,
+  login: NatsFlags.login
+}
+
+/** The command. It loads no workbench. */
+export const node = Command.make(
+  "node",
+  parameters,
+  Effect.fn("glomers.node")(function* (input) {
+    const { abortRate, challenge, cluster, dataDir, durability, http, node, nodes, replicas, strategy, transport } =
+      input
+    const problem = Option.isSome(abortRate) ? abortRateProblem(challenge) : undefined
+    if (problem !== undefined) {
+      return yield* cannotRun(problem)
+    }
+    const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(strategy))
+    if (Option.contains(durability, "synced") && Option.isNone(dataDir)) {
+      return yield* cannotRun("--durability synced needs a disk, expected a --data-dir as well")
+    }
+    const ofCluster: Record<string, Option.Option<unknown>> = { cluster, node, nodes, replicas, http }
+    const given = Object.entries(ofCluster).find(([, value]) => Option.isSome(value))
+    if (given !== undefined && Option.isNone(transport)) {
+      return yield* cannotRun(`--${given[0]} is for a node on NATS, expected a --transport as well`)
+    }
+    // The first free name may belong to a node whose data is on another machine.
+    if (Option.isSome(transport) && Option.isSome(dataDir) && Option.isNone(node)) {
+      return yield* cannotRun("a --data-dir has what one node knows, expected a --node as well, such as n0")
+    }
+    yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
+    const settings = Layer.mergeAll(
+      Layer.succeed(
+        Durability,
+        Option.getOrElse(durability, () => "memory")
+      ),
+      Option.match(dataDir, {
+        onNone: () => Layer.empty,
+        onSome: (directory) =>
+          DataDirectory.layer(directory, Option.isSome(transport) ? Storage.layer : Storage.layerLocked)
+      })
+    )
+    const layer = Option.match(abortRate, {
+      onNone: () => chosen.layer,
+      onSome: (rate) => withAborts(chosen.layer, rate)
+    })
+    if (Option.isNone(transport)) {
+      return yield* Effect.provide(runNode(layer), settings)
+    }
+    const { runMember } = yield* Effect.promise(() => import("./runMember.ts"))
+    return yield* Effect.provide(runMember(layer, chosen, transport.value, input), settings)
+  })
+).pipe(
+  Command.withDescription("Run one node on stdin and stdout, as Maelstrom starts it, or of a cluster on NATS"),
+  Command.withExamples([
+    {
+      command: "maelstrom test -w echo --bin dist/glomers.mjs --node-count 1 --time-limit 10 -- node 1",
+      description: "Run challenge 1 under Maelstrom"
+    },
+    {
+      command: "glomers node 5b --transport nats://host:4222 --cluster demo --nodes 3 --node n0",
+      description: "Run a node of a cluster that is on any machines"
+    },
+    {
+      command: "glomers node 5b --transport nats://host:4222 --cluster demo --http 8080",
+      description: "Answer over HTTP as well, with a page at http://127.0.0.1:8080"
+    }
+  ])
+)

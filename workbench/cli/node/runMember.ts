@@ -1,0 +1,112 @@
+/** Runs a strategy's node as a member of a cluster on NATS. */
+import { Effect, Option, Path, Schedule, Schema } from "effect"
+import * as Os from "node:os"
+import { type Challenge, usesDurability } from "../../../src/challenges/Challenge.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import * as Cluster from "../../nats/Cluster.ts"
+import * as NatsNode from "../../nats/NatsNode.ts"
+import type { Address } from "../../nats/Settings.ts"
+import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { DurabilityLevel } from "../../../src/services/Storage.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
+import * as Parent from "../process/Parent.ts"
+import type { NamedStrategy } from "../../runner/ChallengeLookup.ts"
+import * as Version from "../../runner/Version.ts"
+import { CannotRun } from "../../runner/CannotRun.ts"
+import type { HttpAddress } from "../flags/CommonFlags.ts"
+import * as DataDirectory from "./DataDirectory.ts"
+
+interface MemberInput {
+  readonly login: NatsFlags.Login
+  readonly challenge: Challenge
+  readonly cluster: Option.Option<Cluster.ClusterName>
+  readonly node: Option.Option<NodeId>
+  readonly nodes: Option.Option<number>
+  readonly replicas: Option.Option<number>
+  readonly http: Option.Option<HttpAddress>
+  readonly dataDir: Option.Option<string>
+  readonly durability: Option.Option<DurabilityLevel>
+}
+
+/**
+ * Runs a node until another process takes its name, or it is told to stop. Fails with `CannotRun` if the cluster does
+ * not exist, or refuses the node.
+ */
+export const runMember = (
+  layer: NodeLayer,
+  strategy: NamedStrategy,
+  server: Address,
+  { challenge, cluster, dataDir, durability, http, node, nodes, replicas, login }: MemberInput
+) => {
+  const membership: NatsNode.Membership = {
+    cluster: Option.getOrElse(cluster, () => NatsFlags.usualCluster),
+    candidate: {
+      challenge: challenge.id,
+      strategy: strategy.name,
+      build: Version.unique,
+      size: Option.getOrUndefined(nodes),
+      replicas: Option.getOrUndefined(replicas)
+    },
+    node: Option.getOrUndefined(node)
+  }
+  return Effect.gen(function* () {
+    yield* Cluster.checkReplicas(membership.candidate.replicas ?? 1)
+    // Before the node takes the name of a process that works.
+    if (Option.isSome(dataDir) && Option.isSome(node)) {
+      yield* DataDirectory.check(dataDir.value, node.value)
+    }
+    return yield* NatsNode.run(layer, membership, {
+      prepare: Effect.fnUntraced(function* (node) {
+        if (Option.isSome(dataDir)) {
+          const created = yield* Cluster.createdAt(membership.cluster)
+          const isNew = yield* Effect.mapError(DataDirectory.claim(dataDir.value, node, created), CannotRun.because)
+          if (Option.contains(durability, "synced") && usesDurability(strategy)) {
+            yield* warnIfMoved(membership.cluster, node, dataDir.value, isNew)
+          }
+        }
+      }),
+      wrap: Effect.fnUntraced(function* (transport, { isPredecessorGone, node }) {
+        if (Option.isNone(http)) {
+          return transport
+        }
+        const { serveNode } = yield* Effect.promise(() => import("../http/serveNode.ts"))
+        const served = serveNode(http.value, challenge, node, transport)
+        return yield* isPredecessorGone
+          ? served
+          : Effect.catch(served, ({ text }) =>
+              Effect.andThen(
+                Effect.logWarning(`${node} waits for its port, which its previous process may have: ${text}`),
+                Effect.retry(served, Schedule.spaced("1 second"))
+              )
+            )
+      })
+    })
+  }).pipe(NatsFlags.connected(server, login), Effect.raceFirst(Parent.gone))
+}
+
+/**
+ * Logs a warning if a node starts in a new folder though it has stored data before: in another folder, or on a disk
+ * that is not mounted. A test gives a node a folder inside its usual one for a while, which is no move.
+ */
+const warnIfMoved = Effect.fnUntraced(function* (
+  cluster: Cluster.ClusterName,
+  node: NodeId,
+  dataDir: string,
+  isNew: boolean
+) {
+  const folder = `${Os.hostname()}:${(yield* Path.Path).resolve(dataDir)}`
+  const folders = yield* Bucket.open(Cluster.bucket(cluster, "record"), Schema.String)
+  const key = `folder/${node}`
+  const usual = Option.map(yield* folders.read(key), ({ value }) => value)
+  if (Option.exists(usual, (parent) => folder.startsWith(`${parent}/`))) {
+    return
+  }
+  if (isNew && Option.isSome(usual)) {
+    yield* Effect.logWarning(
+      `${node} starts without the data that it had in ${usual.value}: what only ${node} had acknowledged is missing. ` +
+        `To have it back, start ${node} with that --data-dir, or with a copy of it`
+    )
+  }
+  yield* folders.write(key, folder)
+})

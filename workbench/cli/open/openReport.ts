@@ -1,0 +1,40 @@
+/** Opens the report page of a stored run in the browser of this machine. */
+import { Effect, FileSystem, Option } from "effect"
+import * as HistoryFile from "../../engine/history/HistoryFile.ts"
+import { CannotRun, cannotRun, orMissing } from "../../runner/CannotRun.ts"
+import * as Drawings from "../../pages/report/Drawings.ts"
+import { fileName } from "../../pages/report/PageData.ts"
+import * as StoredRuns from "../serve/StoredRuns.ts"
+import { showPage } from "./showPage.ts"
+import type { Input } from "../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** Makes the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
+export const openReport = Effect.fn("openReport")(function* ({ run }: Input<typeof parameters>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const folder = yield* fileSystem.realPath(run).pipe(Effect.mapError(orMissing(`${run}: there is no such run`)))
+  const page = `${folder}/${fileName}`
+  if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
+    const made = yield* Effect.mapError(StoredRuns.page(folder, run), CannotRun.because)
+    if (Option.isNone(made)) {
+      return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
+    }
+    yield* Effect.mapError(fileSystem.writeFileString(page, made.value), CannotRun.because)
+  }
+  yield* drawn(folder)
+  yield* showPage(page)
+})
+
+/**
+ * Makes the drawings of a valid run, which are not made with the run. Errors are ignored, as the page works without.
+ */
+const drawn = Effect.fnUntraced(
+  function* (folder: string) {
+    const fileSystem = yield* FileSystem.FileSystem
+    if (!(yield* fileSystem.exists(`${folder}/${Drawings.latencyFile}`))) {
+      const report = yield* Effect.fromOption(yield* StoredRuns.load(folder))
+      yield* Drawings.write(folder, report, yield* HistoryFile.load(`${folder}/history.jsonl`))
+    }
+  },
+  (effect) => Effect.ignore(effect)
+)

@@ -1,0 +1,45 @@
+/** Output options of a run: where it is stored, whether it is kept, and what is logged. */
+import { Console, Effect, FileSystem, Schema } from "effect"
+import { cannotRun } from "../../runner/CannotRun.ts"
+import * as Files from "../../../src/services/Files.ts"
+
+/**
+ * - `directory`: the folder in which runs are stored.
+ * - `keep`: which runs stay there.
+ * - `shrink`: whether to search for the smallest run that fails in the same way.
+ * - `logStderr`, `logNetSend`, `logNetRecv`: whether to print the logs of nodes, and messages, on stderr.
+ * - `reached`: whether to report the states that nodes reached, for a guided search.
+ * - `otlp`: the collector that gets the messages as a trace, if any.
+ */
+export const Output = Schema.Struct({
+  directory: Schema.String,
+  keep: Schema.Literals(["all", "invalid"]),
+  shrink: Schema.Boolean,
+  logStderr: Schema.optionalKey(Schema.Boolean),
+  logNetSend: Schema.optionalKey(Schema.Boolean),
+  logNetRecv: Schema.optionalKey(Schema.Boolean),
+  reached: Schema.optionalKey(Schema.Boolean),
+  otlp: Schema.optionalKey(Schema.String)
+})
+export interface Output extends Schema.Schema.Type<typeof Output> {}
+
+/** Prints remarks on a command line, such as on flags without effect. */
+export const remark = (texts: ReadonlyArray<string>): Effect.Effect<void> =>
+  Effect.forEach(texts, (text) => Console.error(`glomers: ${text}`), { discard: true })
+
+/**
+ * Creates the folder of `--out` if necessary. Fails with `CannotRun` if it is not writable, before a run whose results
+ * would be lost.
+ */
+export const prepareFolder = Effect.fn("Output.prepareFolder")(
+  function* (folder: string) {
+    const fileSystem = yield* FileSystem.FileSystem
+    yield* Files.makeFolders(folder)
+    yield* fileSystem.makeTempDirectoryScoped({ directory: folder })
+  },
+  Effect.scoped,
+  (effect, folder) =>
+    Effect.mapError(effect, (error) =>
+      cannotRun(`--out: nothing can be written to ${folder}: ${Files.describe(error)}`)
+    )
+)

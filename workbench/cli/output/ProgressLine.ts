@@ -1,0 +1,58 @@
+/** Shows the progress of a command while it runs. */
+import { Clock, Console, Effect, Stdio, Stream, SubscriptionRef, Terminal } from "effect"
+import { sizeInWords } from "../../runner/TestReport.ts"
+import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
+
+/** The initial value of a progress, and its description. */
+export interface Shown<in out P> {
+  readonly initial: P
+  readonly describe: (progress: P) => string
+}
+
+export const ofTest: Shown<Progress> = {
+  initial: notStarted,
+  describe: ({ messages, operations, seconds, smallest }) =>
+    smallest === undefined
+      ? `${seconds.toFixed(1)} s, ${operations} operations, ${messages} messages`
+      : `not valid, also with ${sizeInWords(smallest)} (${smallest.tried} tried)`
+}
+
+/**
+ * Runs a test and shows the progress that it sets, unless `isSilent`. On a terminal this is a single line that is
+ * rewritten; elsewhere a new line is printed every five seconds.
+ */
+export const showing = Effect.fnUntraced(function* <P, A, E, R>(
+  title: string,
+  { describe, initial }: Shown<P>,
+  test: (progress: SubscriptionRef.SubscriptionRef<P>) => Effect.Effect<A, E, R>,
+  isSilent = false
+) {
+  const progress = yield* SubscriptionRef.make(initial)
+  if (isSilent) {
+    return yield* test(progress)
+  }
+  const terminal = yield* Terminal.Terminal
+  const isLive = yield* (yield* Stdio.Stdio).stdoutIsTerminal
+  const intervalMillis = isLive ? 100 : 5000
+  let nextMillis = (yield* Clock.currentTimeMillis) + intervalMillis
+  const show = Effect.fnUntraced(function* (now: P) {
+    const nowMillis = yield* Clock.currentTimeMillis
+    if (nowMillis >= nextMillis) {
+      nextMillis = nowMillis + intervalMillis
+      const text = `${title}: ${describe(now)}`
+      yield* isLive ? Effect.ignore(terminal.display(`${lineStart}${text}`)) : Console.log(text)
+    }
+  })
+  const shown = Stream.runForEach(SubscriptionRef.changes(progress), show)
+  return yield* Effect.raceFirst(test(progress), Effect.andThen(shown, Effect.never)).pipe(Effect.ensuring(clear))
+})
+
+/** Erases the progress line before permanent output. */
+export const clear = Effect.gen(function* () {
+  const stdio = yield* Stdio.Stdio
+  const terminal = yield* Terminal.Terminal
+  yield* (yield* stdio.stdoutIsTerminal) ? Effect.ignore(terminal.display(lineStart)) : Effect.void
+})
+
+/** Moves the cursor to the beginning of the line and erases it. */
+const lineStart = "\r\u001B[2K"

@@ -1,0 +1,91 @@
+/** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
+import { Clock, Console, Effect, FileSystem, Option, Path, SubscriptionRef } from "effect"
+import { fileName } from "../../pages/report/PageData.ts"
+import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import * as ReportTable from "../../runner/ReportTable.ts"
+import { failureOf } from "../../runner/tryFuture.ts"
+import * as TurningPoint from "../../runner/TurningPoint.ts"
+import * as HistoryFile from "../../engine/history/HistoryFile.ts"
+import * as StoredRun from "../check/StoredRun.ts"
+import * as ProgressLine from "../output/ProgressLine.ts"
+import * as Replay from "../replay/replayRun.ts"
+import * as StoredRuns from "../serve/StoredRuns.ts"
+import * as ThreadPool from "../thread/ThreadPool.ts"
+import type { Input } from "../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** Most searches end after so many futures. */
+const usual = 60
+
+/** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
+export const pinpointRun = Effect.fn("pinpointRun")(function* ({ json, run: name }: Input<typeof parameters>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(name), (): ReadonlyArray<string> => [])
+  if (names.includes("jepsen.log") || names.includes("results.edn")) {
+    return yield* cannotRun(`${name} is a run of Maelstrom, which has no seed to repeat it`)
+  }
+  const stored = yield* Replay.read(name)
+  const { file, plan, report } = stored
+  const failure = failureOf(report)
+  if (failure === undefined) {
+    yield* json ? Console.log("null") : Effect.void
+    return yield* Console.error(
+      `glomers: ${name} has no anomaly (${ReportTable.title(report)}), so there is nothing to find`
+    )
+  }
+  if (plan.nodes.kind === "process" || plan.nodes.kind === "cluster") {
+    return yield* cannotRun(
+      `${file} is of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, and no such run repeats exactly; --simulated runs many programs in simulated time`
+    )
+  }
+  const [change] = (yield* Replay.sinceThen(stored)).changes
+  if (change !== undefined) {
+    return yield* cannotRun(`${change}: run the test again`)
+  }
+
+  const folder = path.dirname(file)
+  const history = yield* Effect.mapError(HistoryFile.load(path.join(folder, "history.jsonl")), CannotRun.because)
+  const journal = Option.getOrElse(yield* StoredRun.messages(folder, history), () => [])
+  const { future, size: concurrency } = yield* ThreadPool.makeFor(Number.POSITIVE_INFINITY)
+  const { fails, originNanos } = yield* future(plan, failure)
+  if (!fails) {
+    return yield* cannotRun(`${name} does not fail in this way again: its program may have changed`)
+  }
+
+  const beganMillis = yield* Clock.currentTimeMillis
+  const print = (point: TurningPoint.TurningPoint) =>
+    Console.log(json ? JSON.stringify(point) : TurningPoint.lines(point, report.smallest?.steps).join("\n"))
+  let tried = 0
+  let soFar: TurningPoint.TurningPoint | undefined
+  const search = (progress: SubscriptionRef.SubscriptionRef<string>) =>
+    TurningPoint.find(
+      failure,
+      // Stored messages have the time of the history.
+      { ...plan.options, history, journal, originNanos: 0 },
+      ({ fromNanos, seed }) =>
+        Effect.map(future(plan, failure, { fromNanos: fromNanos + originNanos, seed }), ({ fails }) => {
+          tried += 1
+          return fails
+        }),
+      {
+        concurrency,
+        onFound: Effect.fnUntraced(function* (point) {
+          soFar = point
+          const secondsEach = ((yield* Clock.currentTimeMillis) - beganMillis) / 1000 / tried
+          const left = Math.ceil(Math.max(usual - tried, 1) * secondsEach)
+          yield* SubscriptionRef.set(progress, `${tried} futures tried, about ${left} s left`)
+        })
+      }
+    )
+  const shown = { initial: "", describe: (text: string) => text }
+  const point = yield* ProgressLine.showing(`${name}, ${failure.name}`, shown, search, json).pipe(
+    Effect.onInterrupt(() =>
+      soFar === undefined ? Effect.void : Effect.andThen(Console.error("glomers: interrupted, so far:"), print(soFar))
+    )
+  )
+  yield* print(point)
+  yield* fileSystem.writeFileString(path.join(folder, TurningPoint.fileName), TurningPoint.encode(point))
+  const page = yield* StoredRuns.page(folder, name)
+  yield* Option.isSome(page) ? fileSystem.writeFileString(path.join(folder, fileName), page.value) : Effect.void
+}, Effect.scoped)

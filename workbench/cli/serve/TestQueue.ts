@@ -1,0 +1,185 @@
+/**
+ * The tests that pages start. They run one after another, each on its own thread, so that the server stays responsive.
+ */
+import {
+  Cause,
+  Duration,
+  Effect,
+  Exit,
+  FiberMap,
+  Path,
+  Record,
+  Schema,
+  Semaphore,
+  Stream,
+  SubscriptionRef
+} from "effect"
+import * as Sse from "effect/encoding/Sse"
+import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import type { LiveTest } from "../../pages/runs/Api.ts"
+import { subject, type TestPlan } from "../../runner/TestPlan.ts"
+import * as TestReport from "../../runner/TestReport.ts"
+import { RunFailed, verdict } from "../../runner/TestReport.ts"
+import { quoted } from "../../runner/Text.ts"
+import { notStarted } from "../../engine/run/TestProgram.ts"
+import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import * as ThreadPool from "../thread/ThreadPool.ts"
+import { load } from "./StoredRuns.ts"
+import { Refusal, Store } from "./Store.ts"
+import { fromArguments, type Scenario } from "../../runner/Scenario.ts"
+import { plansOf } from "../../runner/ScenarioPlan.ts"
+import { ignoredFlags, nameOf } from "../../runner/TestFlags.ts"
+import { explicit } from "../process/Arguments.ts"
+
+/** Runs tests as `glomers test` does, and stores the results in the served store. */
+const makeQueue = Effect.gen(function* () {
+  const { name: directory } = yield* Store
+  const path = yield* Path.Path
+  const tests = yield* SubscriptionRef.make<ReadonlyArray<LiveTest>>([])
+  const fibers = yield* FiberMap.make<number>()
+  const turn = yield* Semaphore.make(1)
+  let last = 0
+
+  const change = (id: number, changes: Partial<LiveTest>) =>
+    SubscriptionRef.update(tests, (all) => all.map((test) => (test.id === id ? { ...test, ...changes } : test)))
+
+  const run = Effect.fnUntraced(function* (id: number, plan: TestPlan) {
+    yield* change(id, { state: "running" })
+    const progress = yield* SubscriptionRef.make(notStarted)
+    yield* SubscriptionRef.changes(progress).pipe(
+      Stream.throttle({ cost: () => 1, units: 1, duration: "100 millis", strategy: "enforce" }),
+      Stream.runForEach((now) => change(id, { progress: now })),
+      Effect.forkScoped
+    )
+    const thread = yield* ThreadPool.make(1)
+    return yield* thread.run(plan, { directory, keep: "all", shrink: true }, progress)
+  }, Effect.scoped)
+
+  const ending = (exit: Exit.Exit<TestReport.TestReport, unknown>): Partial<LiveTest> => {
+    if (Exit.isSuccess(exit)) {
+      const { stored = directory } = exit.value
+      const folder = path.relative(directory, stored).replaceAll(path.sep, "/")
+      return { state: "ended", run: { path: folder, verdict: verdict(exit.value) } }
+    }
+    if (Cause.hasInterruptsOnly(exit.cause)) {
+      return { state: "cancelled" }
+    }
+    const error = Cause.squash(exit.cause)
+    const problem = error instanceof RunFailed ? [error.message, ...error.logLines].join("\n") : String(error)
+    return { state: "failed", problem }
+  }
+
+  return {
+    /** Appends a test. `command` is its command line, for display. */
+    add: Effect.fn("TestQueue.add")(function* (plan: TestPlan, command: string) {
+      const id = ++last
+      const title = [subject(plan), ...("bin" in plan.nodes ? [plan.nodes.bin] : [plan.nodes.strategy])]
+      const test: LiveTest = {
+        id,
+        title: [...title, `seed ${plan.seed}`].join(", "),
+        command,
+        state: "waiting",
+        progress: notStarted,
+        timeLimit: Duration.toSeconds(plan.options.timeLimit)
+      }
+      yield* SubscriptionRef.update(tests, (all) => [...all, test])
+      yield* turn
+        .withPermits(1)(run(id, plan))
+        .pipe(
+          Effect.onExit((exit) => change(id, ending(exit))),
+          FiberMap.run(fibers, id)
+        )
+      return test
+    }),
+    /** Stops a running or waiting test. Removes a test that has ended. */
+    cancel: Effect.fn("TestQueue.cancel")(function* (id: number) {
+      const test = SubscriptionRef.getUnsafe(tests).find((test) => test.id === id)
+      yield* test?.state === "waiting" || test?.state === "running"
+        ? FiberMap.remove(fibers, id)
+        : SubscriptionRef.update(tests, (all) => all.filter((other) => other !== test))
+    }),
+    /** The current tests, and again after each change. */
+    tests: SubscriptionRef.changes(tests)
+  }
+})
+
+/** A test to run: the arguments of `glomers test`, and optionally the stored run whose program to use. */
+const NewTest = Schema.Struct({ arguments: Schema.Array(Schema.String), programOf: Schema.optionalKey(Schema.String) })
+
+/** The scenario of a page's arguments, which are those of `glomers test`. Flags of its output have no effect here. */
+export const scenarioOf = (args: ReadonlyArray<string>): Scenario => {
+  const { challenge, flags } = fromArguments(explicit(args).map((word) => word.replace(/^-w(?==|$)/, "--workload")))
+  return { challenge, flags: Record.filter(flags, (_, name) => !ofOutput.has(name)) }
+}
+
+const ofOutput = new Set(
+  ["json", "out", "otlp", "watch", "logStderr", "logNetSend", "logNetRecv", ...Object.keys(ignoredFlags)].map(nameOf)
+)
+
+/**
+ * `/api/tests`: POST adds a test, GET streams events with all tests, and DELETE `/api/tests/<id>` stops a test.
+ * Programs are started only if the server `isLocal`, so that other machines cannot run them.
+ */
+export const api = (isLocal: boolean) =>
+  HttpRouter.use(
+    Effect.fnUntraced(function* (router) {
+      const queue = yield* makeQueue
+      const { locate } = yield* Store
+
+      const programOf = Effect.fnUntraced(function* (run: string) {
+        if (!isLocal) {
+          return yield* new Refusal({
+            status: 403,
+            text: "Programs can be started only if the server is not reachable from other machines."
+          })
+        }
+        const report = yield* Effect.flatMap(locate(run), load)
+        const nodes = report._tag === "Some" ? TestReport.planOf(report.value)?.nodes : undefined
+        return nodes !== undefined && "bin" in nodes
+          ? yield* ProgramFlags.nodesOf(nodes.bin, nodes.args, nodes.kind === "guest")
+          : yield* Refusal.notFound(`program of ${run}`)
+      })
+
+      const add = Effect.gen(function* () {
+        const asked = yield* HttpServerRequest.schemaBodyJson(NewTest)
+        const program = asked.programOf === undefined ? undefined : yield* programOf(asked.programOf)
+        const plans = yield* plansOf(scenarioOf(asked.arguments), program)
+        const behind =
+          program === undefined
+            ? []
+            : [...ProgramFlags.flagsOf(program), ...(program.args.length === 0 ? [] : ["--", ...program.args])]
+        const command = `glomers ${quoted(["test", ...asked.arguments, ...behind])}`
+        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(plans, (plan) => queue.add(plan, command)))
+      }).pipe(
+        Effect.catchTag("CannotRun", ({ text }) => Refusal.invalid(text)),
+        Effect.catchTag(["SchemaError", "HttpServerError"], ({ message }) => Refusal.invalid(message))
+      )
+
+      const cancel = Effect.gen(function* () {
+        const { id } = yield* HttpRouter.schemaPathParams(Schema.Struct({ id: Schema.NumberFromString }))
+        yield* queue.cancel(id)
+        return HttpServerResponse.empty()
+      })
+
+      const events = queue.tests.pipe(
+        Stream.map((tests): Sse.Event => ({
+          _tag: "Event",
+          event: "tests",
+          id: undefined,
+          data: JSON.stringify(tests)
+        })),
+        Stream.pipeThroughChannel(Sse.encode()),
+        Stream.encodeText
+      )
+      yield* router.add("POST", "/api/tests", add)
+      yield* router.add("DELETE", "/api/tests/:id", cancel)
+      yield* router.add(
+        "GET",
+        "/api/tests",
+        HttpServerResponse.stream(events, {
+          contentType: "text/event-stream",
+          headers: { "Cache-Control": "no-store" }
+        })
+      )
+    })
+  )

@@ -1,0 +1,396 @@
+/**
+ * History files: one entry a line, ours in JSON and Jepsen's in EDN. They are compressed if the name ends in `.gz` or
+ * `.zst`.
+ */
+import { Effect, FileSystem, PlatformError, Predicate, Record, Result, Schema, Stream } from "effect"
+import { printable, truncate } from "../../../src/protocol/Text.ts"
+import * as Files from "../../../src/services/Files.ts"
+import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../collections/GrowingList.ts"
+import { parseExact } from "../json/Edn.ts"
+import * as Edn from "../json/Edn.ts"
+import { isDeep, isExactNumber, maxDepth, parse } from "../json/ExactNumber.ts"
+import { type History, Operation } from "./History.ts"
+import { type Line, Lines, LongLines, type Pieces, type SourceOf, type Take } from "./LineFile.ts"
+import * as LineFile from "./LineFile.ts"
+
+/**
+ * A history that cannot be loaded or saved.
+ *
+ * - `file`: the path as it was given.
+ * - `line`: the wrong line, from 1. Absent if the problem concerns the whole file.
+ * - `problem`: what is wrong, for people.
+ */
+export class HistoryError extends Schema.TaggedError<HistoryError>()("HistoryError", {
+  file: Schema.String,
+  line: Schema.optionalKey(Schema.Int),
+  problem: Schema.String
+}) {
+  override get message(): string {
+    return `${this.file}${this.line === undefined ? "" : `:${this.line}`}: ${this.problem}`
+  }
+}
+
+/**
+ * Reads a history of ours (`.jsonl`, `.jsonl.gz`, `.jsonl.zst`) or of Jepsen (`.edn`).
+ *
+ * Every entry is checked against the `Operation` schema, and its index against its position, counted from 0 or 1.
+ * Entries without an index or a time get their position instead, and those without a function `onlyFunction`. Numbers
+ * that JavaScript would confuse are kept exact, see `ExactNumber.ts`. With `isExcerpt`, entries may be left out, and
+ * the others are counted anew.
+ */
+export const load = Effect.fn("HistoryFile.load")(
+  function* (
+    file: string,
+    options: { readonly onlyFunction?: string | undefined; readonly isExcerpt?: boolean } = {}
+  ): Effect.fn.Return<History, HistoryError, FileSystem.FileSystem> {
+    const lines = new Lines()
+    const reader = new HistoryReader(options)
+    const toUtf8 = utf8Converter()
+    yield* Stream.runForEach(Stream.mapError(LineFile.read(file), problemOf(file)), (bytes) => {
+      for (const text of lines.next(toUtf8(bytes))) {
+        const misfit = reader.read(text)
+        if (misfit !== undefined) {
+          return Effect.fail(new HistoryError({ file, ...misfit }))
+        }
+      }
+      return Effect.yieldNow
+    })
+    const misfit = reader.read(lines.last())
+    const history = misfit === undefined ? reader.end() : Result.fail(misfit)
+    return yield* Effect.fromResult(history).pipe(Effect.mapError((wrong) => new HistoryError({ file, ...wrong })))
+  },
+  // A line or list can exceed the maximum string length, or be nested too deeply.
+  (effect, file, _options?: object) => Effect.catchDefect(effect, (defect) => Effect.fail(problemOf(file)(defect)))
+)
+
+/** Converts the pieces of a file from UTF-16, as PowerShell writes it, if the first piece begins like that. */
+const utf8Converter = (): ((piece: Uint8Array) => Uint8Array) => {
+  let decoder = new TextDecoder()
+  let isFirst = true
+  return (piece) => {
+    if (isFirst) {
+      decoder = new TextDecoder(encodingOf(piece))
+      isFirst = false
+    }
+    return decoder.encoding === "utf-8" ? piece : new TextEncoder().encode(decoder.decode(piece, { stream: true }))
+  }
+}
+
+/** The encoding of a text that begins with a byte-order mark or an ASCII character, as every history does. */
+export const encodingOf = ([first, second]: Uint8Array): string => {
+  if ((first === 0xff && second === 0xfe) || second === 0) {
+    return "utf-16le"
+  }
+  return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8"
+}
+
+/** Writes a history to a `.jsonl`, `.jsonl.gz` or `.jsonl.zst` file, and replaces an existing file. */
+export const save = Effect.fn("HistoryFile.save")(
+  (file: string, history: History): Effect.Effect<void, unknown, FileSystem.FileSystem> =>
+    LineFile.write(file, history, line),
+  // An entry can exceed the maximum string length.
+  (effect, file) => Effect.mapError(Effect.catchDefect(effect, Effect.fail), problemOf(file))
+)
+
+/** An entry as a line. */
+const line = (operation: Operation): Pieces => {
+  const prefix = prefixOf(operation)
+  return prefix === undefined ? [JSON.stringify(operation)] : new ListText(operation, "value", prefix).pieces
+}
+
+const problemOf =
+  (file: string) =>
+  (cause: unknown): HistoryError =>
+    new HistoryError({ file, problem: messageOf(cause) })
+
+const messageOf = (cause: unknown): string =>
+  Files.wordsOf(cause instanceof PlatformError.PlatformError ? cause.reason.cause : cause) ??
+  (cause instanceof Error ? cause.message : String(cause))
+
+/** What is wrong with a text that is not a history. `line` is absent if the problem is in no certain line. */
+export interface Misfit {
+  readonly line?: number
+  readonly problem: string
+}
+
+/**
+ * Reads a history line by line. Each line is an entry, in JSON or in EDN. Alternatively the whole text is one list of
+ * entries, which is what tools around Elle accept.
+ */
+class HistoryReader {
+  readonly #options: NonNullable<Parameters<typeof load>[1]>
+  readonly #history: Array<Operation> = []
+  /** The index of the first entry. Elle's examples count from 1. */
+  #first = 0
+  #line = 0
+  /** The value of each process's last invocation. */
+  readonly #asked = new Map<Operation["process"], unknown>()
+  /** The last read of each key. */
+  readonly #questions = new Map<unknown, unknown>()
+  /** The last list that each process read. */
+  readonly #lists = new GrowingLists<Operation["process"]>()
+  readonly #longLines = new LongLines(processOfValue)
+  /** The lines of a list. */
+  #list: { readonly from: number; text: string } | undefined
+
+  constructor(options: NonNullable<Parameters<typeof load>[1]>) {
+    this.#options = options
+  }
+
+  /** Reads a line, and returns what is wrong with it, if anything. */
+  read(line: Line): Misfit | undefined {
+    this.#line++
+    const taken = this.#longLines.read(line, this.#take)
+    return Result.isFailure(taken) ? { line: this.#line, problem: taken.failure } : undefined
+  }
+
+  readonly #take: Take<string> = (text, repeated) => {
+    if (this.#list !== undefined) {
+      this.#list.text += `\n${text}`
+    } else if (/^\s*;/.test(text)) {
+      // A comment in EDN.
+      return nothing
+    } else if (this.#history.length === 0 && /^\s*[[(]/.test(text)) {
+      this.#list = { from: this.#line, text }
+    } else if (text.trim() !== "") {
+      const entry = parseText(
+        text,
+        "an entry of a history, as EDN of Jepsen",
+        "an entry of a history, as a JSON object on one line"
+      )
+      return Result.flatMap(
+        Result.mapError(entry, ({ problem }) => problem),
+        (entry) => this.#add(entry, repeated)
+      )
+    }
+    return nothing
+  }
+
+  /** Returns the history after the last line. */
+  end(): Result.Result<History, Misfit> {
+    if (this.#list !== undefined) {
+      const { from, text } = this.#list
+      const list = parseText(text, "a list of entries in EDN", "a list of entries in JSON")
+      if (Result.isFailure(list)) {
+        const { line, problem } = list.failure
+        return Result.fail({ problem, ...(line !== undefined && { line: from + line - 1 }) })
+      }
+      for (const entry of list.success as ReadonlyArray<unknown>) {
+        const added = this.#add(entry)
+        if (Result.isFailure(added)) {
+          return Result.fail({ problem: `entry ${this.#history.length + 1}: ${added.failure}` })
+        }
+      }
+    }
+    return Result.succeed(this.#history)
+  }
+
+  /**
+   * Adds an entry, or returns why it is not valid. If `repeated` is given, its elements precede those in the entry's
+   * value.
+   */
+  #add(entry: unknown, repeated?: Prefix): ReturnType<Take<string>> {
+    const place = this.#history.length
+    if (place === 0) {
+      this.#first = Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
+    }
+    const operation = completed(entry, place, this.#first, this.#options.onlyFunction)
+    if (!isOperation(operation)) {
+      return Result.fail(`expected an entry of a history: ${problemWith(operation)}`)
+    }
+    if (operation.index !== place + this.#first && this.#options.isExcerpt !== true) {
+      const cause = place === 0 ? ": the beginning of the history is missing" : ""
+      return Result.fail(`index ${operation.index} where ${place + this.#first} is next${cause}`)
+    }
+    if (operation.type === "invoke") {
+      shareQuestions(operation.value, this.#questions)
+      this.#asked.set(operation.process, operation.value)
+    } else {
+      shareParts(operation.value, this.#asked.get(operation.process))
+    }
+    const next = operation.index === place ? operation : { ...operation, index: place }
+    const list = Array.isArray(next.value) ? next.value : undefined
+    const prefix = list && (repeated === undefined ? this.#lists.take(next.process, list) : repeated.with(list))
+    if (repeated !== undefined && prefix === undefined) {
+      return Result.fail("a list that does not go on as it began")
+    }
+    this.#history.push(prefix === undefined ? next : withPrefix(next, prefix))
+    return prefix === undefined ? nothing : Result.succeed(prefix)
+  }
+}
+
+const nothing = Result.succeed(undefined)
+
+/** The process whose list a line has as its value. */
+const processOfValue: SourceOf = (before, after) =>
+  /^\{[^[{]*"value":\[$/.test(before) ? /"process":(\d+)/.exec(before + after)?.[1] : undefined
+
+/** Most of a reply repeats its request, and a history has millions of both. Equal lists are stored once. */
+const shareParts = (reply: unknown, request: unknown): void => {
+  if (Array.isArray(reply) && Array.isArray(request)) {
+    for (const [index, part] of request.entries()) {
+      if (isSameList(reply[index], part)) {
+        reply[index] = part
+      }
+    }
+  }
+}
+
+/**
+ * Millions of transactions ask for a few thousand keys. The reads in their requests, which end in null, are stored once
+ * for each key.
+ */
+const shareQuestions = (request: unknown, known: Map<unknown, unknown>): void => {
+  if (Array.isArray(request)) {
+    for (let index = 0; index < request.length; index++) {
+      const part: unknown = request[index]
+      if (Array.isArray(part) && part.length === 3 && part[2] === null) {
+        const same = known.get(part[1])
+        if (isSameList(same, part)) {
+          request[index] = same
+        } else {
+          known.set(part[1], part)
+        }
+      }
+    }
+  }
+}
+
+const isSameList = (one: unknown, other: unknown): boolean =>
+  Array.isArray(one) &&
+  Array.isArray(other) &&
+  one.length === other.length &&
+  one.every((item, index) => item === other[index])
+
+const parseText = (text: string, expectedEdn: string, expectedJson: string): Result.Result<unknown, Misfit> => {
+  const edn = isEdn(text)
+  const expected = `expected ${edn ? expectedEdn : expectedJson}`
+  if (isDeep(text)) {
+    return Result.fail({ problem: `${expected}, got one that is nested more than ${maxDepth} levels deep` })
+  }
+  return Result.try({
+    try: () => (edn ? parseEdn(text) : parse(text)),
+    catch: () => (edn ? { problem: `${expected}, got ${excerpt(text)}` } : flawIn(text, expected))
+  })
+}
+
+const excerpt = (text: string): string => truncate(text.replaceAll(/\p{C}/gu, "?"), shown)
+
+/** Finds the first word that JSON does not have, or a comma too many or too few. The line is counted from 1. */
+const flawIn = (text: string, expected: string): Misfit => {
+  let at = 0
+  for (const [word] of text.matchAll(jsonWords)) {
+    at += word.length
+  }
+  if (at === text.length) {
+    const isEntry = /^\s*\{.*\}\s*,\s*$/.test(text)
+    return { problem: isEntry ? "expected no comma after the entry" : `${expected}, got ${excerpt(text)}` }
+  }
+  const before = text.slice(0, at).split("\n")
+  const [, mark, next] = /^([,\]}])\s*(.)/.exec(text.slice(at)) ?? []
+  const [rest = ""] = text.slice(at - Math.min(before.at(-1)!.length, shownBefore)).split("\n")
+  return {
+    line: before.length,
+    problem:
+      mark === undefined
+        ? `${expected}, got ${excerpt(rest)}`
+        : mark === ","
+          ? `expected no comma before ${next}`
+          : `expected a comma between ${mark} and ${next}`
+  }
+}
+
+const jsonWords = /\s+|"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*|true|false|null|[[{:]|[\]}](?!\s*[[{"])|,(?!\s*[\]}])/gy
+
+/** The number of characters to show before a wrong word. */
+const shownBefore = 20
+
+/** The number of characters to show of an invalid entry. */
+const shown = 80
+
+/**
+ * Adds the fields that old and handwritten histories leave out. Elle's examples have no functions, since all operations
+ * are transactions. Some tools write integers as `0.0`.
+ */
+const completed = (entry: unknown, place: number, first: number, onlyFunction: string | undefined): unknown => {
+  if (!Predicate.isObject(entry)) {
+    return entry
+  }
+  const { index, process, time }: { readonly [key: string]: unknown } = entry
+  const whole =
+    isExactNumber(index) || isExactNumber(process) || isExactNumber(time)
+      ? { index: integer(index), process: integer(process), time: integer(time) }
+      : undefined
+  const isWhole = "index" in entry && "time" in entry && "value" in entry && "f" in entry
+  return isWhole && whole === undefined
+    ? entry
+    : {
+        index: place + first,
+        time: place,
+        value: null,
+        ...(onlyFunction !== undefined && { f: onlyFunction }),
+        ...entry,
+        ...(whole && Record.filter(whole, Predicate.isNotUndefined))
+      }
+}
+
+/** The integer that a number like `3.0` stands for. */
+const integer = (value: unknown): unknown =>
+  isExactNumber(value) && Number.isSafeInteger(Number(value.rawJSON)) ? Number(value.rawJSON) : value
+
+const isOperation = Schema.is(Operation)
+
+const decodeOperation = Schema.decodeUnknownResult(Operation)
+
+const problemWith = (entry: unknown): string =>
+  Result.match(decodeOperation(entry), { onFailure: ({ message }) => message, onSuccess: () => "" })
+
+/**
+ * Whether a text begins with an entry in EDN rather than JSON: its keys are keywords, or a record name precedes it. The
+ * entry can be the first of a list.
+ */
+const isEdn = (text: string): boolean => /^\s*(?:\(|\[?\s*(?:#[\w.]+\s*)?\{\s*:)/.test(text)
+
+/**
+ * Parses an entry or a list of entries in EDN into our form. Keys lose their question mark, and of an exception only
+ * its existence is kept. Throws if the text is not a single EDN value.
+ */
+const parseEdn = (text: string): unknown => {
+  const value = parseExact(text)
+  return Array.isArray(value) ? value.map(inOurForm) : inOurForm(value)
+}
+
+const inOurForm = (entry: unknown): unknown =>
+  Predicate.isObject(entry)
+    ? Object.fromEntries(
+        Object.entries(entry).map(([key, value]) => [key.replace(/\?$/, ""), key === "exception" ? true : value])
+      )
+    : entry
+
+/**
+ * An entry as a line for people, with the columns of Jepsen's `history.txt`: process, type, f, value and error.
+ * Example: `0       :ok     :read   [1 2]`.
+ *
+ * If it `isShort`, a list that is stored only once for the whole run is replaced by its length: `(1234 values)`.
+ */
+export const textLine = (operation: Operation, isShort: boolean): string => {
+  const { error, f, process, type } = operation
+  const prefix = prefixOf(operation)
+  const value =
+    prefix === undefined
+      ? printable(Edn.print(operation.value))
+      : isShort
+        ? `(${prefix.length} values)`
+        : `[${prefix.toString(" ")}]`
+  const start = printable(`${Predicate.isString(process) ? `:${process}` : process}\t:${type}\t:${f}`)
+  return Predicate.isNullish(error) ? `${start}\t${value}` : `${start}\t${value}\t${printable(errorText(error))}`
+}
+
+/** An error on one line, as Clojure's `print` shows it: its name is a keyword, and the text has no quotes. */
+const errorText = (error: unknown): string => {
+  const [name, ...rest] = Array.isArray(error) ? error : [error]
+  const parts = [isKeyword(name) ? `:${name}` : Edn.text(name), ...rest.map(Edn.text)].join(" ")
+  return (Array.isArray(error) ? `[${parts}]` : parts).replaceAll(/\s+/g, " ")
+}
+
+const isKeyword = (value: unknown): value is string => Predicate.isString(value) && /^[a-z][a-z0-9-]*$/.test(value)

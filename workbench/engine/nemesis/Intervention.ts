@@ -1,0 +1,178 @@
+/**
+ * An intervention: a fault at a chosen time, or the fate of a chosen message.
+ *
+ * Results, links and the command line write it as `2.5 cut n0 n1`, `3 crash n2` or `lose n0 n1 4`.
+ */
+import { Effect, Option, Record, Schema, SchemaGetter, SchemaIssue, Struct } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+
+const ofLinks = ["cut", "drop", "heal"] as const
+
+/**
+ * Everything that can be done to a node, with its effect in the history, which explanations put behind "n1 was".
+ *
+ * - `part`: the part of the node that it affects. If two faults strike the same part, only the later one can be ended.
+ * - `fault`: the name of the fault that it begins or ends.
+ * - `undo`: the action that ends the fault, for an action that begins one.
+ */
+export const ofNodes = {
+  crash: { part: "process", fault: "crash", undo: "restart", effect: "crashed" },
+  restart: { part: "process", fault: "crash", effect: "restarted" },
+  "crash-for-good": { part: "process", fault: "crash", undo: "never", effect: "crashed" },
+  stop: { part: "process", fault: "crash", undo: "restart", effect: "stopped" },
+  pause: { part: "process", fault: "pause", undo: "resume", effect: "paused" },
+  resume: { part: "process", fault: "pause", effect: "resumed" },
+  "fail-disk": { part: "disk", fault: "disk", undo: "mend-disk", effect: "unable to write to disk" },
+  "hang-disk": { part: "disk", fault: "disk", undo: "mend-disk", effect: "waiting for disk writes in vain" },
+  "mend-disk": { part: "disk", fault: "disk", effect: "writing again" },
+  skew: { part: "clock", fault: "clock", undo: "correct", effect: "skewed" },
+  correct: { part: "clock", fault: "clock", effect: "corrected" }
+} as const
+
+export type NodeAction = keyof typeof ofNodes
+
+/**
+ * An action on nodes at `seconds` of the history's time:
+ *
+ * - `cut`: cuts the link between two nodes, or all links of one node.
+ * - `drop`: loses everything that the first node sends to the second, but not the opposite direction.
+ * - `heal`: restores the same links, or all cut links if no node is named.
+ * - `crash`, `restart`, `crash-for-good`, `pause`, `resume`: like the random faults, for one node.
+ * - `stop`: asks the node to end, as a deployment does. Processes crash.
+ * - `fail-disk`, `hang-disk`: writes to the node's disk fail, or do not return, until `mend-disk`.
+ * - `correct`: sets the node's clock right, see {@link Skew}.
+ */
+const Action = Schema.Struct({
+  what: Schema.Literals([...ofLinks, ...Record.keys(Struct.omit(ofNodes, ["skew"]))]),
+  seconds: Schema.Finite,
+  nodes: Schema.Array(NodeId)
+})
+export interface Action extends Schema.Schema.Type<typeof Action> {}
+
+/** Sets a node's clock ahead, and lets it run fast by so many parts per million. Both may be negative. */
+const Skew = Schema.Struct({
+  what: Schema.Literal("skew"),
+  seconds: Schema.Finite,
+  nodes: Schema.Tuple([NodeId]),
+  aheadMillis: Schema.Finite,
+  driftPpm: Schema.Finite
+})
+export interface Skew extends Schema.Schema.Type<typeof Skew> {}
+
+/**
+ * The fate of one message: the `nth` message from `src` to `dest`, from 1. So it stays the same one if messages on
+ * other links change.
+ *
+ * - `lose`: it does not arrive.
+ * - `delay`: it takes `millis`.
+ * - `repeat`: it arrives once more after `millis`.
+ */
+const OfMessage = Schema.Union([
+  Schema.Struct({ what: Schema.Literal("lose"), src: NodeId, dest: NodeId, nth: Schema.Int }),
+  Schema.Struct({
+    what: Schema.Literals(["delay", "repeat"]),
+    src: NodeId,
+    dest: NodeId,
+    nth: Schema.Int,
+    millis: Schema.Finite
+  })
+])
+export type OfMessage = typeof OfMessage.Type
+
+export const isOfMessage = (intervention: Intervention): intervention is OfMessage => !("seconds" in intervention)
+
+/** Whether an intervention begins a fault. Others end one. */
+export const isStrike = ({ what }: Intervention): boolean =>
+  what in ofNodes ? "undo" in ofNodes[what as NodeAction] : what !== "heal"
+
+const Parts = Schema.Union([Action, Skew, OfMessage])
+type Parts = typeof Parts.Type
+
+/** What the parser accepts, for error messages. */
+export const expected =
+  "interventions such as 2.5 cut n0 n1, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, lose n0 n1 4"
+
+const parse = (text: string): Option.Option<Parts> => {
+  const words = text.trim().split(/\s+/)
+  return words[0] === "lose" || words[0] === "delay" || words[0] === "repeat"
+    ? parseOfMessage(words[0], words.slice(1))
+    : parseAction(words)
+}
+
+const parseOfMessage = (what: OfMessage["what"], words: ReadonlyArray<string>): Option.Option<OfMessage> => {
+  const [src, dest, nth = "", millis = ""] = words
+  if (!/^[1-9]\d{0,8}$/.test(nth) || words.length !== (what === "lose" ? 3 : 4)) {
+    return Option.none()
+  }
+  const message = { src: NodeId.make(src!), dest: NodeId.make(dest!), nth: Number(nth) }
+  if (what === "lose") {
+    return Option.some({ what, ...message })
+  }
+  return isNumber(millis) ? Option.some({ what, ...message, millis: Number(millis) }) : Option.none()
+}
+
+const parseAction = ([time = "", what, ...names]: ReadonlyArray<string>): Option.Option<Action | Skew> => {
+  if (what === "skew") {
+    const [name, ahead = "", drift = "0"] = names
+    const isFit = isNumber(time) && names.length <= 3 && [ahead, drift].every((text) => isNumber(text.replace("-", "")))
+    return isFit
+      ? Option.some({
+          what,
+          seconds: Number(time),
+          nodes: [NodeId.make(name!)],
+          aheadMillis: Number(ahead),
+          driftPpm: Number(drift)
+        })
+      : Option.none()
+  }
+  const nodes = names.map((name) => NodeId.make(name))
+  return isNumber(time) && isAction(what) && (counts[what] ?? [1]).includes(nodes.length)
+    ? Option.some({ what, seconds: Number(time), nodes })
+    : Option.none()
+}
+
+const isNumber = (text: string): boolean => /^\d{1,9}(\.\d+)?$/.test(text)
+
+/** How many nodes the actions on links may name. All others name one. */
+const counts: { readonly [what: string]: ReadonlyArray<number> } = { cut: [1, 2], drop: [2], heal: [0, 1, 2] }
+
+const isAction = Schema.is(Action.fields.what)
+
+const print = (intervention: typeof Parts.Encoded): string => {
+  if ("seconds" in intervention) {
+    const { nodes, seconds, what } = intervention
+    const clock = what === "skew" ? [intervention.aheadMillis, intervention.driftPpm] : []
+    return [seconds, what, ...nodes, ...clock].join(" ")
+  }
+  const { dest, nth, src, what } = intervention
+  return [what, src, dest, nth, ...("millis" in intervention ? [intervention.millis] : [])].join(" ")
+}
+
+/** Its encoded form is its text. */
+export const Intervention = Schema.String.pipe(
+  Schema.decodeTo(Parts, {
+    decode: SchemaGetter.transformEffect((text: string, options) =>
+      Effect.fromOption(parse(text)).pipe(
+        Effect.mapError(() => new SchemaIssue.InvalidValue({ expected }, text, options))
+      )
+    ),
+    encode: SchemaGetter.transform(print)
+  })
+)
+export type Intervention = typeof Intervention.Type
+
+/** Reads interventions that are separated by commas. None if any of them is wrong. */
+export const parseAll = (text: string): Option.Option<ReadonlyArray<Intervention>> =>
+  Option.all(
+    text
+      .split(",")
+      .filter((part) => part.trim() !== "")
+      .map(parse)
+  )
+
+/** The inverse of {@link parseAll}. */
+export const printAll = (interventions: ReadonlyArray<Intervention>): string => interventions.map(print).join(", ")
+
+export const named = (interventions: ReadonlyArray<Intervention>): ReadonlyArray<NodeId> => [
+  ...new Set(interventions.flatMap((each) => ("nodes" in each ? each.nodes : [each.src, each.dest])))
+]

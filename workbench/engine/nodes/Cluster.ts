@@ -1,0 +1,100 @@
+/** Starts a cluster on any host, initialises its nodes, and stops as soon as one of them fails. */
+import { Duration, Effect, Predicate, type Scope } from "effect"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import type * as Client from "../clients/Client.ts"
+import type { CallError } from "../clients/Client.ts"
+import { Init, unmatchedReplies } from "../clients/Replies.ts"
+import type { Network } from "../network/Network.ts"
+import { type NodeHost, NodeFailed, type RunningNode } from "./NodeHost.ts"
+
+export interface ClusterParts {
+  readonly ids: ReadonlyArray<NodeId>
+  readonly host: NodeHost
+  readonly network: Network
+  readonly connect: Client.Connect
+}
+
+/** A cluster of initialised nodes. */
+export interface Cluster {
+  readonly nodes: ReadonlyArray<RunningNode>
+
+  /** Restarts a crashed node and initialises it. */
+  restart(node: RunningNode): Effect.Effect<void, NodeFailed>
+
+  /** Sends a node a request that it must answer to be usable. Otherwise the node has failed. */
+  ask<A>(node: RunningNode, what: string, call: Effect.Effect<A, CallError>): Effect.Effect<A, NodeFailed>
+}
+
+/**
+ * Runs a program with a cluster, and stops the cluster. Fails with `NodeFailed` if a node cannot be started, does not
+ * answer `init`, ends on its own, or sends to an unknown destination.
+ */
+export const run = <A, E, R>(
+  { connect, host, ids, network }: ClusterParts,
+  program: (cluster: Cluster) => Effect.Effect<A, E, R>
+): Effect.Effect<A, E | NodeFailed, Exclude<R, Scope.Scope>> => {
+  const ask: Cluster["ask"] = (node, what, call) =>
+    Effect.catch(
+      call,
+      Effect.fnUntraced(function* (error) {
+        const log = yield* node.log
+        const complaint = error._tag === "Timeout" ? yield* node.complaint ?? Effect.undefined : undefined
+        const unmatched = unmatchedReplies(network.journal).findLast((reply) => reply.node === node.id)
+        const reasons = [error.text, complaint && `it ${complaint}`, unmatched?.text].filter(Predicate.isNotNullish)
+        const text = `did not answer ${what}: ${reasons.join("; ")}`
+        return yield* new NodeFailed({ node: node.id, text, log: log.slice(-20) })
+      })
+    )
+  const initialise = (node: RunningNode, wait: Duration.Duration) =>
+    ask(
+      node,
+      "init",
+      connect(node.id, wait).call(Init, { node_id: node.id, node_ids: ids as [NodeId, ...Array<NodeId>] })
+    )
+
+  return Effect.gen(function* () {
+    const starts = yield* Effect.forEach(ids, (id) => Effect.result(host.start(id)), { concurrency: "unbounded" })
+    const nodes = yield* Effect.forEach(starts, Effect.fromResult)
+    const running = Effect.gen(function* () {
+      yield* Effect.forEach(nodes, (node) => initialise(node, initTimeout), { concurrency: "unbounded", discard: true })
+      return yield* program({
+        nodes,
+        ask,
+        restart: (node) => Effect.andThen(node.restart, Effect.asVoid(initialise(node, restartTimeout)))
+      })
+    })
+    return yield* Effect.raceFirst(running, Effect.raceAllFirst(nodes.map((node) => node.failure))).pipe(
+      Effect.catchIf(Predicate.isTagged("NodeFailed"), (error) =>
+        Effect.flatMap(firstOf(nodes, error as NodeFailed), Effect.fail)
+      )
+    )
+  }).pipe(Effect.scoped)
+}
+
+/**
+ * If nodes fail at about the same time, reports the first in order. Processes that end together are noticed in any
+ * order, but a test that fails again should fail with the same words.
+ */
+const firstOf = Effect.fnUntraced(function* (nodes: ReadonlyArray<RunningNode>, error: NodeFailed) {
+  const failures = yield* Effect.forEach(
+    nodes,
+    ({ failure, id }) =>
+      id === error.node
+        ? Effect.succeed(error)
+        : Effect.timeoutOrElse(Effect.flip(failure), {
+            duration: alike,
+            orElse: () => Effect.undefined
+          }),
+    { concurrency: "unbounded" }
+  )
+  return failures.find(Predicate.isNotUndefined) ?? error
+})
+
+/** Two failures within this time count as simultaneous. */
+const alike = Duration.millis(250)
+
+/** The time limit for `init`, as in Maelstrom. */
+const initTimeout = Duration.seconds(10)
+
+/** The time limit for a restart, while other faults may keep the node from what it needs. */
+const restartTimeout = Duration.minutes(2)

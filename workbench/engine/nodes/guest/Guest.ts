@@ -1,0 +1,216 @@
+/**
+ * Runs programs in any language as nodes: in this process, and in simulated time.
+ *
+ * Such a guest knows nothing of Effect. It reads lines, writes lines, and asks its {@link Machine} for everything else.
+ * Time stands still while a guest computes, so a run repeats to the byte on a slow computer as on a fast one. Only
+ * reading the clock takes time: a loop that waits for the clock to advance would never end otherwise.
+ */
+import { Clock, Deferred, Duration, Effect, Random, Result } from "effect"
+import type { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { Transport } from "../../../../src/services/Transport.ts"
+import type { Volume } from "../../disk/SimulatedDisk.ts"
+import type { VirtualTime } from "../../simulation/VirtualTime.ts"
+import { initFirst } from "../NodeHost.ts"
+import * as Stdout from "../process/Stdout.ts"
+import type { Account, Limits } from "./Limits.ts"
+
+export type Program = (machine: Machine) => Guest
+
+export interface Guest {
+  /** Writes a line to its stdin. */
+  deliver(line: string): void
+
+  /** Ends it at once, and frees its memory. It calls nothing of its machine afterwards. */
+  kill(): void
+}
+
+/** The computer that a guest runs on: the only source of what it learns about the world. */
+export interface Machine {
+  readonly id: NodeId
+  readonly disk: Volume
+  wallNanos(): bigint
+  /** Never goes back, and is never 0: Go's runtime refuses to start at 0. */
+  monotonicNanos(): bigint
+  /** Between 0 and 1. */
+  random(): number
+  /**
+   * Whether its clock is ahead of simulated time, as it has read it so often. Input arrives once that has caught up.
+   */
+  isAhead(): boolean
+  /** Wakes the guest after a delay, unless the returned function is called before. */
+  after(delayNanos: number, wake: () => void): () => void
+  /** Takes output in pieces of any size. */
+  stdout(text: string): void
+  stderr(text: string): void
+  /** Fails the node. `how` completes a sentence that begins with its name, such as "exited with code 1". */
+  end(how: string): void
+  /** The guest begins to compute. Simulated time stands still until {@link idle} was called as often. */
+  busy(): void
+  idle(): void
+  allocated(bytes: number): void
+}
+
+export interface Place {
+  readonly id: NodeId
+  readonly time: VirtualTime
+  readonly disk: Volume
+  readonly limits: Limits
+  readonly log: (line: string) => void
+  /** Follows what is printed, to notice a line that never ends. */
+  readonly printed: Stdout.Unfinished
+}
+
+/**
+ * Lets another thread see whether the guests of this one still make progress: the number of the node that computes,
+ * from 1 on, or 0, and how often any guest began to. A guest that computes for ever blocks its thread, which then
+ * cannot report it.
+ */
+export const watched: { counts: Int32Array } = { counts: new Int32Array(2) }
+
+/** Runs a program as a node. Fails when the program ends, and when it prints something other than messages. */
+export const run = Effect.fnUntraced(function* (program: Program, place: Place) {
+  const transport = yield* Transport
+  const ended = yield* Deferred.make<never, string>()
+  const end = (how: string) => void Deferred.doneUnsafe(ended, Effect.fail(how))
+  const send = (line: string) =>
+    line.trim() === ""
+      ? undefined
+      : Result.match(Stdout.decodeLine(place.id, line), {
+          onSuccess: (message) => void transport.sendUnsafe(message),
+          onFailure: end
+        })
+
+  const account = place.limits.open(end)
+  const { machine, whenCaughtUp } = yield* makeMachine(place, account, send, end)
+  const guest = program(machine)
+  const stop = Effect.sync(() => {
+    guest.kill()
+    account.close()
+  })
+  const deliver = initFirst((message) => whenCaughtUp(() => guest.deliver(`${JSON.stringify(message)}\n`)))
+  yield* transport
+    .run((message) => {
+      deliver(message)
+      return Effect.void
+    })
+    .pipe(Effect.raceFirst(Deferred.await(ended)), Effect.ensuring(stop))
+})
+
+const makeMachine = Effect.fnUntraced(function* (
+  { disk, id, log, printed, time }: Place,
+  account: Account,
+  send: (line: string) => void,
+  end: (how: string) => void
+) {
+  const clock = yield* Clock.Clock
+  const random = yield* Random.Random
+  const fork = Effect.runForkWith(yield* Effect.context<never>())
+  const toLines = splitLines(send)
+  const toLog = splitLines(log)
+
+  /** How many times the guest has begun to compute without being done. */
+  let depth = 0
+  /** How often it has read the clock since then. */
+  let looks = 0
+  /** How far its clock is ahead of simulated time, and what has to wait until that has caught up. */
+  let aheadNanos = 0
+  let isCatchingUp = false
+  const held: Array<() => void> = []
+  const whenCaughtUp = (event: () => void) => (aheadNanos > 0 ? void held.push(event) : event())
+
+  const after = (delayNanos: number, wake: () => void) => {
+    const duration = Duration.nanos(BigInt(Math.max(1, Math.ceil(delayNanos))))
+    const fiber = fork(Effect.andThen(clock.sleep(duration), Effect.sync(wake)))
+    return () => fiber.interruptUnsafe()
+  }
+  const look = () => {
+    looks += 1
+    if (looks > freeLooks) {
+      aheadNanos += lookNanos
+    }
+    if (looks > maxLooks) {
+      throw new Error(neverWaits)
+    }
+    return BigInt(aheadNanos)
+  }
+  const catchUp = () => {
+    isCatchingUp = true
+    after(aheadNanos, () => {
+      isCatchingUp = false
+      aheadNanos = 0
+      for (const event of held.splice(0)) {
+        event()
+      }
+    })
+  }
+
+  const machine: Machine = {
+    id,
+    disk,
+    allocated: account.allocated,
+    wallNanos: () => clock.currentTimeNanosUnsafe() + look(),
+    monotonicNanos: () => clock.monotonicTimeNanosUnsafe() + bootedNanos + look(),
+    random: () => random.nextDoubleUnsafe(),
+    isAhead: () => aheadNanos > 0,
+    after: (delayNanos, wake) => {
+      let isCancelled = false
+      const event = () => (isCancelled ? undefined : wake())
+      const cancel = after(aheadNanos + delayNanos, () => whenCaughtUp(event))
+      return () => {
+        isCancelled = true
+        cancel()
+      }
+    },
+    stdout: (text) => Result.match(printed.note(text), { onSuccess: toLines, onFailure: end }),
+    stderr: toLog,
+    end: (how) => end(`${how}, expected it to run until the test is over`),
+    busy: () => {
+      time.hold()
+      depth += 1
+      if (depth === 1) {
+        account.begin()
+      }
+      // Several guests may be busy, of which the last to begin is the one that runs.
+      watched.counts[0] = Number(id.slice(1)) + 1
+      watched.counts[1]! += 1
+    },
+    idle: () => {
+      depth -= 1
+      if (depth === 0) {
+        looks = 0
+        account.done()
+        watched.counts[0] = 0
+        if (aheadNanos > 0 && !isCatchingUp) {
+          catchUp()
+        }
+      }
+      time.release()
+    }
+  }
+  return { machine, whenCaughtUp }
+})
+
+/** Passes on whole lines, without their ends, and keeps the rest. */
+export const splitLines = (take: (line: string) => void): ((text: string) => void) => {
+  let rest = ""
+  return (text) => {
+    const lines = (rest + text).split("\n")
+    rest = lines.pop()!
+    for (const line of lines) {
+      take(line)
+    }
+  }
+}
+
+/** How often a guest may read the clock for free while it computes. Each further time costs `lookNanos`. */
+const freeLooks = 1000
+const lookNanos = 1000
+
+/** After reading the clock this often, 5 s of its time, a guest that has not waited for anything never will. */
+const maxLooks = 5_000_000
+
+/** Completes a sentence about such a guest. */
+export const neverWaits = `has read the clock ${maxLooks / 1e6} million times without ever waiting`
+
+/** What the monotonic clock shows when the simulation begins. */
+const bootedNanos = 1_000_000_000n

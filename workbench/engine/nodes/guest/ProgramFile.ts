@@ -1,0 +1,154 @@
+/**
+ * Loads a program from its file, for nodes that run it in simulated time: WebAssembly for WASI, a module in JavaScript
+ * or TypeScript, or a script in Ruby.
+ *
+ * A program is loaded before time begins, so this reads files with Node's own functions.
+ */
+import { Effect, Result, Schema } from "effect"
+import { createHash } from "node:crypto"
+import { readFileSync, statSync } from "node:fs"
+import { createRequire } from "node:module"
+import { dirname, join, resolve } from "node:path"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { NodeFailed } from "../NodeHost.ts"
+import { headOf, isScript, misuse, notPortable } from "../ProgramAdvice.ts"
+import type { Program } from "./Guest.ts"
+import * as JavaScript from "./JavaScript.ts"
+import * as Ruby from "./Ruby.ts"
+import * as Wasi from "./Wasi.ts"
+
+/** Nodes that run the program in a file, such as `{ program: "./node.wasm" }`. */
+export interface ProgramFile {
+  /** The path of the file, from the working directory. */
+  readonly program: string
+  readonly args?: ReadonlyArray<string>
+}
+
+/** What a file holds, as far as it decides how nodes can run it. */
+export type Kind = "webassembly" | "javascript" | "ruby" | "other"
+
+/** A program cannot run in simulated time; `message` says what can instead. */
+export class NotSimulated extends Schema.TaggedError<NotSimulated>()("NotSimulated", { message: Schema.String }) {}
+
+/** Recognises WebAssembly by its first bytes, and scripts by the ending of their name or by their first line. */
+export const kindOf = (file: string): Kind => {
+  const head = headOf(file)
+  if (head.startsWith("\0asm")) {
+    return "webassembly"
+  }
+  const interpreter = /^#!.*\b(node|ruby)\b/.exec(head)?.[1]
+  if (interpreter === "node" || isScript.test(file)) {
+    return "javascript"
+  }
+  return interpreter === "ruby" || file.endsWith(".rb") ? "ruby" : "other"
+}
+
+/** The program that nodes run. Fails as a node does that cannot be started. */
+export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Program, NodeFailed> =>
+  Effect.mapError(
+    load(program, args),
+    ({ message }) => new NodeFailed({ node: NodeId.make("n0"), text: `could not be started: ${message}`, log: [] })
+  )
+
+const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
+  yield* check(file)
+  switch (kindOf(file)) {
+    case "javascript":
+      return JavaScript.isSupported
+        ? JavaScript.program(resolve(file), args)
+        : yield* new NotSimulated({
+            message: `${file} needs Node.js started with ${JavaScript.flags.join(" ")}, in Vitest with test.execArgv`
+          })
+    case "ruby": {
+      const interpreter = yield* compile(rubyInterpreter(file)!)
+      return Wasi.program(interpreter, args, Ruby.main(Ruby.bundle(file)), Ruby.importsOf(interpreter))
+    }
+    default: {
+      const module = yield* compile(file)
+      const problem = Wasi.problemOf(module)
+      return problem === undefined
+        ? Wasi.program(module, args)
+        : yield* new NotSimulated({ message: `${file} ${problem}` })
+    }
+  }
+})
+
+/** Compiles WebAssembly for all runs of this process, and again when the file has changed. */
+const compile = Effect.fnUntraced(function* (file: string) {
+  const { mtimeMs } = statSync(file)
+  const before = compiled.get(file)
+  if (before?.mtimeMs === mtimeMs) {
+    return before.module
+  }
+  const module = yield* Effect.tryPromise({
+    try: () => WebAssembly.compile(readFileSync(file)),
+    catch: (error) => new NotSimulated({ message: `${file} is no valid WebAssembly: ${String(error)}` })
+  })
+  compiled.set(file, { mtimeMs, module })
+  return module
+})
+
+const compiled = new Map<string, { readonly mtimeMs: number; readonly module: WebAssembly.Module }>()
+
+/** Fails where nodes cannot run a file in simulated time, as far as that shows before it runs. */
+export const check = (file: string): Effect.Effect<void, NotSimulated> =>
+  Effect.suspend(() => {
+    const message = problemOf(file)
+    return message === undefined ? Effect.void : new NotSimulated({ message })
+  })
+
+const problemOf = (file: string): string | undefined => {
+  const misused = misuse(file)
+  if (misused !== undefined) {
+    return misused
+  }
+  const info = statSync(file, { throwIfNoEntry: false })
+  if (info?.isFile() !== true) {
+    return info?.isDirectory() ? `${file}: is a folder, expected the program in it` : `${file}: there is no such file`
+  }
+  const kind = kindOf(file)
+  if (kind === "other") {
+    return notPortable(file)
+  }
+  if (kind === "ruby" && rubyInterpreter(file) === undefined) {
+    return `${file} needs Ruby's interpreter in WebAssembly to run in simulated time: npm install ${rubyPackages[0]}`
+  }
+  return kind !== "javascript" && !Wasi.isSupported
+    ? `${file} needs Node.js 24.20 or later, or --experimental-wasm-jspi on 24, to suspend WebAssembly; this is ${process.version}`
+    : undefined
+}
+
+/** Packages with an interpreter of Ruby for WASI, the one to recommend first. */
+const rubyPackages = ["@ruby/3.4-wasm-wasi", "@ruby/4.0-wasm-wasi", "@ruby/3.3-wasm-wasi"]
+
+/** The interpreter that is installed for a script, or for the working directory. */
+const rubyInterpreter = (file: string): string | undefined => {
+  const places = [file, "package.json"].flatMap((from) => {
+    const { resolve: find } = createRequire(resolve(from))
+    return rubyPackages.map((name) => Result.try(() => find(`${name}/dist/ruby+stdlib.wasm`)))
+  })
+  return places.find(Result.isSuccess)?.success
+}
+
+/** A digest of the program in a file, and for a script of all files that it imports by a relative path. */
+export const digest = (file: string): string => {
+  const parts =
+    kindOf(file) === "ruby"
+      ? [Ruby.bundle(file)]
+      : Array.from(partsOf(resolve(file), kindOf(file) === "javascript"), (part) => readFileSync(part))
+  return parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest("hex")
+}
+
+const partsOf = (file: string, isScript: boolean, found: Set<string> = new Set()): ReadonlySet<string> => {
+  found.add(file)
+  const imports = isScript ? readFileSync(file, "utf8").matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g) : []
+  for (const [, path] of imports) {
+    const part = ["", ".js", ".ts", ".json"]
+      .map((ending) => join(dirname(file), `${path}${ending}`))
+      .find((candidate) => statSync(candidate, { throwIfNoEntry: false })?.isFile())
+    if (part !== undefined && !found.has(part)) {
+      partsOf(part, /\.[cm]?[jt]s$/.test(part), found)
+    }
+  }
+  return found
+}

@@ -1,0 +1,417 @@
+/**
+ * Hosts nodes as processes: any executable that speaks Maelstrom's protocol on stdin and stdout, in real time.
+ *
+ * After `maelstrom.process`. If a node breaks the protocol, Maelstrom warns and ignores it from then on; here, the test
+ * fails.
+ */
+import {
+  Cause,
+  Context,
+  Deferred,
+  Duration,
+  Effect,
+  Exit,
+  Fiber,
+  FileSystem,
+  Function,
+  Option,
+  Path,
+  Predicate,
+  Queue,
+  Result,
+  Schedule,
+  Scope,
+  Stream,
+  type PlatformError
+} from "effect"
+import { ChildProcess, ChildProcessSpawner } from "effect/process"
+import type { Message } from "../../../../src/protocol/Message.ts"
+import type { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { excerpt, truncate } from "../../../../src/protocol/Text.ts"
+import * as Files from "../../../../src/services/Files.ts"
+import { makeFolders } from "../../../../src/services/Files.ts"
+import type { Network } from "../../network/Network.ts"
+import { initFirst, keepLast, keptLength, NodeFailed, type NodeHost } from "../NodeHost.ts"
+import { isScript, misuse, scriptProblem } from "../ProgramAdvice.ts"
+import * as Stdout from "./Stdout.ts"
+
+export interface Options {
+  /** The path of an executable, or the name of a command on the `PATH`. */
+  readonly bin: string
+  readonly args: ReadonlyArray<string>
+  readonly network: Network
+  /** The directory for the stderr of each node, as `<node>.log`. It is created if it does not exist. */
+  readonly logDirectory?: string | undefined
+  /** Whether stderr is logged too. */
+  readonly logStderr?: boolean | undefined
+}
+
+/**
+ * Each node has its own process group. It fails if it ends, closes stdin or stdout, prints anything but messages on
+ * stdout, sends to an unknown destination, or leaves a million messages unread. Its log is its stderr.
+ *
+ * When the scope of a node closes, its process group receives `SIGTERM`, and after {@link grace} `SIGKILL`. To end many
+ * nodes at once, start them in a scope that closes in parallel. A crash is a `SIGKILL`, a pause a `SIGSTOP`. Processes
+ * that nodes have started outside their groups end with the scope of the host.
+ */
+export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logStderr = false, network }: Options) {
+  const services = Context.pick(
+    ChildProcessSpawner.ChildProcessSpawner,
+    FileSystem.FileSystem,
+    Path.Path
+  )(yield* Effect.context<ChildProcessSpawner.ChildProcessSpawner | FileSystem.FileSystem | Path.Path>())
+  const executable = yield* resolve(bin)
+  // Not from the seed: it must differ from that of any other test on this machine.
+  const mark = globalThis.crypto.randomUUID()
+  yield* Effect.addFinalizer(() => Effect.provideContext(killByMark(`${mark}/`), services))
+
+  let hasLostLogs = false
+  /** Opens the file for the stderr of a node. */
+  const openLog = Effect.fnUntraced(function* (id: NodeId) {
+    if (logDirectory === undefined) {
+      return () => Effect.void
+    }
+    yield* makeFolders(logDirectory)
+    const fs = yield* FileSystem.FileSystem
+    const file = yield* fs.open((yield* Path.Path).join(logDirectory, `${id}.log`), { flag: "w" })
+    return (bytes: Uint8Array) =>
+      hasLostLogs
+        ? Effect.void
+        : Effect.catch(file.writeAll(bytes), (error) => {
+            const isFirst = !hasLostLogs
+            hasLostLogs = true
+            return isFirst
+              ? Effect.logWarning(`what nodes print on stderr can no longer be stored: ${Files.describe(error)}`)
+              : Effect.void
+          })
+  })
+
+  const send = (message: Message): string | undefined =>
+    network.send(message) === undefined
+      ? undefined
+      : `sent a message to ${message.dest}, which does not exist: ${excerpt(JSON.stringify(message))}`
+
+  const host: NodeHost = {
+    start: Effect.fnUntraced(function* (id) {
+      const scope = yield* Effect.scope
+      const failed = yield* Deferred.make<never, NodeFailed>()
+      const store = yield* Effect.mapError(
+        openLog(id),
+        (error) => new NodeFailed({ node: id, text: `has no log: ${error.message}`, log: [] })
+      )
+      const log: Array<string> = []
+      const record = (stderr: Output) =>
+        eachLine(Stream.tap(stderr, store), (lines) => {
+          lines.forEach(keepLast(log))
+          return logStderr
+            ? Effect.forEach(lines, (line) => Effect.logInfo(`${id}: ${line}`), { discard: true })
+            : Effect.void
+        })
+      const failure = (text: string) =>
+        new NodeFailed({ node: id, text: truncate(text, longestText), log: log.slice(-shownLines) })
+      const fail = (text: string) => Effect.asVoid(Effect.suspend(() => Deferred.fail(failed, failure(text))))
+
+      let current: { readonly scope: Scope.Closeable; readonly process: NodeProcess } | undefined
+      network.attach(id, (message) => current?.process.deliver(message))
+
+      const crash = Effect.suspend(() => {
+        if (current === undefined) {
+          return Effect.void
+        }
+        const { process, scope } = current
+        current = undefined
+        process.killOnClose()
+        return Scope.close(scope, Exit.void)
+      })
+      const ownMark = `${mark}/${id}/`
+      const command = ChildProcess.make(executable, args, {
+        killSignal: "SIGTERM",
+        forceKillAfter: grace,
+        env: { [variable]: ownMark },
+        extendEnv: true
+      })
+      const start = Effect.gen(function* () {
+        yield* crash
+        const own = yield* Scope.fork(scope)
+        const process = yield* startProcess({ id, command, mark: ownMark, record, send, fail }).pipe(
+          Scope.provide(own),
+          Effect.catch((error) => whyNot(bin, error)),
+          // `spawn` reports some errors as events and throws others.
+          Effect.catchDefect((defect) => {
+            const problem = Files.wordsOf(defect)
+            return problem === undefined ? Effect.die(defect) : Effect.fail(notExecutable(bin, problem))
+          }),
+          Effect.mapError((text) => failure(`could not be started: ${text}`))
+        )
+        current = { scope: own, process }
+      }).pipe(Effect.uninterruptible, Effect.provideContext(services))
+      const signal = (name: ChildProcess.Signal) => Effect.suspend(() => current?.process.signal(name) ?? Effect.void)
+
+      yield* start
+      return {
+        id,
+        crash,
+        restart: start,
+        pause: signal("SIGSTOP"),
+        resume: signal("SIGCONT"),
+        failure: Deferred.await(failed),
+        log: Effect.sync(() => [...log]),
+        complaint: Effect.sync(() => current?.process.complaint())
+      }
+    }, Effect.provideContext(services))
+  }
+  return host
+})
+
+/** The number of log lines in the error of a failed node. */
+const shownLines = 20
+
+/** The maximum length of that error in characters. Names and values in it can be long. */
+const longestText = 1000
+
+/** Like Maelstrom, tries a path first. */
+const resolve = Effect.fnUntraced(function* (bin: string) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const file = path.resolve(bin)
+  return bin.includes("/") || (yield* Effect.orElseSucceed(fs.exists(file), () => false)) ? file : bin
+})
+
+/** Fails with the reason why an executable could not be started. */
+const whyNot = Effect.fnUntraced(function* (bin: string, error: PlatformError.PlatformError) {
+  const fs = yield* FileSystem.FileSystem
+  const info = yield* Effect.option(fs.stat(yield* resolve(bin)))
+  const advice = adviceOf(scriptProblem(bin))
+  const found = () => {
+    switch (error.reason._tag) {
+      case "NotFound":
+        return Option.isNone(info) ? "nothing" : `a script whose interpreter does not exist${advice}`
+      case "PermissionDenied":
+        return Option.exists(info, ({ type }) => type === "Directory")
+          ? "a directory"
+          : `a file that is not executable, which chmod +x makes it${isScript.test(bin) ? " (--simulated runs it as it is)" : ""}${advice}`
+      default:
+        return Files.describe(error)
+    }
+  }
+  return yield* Effect.fail(misuse(bin) ?? notExecutable(bin, found()))
+})
+
+const notExecutable = (bin: string, found: string): string => `expected an executable at ${bin}, found ${found}`
+
+const adviceOf = (problem: string | undefined): string => (problem === undefined ? "" : `; ${problem}`)
+
+interface ProcessOptions {
+  readonly id: NodeId
+  readonly command: ChildProcess.StandardCommand
+  /** The mark of the process, see {@link killByMark}. */
+  readonly mark: string
+  /** Records what the process prints on its stderr. */
+  readonly record: (stderr: Output) => Effect.Effect<void>
+  /** Receives messages of the node. Returns what is wrong with a message, if anything. */
+  readonly send: (message: Message) => string | undefined
+  /** Called with the end of a sentence about the node when it breaks the protocol. */
+  readonly fail: (text: string) => Effect.Effect<void>
+}
+
+type NodeProcess = Effect.Success<ReturnType<typeof startProcess>>
+
+/** How long a process group may take to end after `SIGTERM` and the end of stdin. */
+const grace = Duration.millis(250)
+
+/** The maximum number of unread messages. */
+const inputLimit = 1_000_000
+
+/** Starts a process that ends with the scope. Closing the scope waits for the whole process group. */
+const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, record, send }: ProcessOptions) {
+  const handle = yield* command
+  const input = yield* Queue.dropping<string>(inputLimit)
+  const runFork = Effect.runForkWith(yield* Effect.context<never>())
+  let killOptions: ChildProcess.KillOptions = { killSignal: "SIGTERM", forceKillAfter: grace }
+  let alive = true
+  let overflowed = false
+
+  const failure = (text: string) => Effect.suspend(() => (alive ? fail(text) : Effect.void))
+
+  const problemOf = Result.match({ onSuccess: send, onFailure: Function.identity<string> })
+  const sendAll = (lines: ReadonlyArray<string>): Effect.Effect<void, string> => {
+    for (const line of lines) {
+      const problem = alive ? problemOf(Stdout.decodeLine(id, line)) : undefined
+      if (problem !== undefined) {
+        return Effect.fail(problem)
+      }
+    }
+    return Effect.void
+  }
+
+  const unfinished = new Stdout.Unfinished()
+  const stderr = yield* Effect.forkScoped(record(handle.stderr))
+  const stdout = yield* handle.stdout.pipe(
+    Stream.decodeText(),
+    Stream.mapEffect((text) => Effect.fromResult(unfinished.note(text))),
+    Stream.splitLines,
+    Stream.runForEachArray((lines) => Effect.suspend(() => sendAll(lines))),
+    Effect.forkScoped
+  )
+  // If reading ends for any reason, so does the test. Otherwise the node would seem to be silent.
+  yield* Fiber.await(stdout).pipe(
+    Effect.map(endOfStdout),
+    Effect.flatMap(({ after, text }) => Effect.delay(failure(text), after)),
+    Effect.forkScoped
+  )
+  const drained = Fiber.awaitAll([stdout, stderr]).pipe(Effect.timeoutOption(drainTime))
+
+  const stdin = yield* Stream.fromEffectRepeat(Queue.takeBetween(input, 1, writeLines)).pipe(
+    Stream.map((lines) => lines.join("")),
+    Stream.encodeText,
+    Stream.run(handle.stdin),
+    // If the process has ended, that explains more than its closed stdin.
+    Effect.catch(() =>
+      Effect.delay(failure("closed its stdin, expected it to read messages there until the test is over"), afterItsEnd)
+    ),
+    Effect.forkScoped
+  )
+
+  yield* handle.exitCode.pipe(
+    Effect.map((code) => `exited with code ${code}`),
+    Effect.catch((error) => Effect.succeed(`was ended by ${signalName(error)}`)),
+    Effect.tap(drained),
+    Effect.flatMap((how) => {
+      const advice = adviceOf(misuse(command.command) ?? scriptProblem(command.command))
+      return failure(`${how}, expected it to run until the test is over${advice}`)
+    }),
+    Effect.forkScoped
+  )
+
+  yield* Effect.addFinalizer(() =>
+    Effect.suspend(() => {
+      alive = false
+      return Fiber.interrupt(stdin)
+    }).pipe(
+      Effect.andThen(Effect.suspend(() => Effect.ignore(handle.kill(killOptions)))),
+      Effect.andThen(drained),
+      // Another process still holds its pipes.
+      Effect.flatMap((ended) => (Option.isSome(ended) ? Effect.void : Effect.andThen(killByMark(mark), drained)))
+    )
+  )
+
+  return {
+    /** Odd output on stdout so far, see `Stdout`. */
+    complaint: () => unfinished.complaint(),
+    /** Writes a message to the process, which may read it later. */
+    deliver: initFirst((message) => {
+      if (!alive || overflowed) {
+        return
+      }
+      overflowed = !Queue.offerUnsafe(input, `${JSON.stringify(message)}\n`)
+      if (overflowed) {
+        runFork(failure(`does not read its stdin: ${inputLimit} messages wait there`))
+      }
+    }),
+    signal: (signal: ChildProcess.Signal) => sendSignal(handle, signal),
+    /** Ignores the process from now on, and kills it without a warning when the scope closes. */
+    killOnClose: () => {
+      alive = false
+      killOptions = { killSignal: "SIGKILL" }
+    }
+  }
+})
+
+/** Explains the end of stdout, and how long to wait for a better explanation. */
+const endOfStdout = (
+  exit: Exit.Exit<void, string | PlatformError.PlatformError>
+): { readonly text: string; readonly after: Duration.Duration } => {
+  if (Exit.isSuccess(exit)) {
+    return { text: "closed its stdout, expected it to answer there until the test is over", after: afterItsEnd }
+  }
+  const error = Cause.squash(exit.cause)
+  return Predicate.isString(error)
+    ? { text: error, after: stderrGrace }
+    : { text: `printed text that cannot be read: ${String(error)}`, after: afterItsEnd }
+}
+
+/** How long to wait for stderr after a bad line on stdout. */
+const stderrGrace = Duration.millis(50)
+
+/** How long to wait for output after the process has ended. Other processes may hold its pipes open. */
+const drainTime = Duration.millis(150)
+
+/** If a pipe was closed because the process has ended, that is noticed within this time. */
+const afterItsEnd = Duration.times(drainTime, 2)
+
+/** The maximum number of lines per write. It is fast, and long lines still fit into a string. */
+const writeLines = 64
+
+/** Only the message of the platform's error contains the signal. */
+const signalName = ({ reason }: PlatformError.PlatformError): string =>
+  /\bSIG\w+/.exec(`${String(reason.cause)} ${reason.message}`)?.[0] ?? reason.message
+
+/** The environment variable that marks a process and everything that it starts, for {@link killByMark}. */
+const variable = "GLOMERS_NODE"
+
+/**
+ * Kills all processes whose mark begins like this, and those that they start meanwhile. That ends daemons, which have
+ * left their node's process group and may hold its pipes open.
+ *
+ * It reads `/proc`, so it works only on Linux. A process that has cleared its environment or belongs to another user is
+ * not found. Jenkins cleans up after builds in the same way.
+ */
+const killByMark = Effect.fn("Daemons.kill")(
+  function* (mark: string) {
+    const fileSystem = yield* FileSystem.FileSystem
+    const entries = yield* fileSystem.readDirectory("/proc")
+    const killed = yield* Effect.forEach(
+      entries.filter((name) => /^\d+$/.test(name)),
+      (id) =>
+        fileSystem.readFileString(`/proc/${id}/environ`).pipe(
+          Effect.map(
+            (environment) =>
+              `\0${environment}`.includes(`\0${variable}=${mark}`) &&
+              Result.isSuccess(Result.try(() => process.kill(Number(id), "SIGKILL")))
+          ),
+          Effect.orElseSucceed(() => false)
+        ),
+      { concurrency: 16 }
+    )
+    return killed.includes(true)
+  },
+  Effect.repeat({ while: (found) => found, schedule: Schedule.spaced("10 millis"), times: 20 }),
+  (effect) => Effect.ignore(effect)
+)
+
+/** Signals a process and its group without waiting for the effect. */
+export const sendSignal = (
+  process: ChildProcessSpawner.ChildProcessHandle,
+  killSignal: ChildProcess.Signal
+): Effect.Effect<void> =>
+  // `kill` sends the signal at once, and then waits for the process to end, which it does not after `SIGSTOP`.
+  Effect.raceFirst(Effect.ignore(process.kill({ killSignal })), Effect.void)
+
+type Output = Stream.Stream<Uint8Array, PlatformError.PlatformError>
+
+/** Reads lines until the output ends or cannot be read. */
+export const eachLine = (
+  output: Output,
+  take: (lines: ReadonlyArray<string>) => Effect.Effect<void>
+): Effect.Effect<void> =>
+  output.pipe(
+    Stream.decodeText(),
+    Stream.map(makeShortener()),
+    Stream.splitLines,
+    Stream.runForEachArray(take),
+    Effect.ignore
+  )
+
+/** Truncates lines to {@link keptLength}, since a line that never ends would fill the memory. */
+const makeShortener = (): ((text: string) => string) => {
+  let length = 0
+  return (text) => {
+    const lines = text.split("\n")
+    const shortened = lines.map((line, index) => {
+      const left = Math.max(0, keptLength - (index === 0 ? length : 0))
+      return line.length > left ? line.slice(0, left) : line
+    })
+    length = (lines.length === 1 ? length : 0) + lines.at(-1)!.length
+    return shortened.join("\n")
+  }
+}

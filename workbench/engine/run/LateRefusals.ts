@@ -1,0 +1,71 @@
+/**
+ * Refusals that arrive when their clients have given up. Clients that wait longer would know that the operations
+ * failed, so the history also has to be right if none of them took place.
+ */
+import type { Body } from "../../../src/protocol/Message.ts"
+import { fromBody } from "../../../src/protocol/RpcError.ts"
+import type { Anomaly } from "../checkers/Verdict.ts"
+import { exchanges, pair } from "../evidence/Transfers.ts"
+import { allNodes, type Call, calls, entries, type History, nodeName } from "../history/History.ts"
+import { isClient } from "../network/Network.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import type { TestOptions } from "./TestOptions.ts"
+import type { TestRecord } from "./TestProgram.ts"
+
+/** The first anomaly of a valid history that shows if clients had waited for every refusal. */
+export const anomalies = (
+  { check, setup }: Pick<AnyWorkload, "check" | "setup">,
+  record: TestRecord,
+  options: TestOptions
+): ReadonlyArray<Anomaly> => {
+  const refused = find(record, setup?.call.type, options)
+  const anomalyWithout = (calls: ReadonlyArray<Call>): Anomaly | undefined =>
+    calls.length === 0 ? undefined : check(failed(record.history, calls), options).anomalies[0]
+  const anomaly = anomalyWithout(refused)
+  if (anomaly === undefined) {
+    return []
+  }
+  const alone = refused.find((call) => anomalyWithout([call]) !== undefined)
+  const { invocation } = alone ?? refused[0]!
+  const others = alone === undefined ? `, as nodes did with ${refused.length - 1} other operations` : ""
+  const refusal =
+    `${nodeName(invocation, options)} refused ${invocation.f} ${JSON.stringify(invocation.value)} after its client had ` +
+    `given up${others}. A refused operation must never take place.`
+  const shown = new Set(anomaly.operations.map(({ index }) => index))
+  const own = alone === undefined ? [] : entries(alone).filter(({ index }) => !shown.has(index))
+  return [{ ...anomaly, message: `${anomaly.message} ${refusal}`, operations: [...own, ...anomaly.operations] }]
+}
+
+/** The operations that timed out and whose only reply was a definite error. */
+const find = (
+  { history, journal, originNanos }: TestRecord,
+  setup: string | undefined,
+  options: TestOptions
+): ReadonlyArray<Call> => {
+  const unanswered = calls(history).filter(
+    ({ completion }) => completion?.type === "info" && completion.error === "net-timeout"
+  )
+  if (unanswered.length === 0) {
+    return []
+  }
+  const transfers = pair(journal, originNanos)
+  const exchange = exchanges({ ...options, transfers, calls: calls(history), nodes: allNodes(options), setup })
+  const replies = Map.groupBy(
+    transfers.filter(({ message: { dest } }) => isClient(dest)),
+    ({ message: { body, dest } }) => `${dest} ${body.in_reply_to}`
+  )
+  return unanswered.filter((call) => {
+    const request = exchange(call).find(({ message: { src } }) => isClient(src))?.message
+    const answers = replies.get(`${request?.src} ${request?.body.msg_id}`) ?? []
+    return answers.length > 0 && answers.every(({ message: { body } }) => isDefinite(body))
+  })
+}
+
+const isDefinite = (body: Body): boolean =>
+  body.type === "error" && fromBody({ type: "error", text: "", code: Number(body["code"]) }).definite
+
+/** The history with some operations failed. */
+const failed = (history: History, calls: ReadonlyArray<Call>): History => {
+  const completions = new Set(calls.map(({ completion }) => completion))
+  return history.map((operation) => (completions.has(operation as never) ? { ...operation, type: "fail" } : operation))
+}

@@ -1,0 +1,99 @@
+/**
+ * Stores runs in folders with Maelstrom's layout.
+ *
+ * `<directory>/<workload>/<time>-seed-<seed>/` contains `results.json`, `history.jsonl`, a readable `history.txt`,
+ * `messages.jsonl` and `node-logs/<node>.log`. `<directory>/<workload>/latest` and `<directory>/latest` link to the
+ * last run.
+ *
+ * If reads return all values, the files grow with the square of the operations. Very long ones are stored as
+ * `history.jsonl.zst` and `messages.jsonl.zst`, and `history.txt` has only the lengths of lists.
+ */
+import { Clock, DateTime, Effect, FileSystem, Function, Path, type PlatformError } from "effect"
+import { makeFolders } from "../../../src/services/Files.ts"
+import { prefixOf } from "../collections/GrowingList.ts"
+import { type HistoryError, save } from "../history/HistoryFile.ts"
+import * as HistoryFile from "../history/HistoryFile.ts"
+import * as LineFile from "../history/LineFile.ts"
+import type { History } from "../history/History.ts"
+import { piecesOf } from "../network/Journal.ts"
+import type { TestRecord } from "./TestProgram.ts"
+
+/** Creates the folder of a new run. No other run gets the same one. */
+export const makeFolder = Effect.fn("RunFolder.makeFolder")(function* (
+  directory: string,
+  workload: string,
+  seed: number | string
+) {
+  const path = yield* Path.Path
+  const now = DateTime.makeUnsafe(yield* Clock.currentTimeMillis)
+  const time = DateTime.formatIso(now).replaceAll(/[-:]/g, "")
+  const folder = path.join(directory, workload, `${time}-seed-${seed}`)
+  yield* makeFolders(folder)
+  return folder
+})
+
+/** The files that {@link write} creates. */
+export const fileNames = ({ history }: Pick<TestRecord, "history">): ReadonlyArray<string> => {
+  const ending = isRepetitive(history) ? `.jsonl${LineFile.compressed}` : ".jsonl"
+  return ["history.txt", `history${ending}`, `messages${ending}`, "results.json", "node-logs/"]
+}
+
+/** Whether the lists of a history, which memory holds only once, would fill files of gigabytes. */
+const isRepetitive = Function.memoize(
+  (history: History): boolean =>
+    history.reduce((sum, operation) => sum + (prefixOf(operation)?.textLength ?? 0), 0) > mostRepeated
+)
+
+/** In characters. `messages.jsonl` is more than twice as long. */
+const mostRepeated = 400_000_000
+
+export const nodeLogs = (folder: string): Effect.Effect<string, never, Path.Path> =>
+  Effect.map(Path.Path, (path) => path.join(folder, "node-logs"))
+
+export const removeFolder = Effect.fn("RunFolder.removeFolder")(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  yield* fileSystem.remove(folder, { recursive: true })
+})
+
+/** Writes all files, with `results` as `results.json`, and makes this the latest run. */
+export const write = Effect.fn("RunFolder.write")(function* (folder: string, record: TestRecord, results: unknown) {
+  yield* writeFiles(folder, record, results)
+  const path = yield* Path.Path
+  const ofWorkload = path.dirname(folder)
+  const all = path.dirname(ofWorkload)
+  yield* replaceLink(path.join(ofWorkload, "latest"), path.basename(folder))
+  yield* replaceLink(path.join(all, "latest"), path.relative(all, folder))
+})
+
+/** Writes all files into a folder, which may be inside of another run's folder. */
+export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
+  folder: string,
+  record: TestRecord,
+  results: unknown
+): Effect.fn.Return<void, PlatformError.PlatformError | HistoryError, FileSystem.FileSystem | Path.Path> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const logs = yield* nodeLogs(folder)
+  yield* fileSystem.makeDirectory(logs, { recursive: true })
+  yield* fileSystem.writeFileString(path.join(folder, "results.json"), `${JSON.stringify(results, undefined, 2)}\n`)
+  const [text, history, messages] = fileNames(record).map((name) => path.join(folder, name))
+  const isShort = isRepetitive(record.history)
+  yield* save(history!, record.history)
+  yield* LineFile.write(text!, record.history, (entry) => [HistoryFile.textLine(entry, isShort)])
+  yield* LineFile.write(messages!, record.journal, piecesOf(record.originNanos))
+  yield* Effect.forEach(
+    Object.entries(record.logs),
+    ([node, lines]) => LineFile.write(path.join(logs, `${node}.log`), lines, (line) => [line]),
+    { discard: true }
+  )
+})
+
+// Renames a new link, because another run may do the same.
+const replaceLink = Effect.fnUntraced(function* (link: string, target: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const fresh = `${link}-${path.basename(target)}`
+  yield* fileSystem.remove(fresh, { force: true })
+  yield* fileSystem.symlink(target, fresh)
+  yield* fileSystem.rename(fresh, link)
+})

@@ -1,0 +1,132 @@
+/** Tests nodes in simulated time, with a workload and its faults. */
+import { Data, Effect, Logger, Option, SubscriptionRef } from "effect"
+import { excerpt } from "../../../src/protocol/Text.ts"
+import type { Anomaly } from "../checkers/Verdict.ts"
+import { endless } from "../evidence/Reason.ts"
+import { calls, entries, type History } from "../history/History.ts"
+import type { Journal } from "../network/Journal.ts"
+import { isClient } from "../network/Network.ts"
+import type { Behaviour } from "../nodes/InProcess.ts"
+import { NodeFailed } from "../nodes/NodeHost.ts"
+import * as DeliveryOrder from "../search/DeliveryOrder.ts"
+import * as Seeds from "../simulation/Seeds.ts"
+import type { Timeline } from "../simulation/Timeline.ts"
+import { nodesOf, type TestOptions } from "./TestOptions.ts"
+import * as TestProgram from "./TestProgram.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import * as World from "./World.ts"
+
+/** What a test has besides its options. */
+export interface Controls<E = never> {
+  /** Updated every few thousand events. */
+  readonly progress?: SubscriptionRef.SubscriptionRef<TestProgram.Progress> | undefined
+  /** Called as often, and ends the test if it fails. */
+  readonly guard?: (now: TestProgram.Progress) => Effect.Effect<void, E>
+  /** How far each node's wall clock is ahead of the others, in milliseconds. */
+  readonly skewMillis?: ((node: string) => number) | undefined
+  /** Decides the order of events, instead of latencies. */
+  readonly order?: DeliveryOrder.DeliveryOrder | undefined
+  /** Runs another future of the test. */
+  readonly future?: Seeds.Future | undefined
+}
+
+/** The same options and clocks give the same history and the same journal, to the byte. */
+export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
+  behaviour: Behaviour,
+  workload: AnyWorkload,
+  options: TestOptions,
+  { future, guard = () => Effect.void, order: chosen, progress, skewMillis }: Controls<E> = {}
+) {
+  const isOrdered = (chosen ?? options.changePoints ?? options.schedule) !== undefined
+  let timeline: Timeline | undefined
+  const random: Seeds.Sources =
+    future === undefined
+      ? (name) => Seeds.random(options.seed, name)
+      : Seeds.sourcesOf(options.seed, future, () => timeline?.nowNanos() ?? 0, isOrdered)
+  const order = chosen ?? orderOf(options, random)
+  const { host, network, run, time } = World.make(behaviour, {
+    seed: options.seed,
+    skewMillis,
+    startupMillis,
+    order,
+    random,
+    model: options.network,
+    latency: options.latency,
+    latencyDistribution: options.latencyDist
+  })
+  timeline = time
+  const test = TestProgram.make({ timeline: time, network, host, workload, options, order, random })
+  const stopFlood = floodGuard(nodesOf(options).length)
+  const report = Effect.gen(function* () {
+    const now = yield* test.progress
+    yield* stopFlood(now)
+    yield* guard(now)
+    yield* progress === undefined ? Effect.void : SubscriptionRef.set(progress, now)
+  })
+  return yield* Effect.catch(run(Effect.provideService(test.run, Logger.CurrentLoggers, new Set()), report), (error) =>
+    error instanceof Flood
+      ? Effect.flatMap(test.soFar, (record) =>
+          Option.isSome(record)
+            ? Effect.succeed<TestProgram.TestRecord>({
+                ...record.value,
+                stopped: neverQuiet(record.value.history, error.messages)
+              })
+            : Effect.fail(notReady(network.journal, error.messages))
+        )
+      : Effect.fail(error)
+  )
+})
+
+/** Processes do not start at the same instant either. If nodes did, their periodic messages would cross. */
+const startupMillis = 40
+
+/** Nodes that sent messages without end before the test began. */
+const notReady = (journal: Journal, messages: number): NodeFailed => {
+  const { body, dest, src } = journal.findLast(({ message }) => !isClient(message.src))!.message
+  const text = `was still sending after ${messages} messages, before it was asked anything, the last one to ${dest}: `
+  return new NodeFailed({ node: src, text: `${text}${excerpt(JSON.stringify(body))}`, log: [] })
+}
+
+/** The anomaly of nodes that sent messages without end, with the first request that was under way then. */
+const neverQuiet = (history: History, messages: number): Anomaly => {
+  const open = calls(history).find(({ completion }) => completion === undefined) ?? calls(history).at(-1)
+  return {
+    name: endless,
+    message: `The nodes sent ${messages} messages within a second, and the test was stopped.`,
+    operations: open === undefined ? [] : entries(open)
+  }
+}
+
+/** Nodes sent messages without end. */
+class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
+
+/**
+ * Stops a test in which nodes send messages without end. Without latency, simulated time may never get beyond the first
+ * of them. With latencies there may be more of them at each hop.
+ *
+ * The limit is far above what correct nodes send within a second, even if each keeps sending all values to all others.
+ */
+const floodGuard = (nodeCount: number) => {
+  const pairs = nodeCount ** 2
+  const most = Math.max(1_000_000, 1000 * pairs)
+  let second = TestProgram.notStarted
+  return (now: TestProgram.Progress): Effect.Effect<void, Flood> => {
+    if (now.seconds >= second.seconds + 1) {
+      second = now
+    }
+    const messages = now.messages - second.messages
+    return messages <= Math.max(50_000, Math.min(100 * pairs * (1 + now.operations), most))
+      ? Effect.void
+      : Effect.fail(new Flood({ messages }))
+  }
+}
+
+const orderOf = (options: TestOptions, random: Seeds.Sources): DeliveryOrder.DeliveryOrder | undefined => {
+  const { changePoints, schedule } = options
+  if (schedule !== undefined) {
+    return DeliveryOrder.follow(schedule)
+  }
+  return changePoints === undefined
+    ? undefined
+    : DeliveryOrder.byPriorities(options, changePoints, random("priorities"))
+}

@@ -1,0 +1,265 @@
+/**
+ * Runs an application of Effect's cluster in a simulated data centre.
+ *
+ * The layer of the application is that of production, and so is all of `effect/cluster`: sharding, runners, and the
+ * storages with their SQL. Only what is below differs: sockets, the database server, clocks and random numbers.
+ */
+import { Cause, Duration, Effect, Exit, Latch, Layer, Option, References, type Scope, type Types } from "effect"
+import {
+  type MessageStorage,
+  RunnerAddress,
+  RunnerHealth,
+  Runners,
+  type Sharding,
+  ShardingConfig,
+  SocketRunner,
+  SqlMessageStorage,
+  SqlRunnerStorage
+} from "effect/cluster"
+import * as Digest from "effect/crypto/Digest"
+import { RpcSerialization } from "effect/rpc"
+import type { SqlClient } from "effect/sql"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Transport } from "../../../src/services/Transport.ts"
+import * as Recorder from "../history/Recorder.ts"
+import * as Faults from "../nemesis/Faults.ts"
+import type { Intervention } from "../nemesis/Intervention.ts"
+import * as Nemesis from "../nemesis/Nemesis.ts"
+import type { NodeFailed, RunningNode } from "../nodes/NodeHost.ts"
+import * as Simulation from "../run/Simulation.ts"
+import type { TestRecord } from "../run/TestProgram.ts"
+import { nodeIds } from "../run/TestOptions.ts"
+import * as Seeds from "../simulation/Seeds.ts"
+import * as Connections from "./Connections.ts"
+import * as Database from "./Database.ts"
+import * as Sockets from "./Sockets.ts"
+
+/** What an application gets, as from `NodeClusterSocket.layer` and a client for SQL. */
+export type Platform = Sharding.Sharding | Runners.Runners | MessageStorage.MessageStorage | SqlClient.SqlClient
+
+export interface Options<Size extends number = number> {
+  /** The number of runners. */
+  readonly runners: Size
+  /** The mean time that a packet takes, 2 ms by default. */
+  readonly latency?: Duration.Input
+  /** The simulated time after which a program that has not ended fails, an hour by default. */
+  readonly timeLimit?: Duration.Input
+  /** The cluster's settings, as in production. */
+  readonly shardingConfig?: Partial<ShardingConfig.ShardingConfig["Service"]>
+}
+
+/** The kinds of faults that strike runners. A deploy asks one to end, and starts it again later. */
+export const kinds = ["crash", "deploy", "pause", "partition", "partition-one-way", "clock"] as const
+
+export interface ChaosOptions {
+  /** All faults end after this time. */
+  readonly seconds: number
+  /** All kinds by default. */
+  readonly kinds?: ReadonlyArray<(typeof kinds)[number]>
+  /** The mean time between two actions of each kind, 10 seconds by default. */
+  readonly interval?: Duration.Input
+}
+
+/** A process that runs the application. */
+export interface Runner extends RunningNode {
+  /** Asks it to end, as a deployment does. */
+  readonly stop: Effect.Effect<void>
+  /** Starts it again, after a crash if it still runs. */
+  readonly restart: Effect.Effect<void, NodeFailed>
+}
+
+export interface DataCentre<Size extends number = number> extends Pick<
+  Simulation.SimulatedCluster,
+  "partition" | "heal" | "journal"
+> {
+  readonly runners: Readonly<Types.TupleOf<Size, Runner>>
+  readonly database: {
+    readonly id: string
+    /** Queries it at this moment, past the network. */
+    query(sql: string, ...params: ReadonlyArray<string | number | null>): ReadonlyArray<Record<string, unknown>>
+  }
+  /** Inflicts random faults, and ends when all are over and every runner runs. */
+  chaos(options: ChaosOptions): Effect.Effect<void, NodeFailed>
+  /**
+   * The numbers from 0 on, for things that the program does independently of each other. If it fails, it is repeated
+   * with fewer of them, to find the smallest test that fails.
+   */
+  inputs(count: number): ReadonlyArray<number>
+}
+
+/** What is left to chance in a test. Missing parts follow from the seed. */
+export interface Case {
+  readonly seed: string
+  /** The faults of all chaos, at seconds since the program began. */
+  readonly faults?: ReadonlyArray<Intervention>
+  readonly inputs?: ReadonlyArray<number>
+}
+
+/** How a program ended, and the case that repeats it. */
+export interface Outcome<A, E> {
+  readonly exit: Exit.Exit<A, E>
+  readonly record: TestRecord
+  readonly repeated: Required<Case>
+}
+
+/**
+ * Runs a program beside a cluster of this application. The program is a member of the cluster that owns no shards, so
+ * it calls entities and workflows as a web server of production would. It begins once every runner has its shards. An
+ * hour passes as soon as nothing else happens.
+ */
+export const run = <A, E, const Size extends number, A2, E2>(
+  application: Layer.Layer<A, E, Platform>,
+  { latency = "2 millis", runners, shardingConfig, timeLimit = "1 hour" }: Options<Size>,
+  { faults: chosen, inputs: some, seed }: Case,
+  program: (dataCentre: DataCentre<Size>) => Effect.Effect<A2, E2, A | Platform | Scope.Scope>,
+  future: Seeds.Future = { fromNanos: Number.POSITIVE_INFINITY, seed }
+): Effect.Effect<Outcome<A2, E | E2 | NodeFailed>> =>
+  Effect.suspend(() => {
+    const random: Seeds.Sources = Seeds.sourcesOf(seed, future, () => time.nowNanos(), false)
+    const portOf = Connections.make()
+
+    const areUp = Latch.makeUnsafe(false)
+    let starting = runners as number
+    const onUp = () => {
+      starting -= 1
+      return starting === 0 ? areUp.open : Effect.void
+    }
+    const main = Effect.fnUntraced(function* (id: NodeId) {
+      const { run, sendUnsafe } = yield* Transport
+      const port = portOf(id, sendUnsafe)
+      yield* Effect.forkChild(run((message) => Effect.sync(() => port.onMessage(message))))
+      const runnerAddress = Option.some(RunnerAddress.make(id, 34_431))
+      const member = Layer.provideMerge(application, platform(port, { ...shardingConfig, runnerAddress }))
+      const up = Layer.effectDiscard(Effect.suspend(onUp))
+      const launched = Layer.launch(Layer.provide(up, member))
+      // A process that ends is started again, unless the application cannot start at all.
+      const supervised: Effect.Effect<never, E> = Effect.catchCause(launched, (cause) =>
+        starting <= 0 && !Cause.hasInterruptsOnly(cause)
+          ? Effect.logError("ended, and starts again", cause).pipe(Effect.delay("1 second"), Effect.andThen(supervised))
+          : Effect.failCause(cause)
+      )
+      return yield* supervised
+    })
+
+    const world = Simulation.make({ main }, { seed, random, latency, latencyDistribution: "exponential", model: "tcp" })
+    const { host, network, time } = world
+    const attach = (name: string) => {
+      const id = NodeId.make(name)
+      const port = portOf(id, network.send)
+      network.attach(id, port.onMessage)
+      return port
+    }
+    const database = Database.serve(attach(Database.hostName), time)
+    const port = attach("web")
+    let recorder = Recorder.make(time)
+    const inflicted: Array<ReadonlyArray<Intervention>> = chosen === undefined ? [] : [chosen]
+    const given = new Set<number>()
+
+    const dataCentreOf = (nodes: ReadonlyArray<Runner>): DataCentre<Size> => {
+      const cluster = {
+        nodes,
+        network,
+        restartNode: (id: NodeId) => nodes.find((node) => node.id === id)!.restart
+      }
+      recorder = Recorder.make(time)
+      const faults = Faults.make(cluster, recorder.record)
+      return {
+        ...Simulation.linksOf(network),
+        journal: network.journal,
+        runners: nodes as unknown as Types.TupleOf<Size, Runner>,
+        database: { id: Database.hostName, query: Database.query(database) },
+        inputs: (count) => {
+          const numbers = Array.from({ length: count }, (_, index) => index)
+          const left = some === undefined ? numbers : numbers.filter((number) => some.includes(number))
+          left.forEach((number) => given.add(number))
+          return left
+        },
+        chaos: Effect.fnUntraced(function* ({ interval = "10 seconds", kinds: asked = kinds, seconds }) {
+          const beganSeconds = Math.floor((time.nowNanos() - recorder.originNanos) / 1e3) / 1e6
+          const now = (chosen ?? []).flatMap((each) =>
+            "seconds" in each && each.seconds >= beganSeconds && each.seconds <= beganSeconds + seconds
+              ? [{ ...each, seconds: each.seconds - beganSeconds }]
+              : []
+          )
+          const nemesis = Nemesis.withFaults(
+            {
+              kinds: asked,
+              interval: Duration.fromInputUnsafe(interval),
+              network,
+              nodes,
+              others: [NodeId.make(Database.hostName)],
+              clockSkew: Duration.minutes(1),
+              random: random("nemesis")
+            },
+            faults
+          )
+          inflicted.push(nemesis.done)
+          const { heal, run } = chosen === undefined ? nemesis : Faults.makeInterventions(now, nodes, faults)
+          yield* Effect.raceFirst(Effect.andThen(run, Effect.never), Effect.sleep(Duration.seconds(seconds)))
+          yield* heal
+        })
+      }
+    }
+
+    let logs: TestRecord["logs"] = {}
+    const test = Effect.gen(function* () {
+      const nodes = yield* Effect.forEach(nodeIds(runners), (id) =>
+        Effect.map(host.start(id), (node) => ({ ...node, restart: Effect.andThen(node.crash, node.restart) }) as Runner)
+      )
+      const limited = Effect.timeoutOrElse(
+        Effect.suspend(() => program(dataCentreOf(nodes))),
+        {
+          duration: timeLimit,
+          orElse: () =>
+            Effect.die(new Error(`has not ended after ${Duration.format(Duration.fromInputUnsafe(timeLimit))}`))
+        }
+      )
+      return yield* Effect.delay(areUp.await, settledAfter).pipe(
+        Effect.andThen(limited),
+        Effect.provide(
+          Layer.provideMerge(application, platform(port, { ...shardingConfig, runnerAddress: Option.none() }))
+        ),
+        Effect.provideService(References.MinimumLogLevel, "Error"),
+        Effect.raceFirst(Effect.raceAllFirst(nodes.map(({ failure }) => failure))),
+        Effect.ensuring(
+          Effect.map(Effect.all(Object.fromEntries(nodes.map(({ id, log }) => [id, log]))), (lines) => (logs = lines))
+        )
+      )
+    })
+    return Effect.map(
+      withRandom(random("Math.random").nextDoubleUnsafe, Effect.exit(world.run(Effect.scoped(test)))),
+      (exit) => ({
+        exit,
+        record: { history: recorder.history, journal: network.journal, originNanos: recorder.originNanos, logs },
+        repeated: { seed, faults: inflicted.flat(), inputs: [...given] }
+      })
+    )
+  })
+
+/** What production has below an application. Without an address, a member owns no shards. */
+const platform = (port: Connections.Port, config: Partial<ShardingConfig.ShardingConfig["Service"]>) => {
+  const health = RunnerHealth.layerPing.pipe(Layer.provide(Runners.layerRpc))
+  const runner = Option.isNone(config.runnerAddress ?? Option.none())
+    ? SocketRunner.layerClientOnly
+    : SocketRunner.layer.pipe(Layer.provide([health, Sockets.server(port)]))
+  return runner.pipe(
+    Layer.provideMerge(SqlMessageStorage.layer),
+    Layer.provide([Sockets.client(port), Layer.orDie(SqlRunnerStorage.layer), Digest.layerWebCrypto]),
+    Layer.provide(ShardingConfig.layer(config)),
+    Layer.provideMerge(Database.client(port)),
+    Layer.provide(RpcSerialization.layerNdjson)
+  )
+}
+
+/** Runners share out the shards a few seconds after they have started. */
+const settledAfter = "10 seconds"
+
+/** Seeds `Math.random`, from which runners draw their identity until they are registered. */
+const withRandom = <A, E>(next: () => number, effect: Effect.Effect<A, E>): Effect.Effect<A, E> => {
+  const { random } = Math
+  return Effect.acquireUseRelease(
+    Effect.sync(() => (Math.random = next)),
+    () => effect,
+    () => Effect.sync(() => (Math.random = random))
+  )
+}

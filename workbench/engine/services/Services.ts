@@ -1,0 +1,251 @@
+/**
+ * Simulates the services that every cluster has on its network: `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`.
+ *
+ * After `maelstrom.service`. Each service is a state machine behind a consistency model, which decides which of the
+ * machine's states a client sees. As in Maelstrom, requests are not checked: a missing field is null, and a request
+ * without `msg_id` gets a reply whose `in_reply_to` is null. Only for a request of unknown type we differ: Maelstrom's
+ * service throws an exception and its sender waits in vain; ours answers with an error that says what is wrong.
+ */
+import { HashMap, Option, Predicate, type Random, Record, type Schema } from "effect"
+import type { Body } from "../../../src/protocol/Message.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { KeyDoesNotExist, NotSupported, PreconditionFailed, toBody } from "../../../src/protocol/RpcError.ts"
+import { KeyValue, type ServiceName, services, Timestamp } from "../../../src/protocol/Services.ts"
+import * as Edn from "../json/Edn.ts"
+import { canonical, same } from "../json/JsonValue.ts"
+import type { Network } from "../network/Network.ts"
+
+export const names: ReadonlyArray<ServiceName> = Record.keys(services)
+
+/**
+ * Which state `seq-kv` shows of those that sequential consistency allows: `maelstrom`, a random recent one, as
+ * Maelstrom does; `stale`, the oldest.
+ */
+export const staleness = ["maelstrom", "stale"] as const
+export type Staleness = (typeof staleness)[number]
+
+/** Attaches the services to the network, all of them empty. `random` returns a separate source for each service. */
+export const attach = (
+  network: Network,
+  random: (service: ServiceName) => Random.Random,
+  { kv = "maelstrom" }: { readonly kv?: Staleness } = {}
+): void => {
+  serve(network, "lin-kv", linearizable(keyValueStore))
+  serve(network, "seq-kv", kv === "stale" ? stalest(keyValueStore) : sequential(keyValueStore, random("seq-kv")))
+  serve(network, "lww-kv", lastWriteWins(random("lww-kv")))
+  serve(network, "lin-tso", linearizable(timestampOracle))
+}
+
+export interface Service {
+  /** Executes a request of `client`, whose type is one of the service's calls. */
+  handle(client: NodeId, request: Body): Answer
+}
+
+/**
+ * A reply's body without `in_reply_to`. An error is a body as well and not an `RpcError`: a failed cas is an everyday
+ * answer, and creating an error with its stack trace takes longer than everything else.
+ */
+export type Answer = Body
+
+const serve = (network: Network, name: ServiceName, service: Service) => {
+  const id = NodeId.make(name)
+  const types: ReadonlyArray<string> = services[name].calls.map(({ type }) => type)
+
+  const answer = (client: NodeId, body: Body): Answer => {
+    if (types.includes(body.type)) {
+      return service.handle(client, body)
+    }
+    // A node may send anything, even a body without a type.
+    const requested = Predicate.hasProperty(body, "type") ? String(body.type) : "request without a type"
+    return toBody(new NotSupported({ text: `${name} knows no ${requested}, only ${types.join(", ")}` }))
+  }
+
+  network.attach(id, ({ body, src }) => {
+    // The id is returned unchanged, even if it is no integer: only the sender uses it.
+    const in_reply_to = (body.msg_id ?? null) as NonNullable<Body["in_reply_to"]>
+    // Sending cannot fail, since the sender of the request is on the network.
+    network.send({ src: id, dest: src, body: { ...answer(src, body), in_reply_to } })
+  })
+}
+
+/**
+ * A service without a consistency model: the state after a request, and the answer. A request that changes nothing must
+ * return the same state object, because the consistency models compare states by identity.
+ */
+export interface StateMachine<State> {
+  readonly initial: State
+  step(state: State, request: Body): readonly [state: State, answer: Answer]
+}
+
+/** Linearizable: one state, which every request sees and changes at the instant of its arrival. */
+export const linearizable = <State>(machine: StateMachine<State>): Service => {
+  let state = machine.initial
+  return {
+    handle: (_client, request) => {
+      const [next, answer] = machine.step(state, request)
+      state = next
+      return answer
+    }
+  }
+}
+
+/** How many states a sequential service remembers, as in Maelstrom. */
+const rememberedStates = 32
+
+/**
+ * Sequentially consistent: a request that changes nothing may see any remembered state that is not older than the one
+ * its client saw last. Requests that change the state take place on the newest. `random` chooses the state.
+ *
+ * So all requests have one order, in which each client's own are as it sent them. But only a change of its own
+ * guarantees that a client sees the changes of others, however old these are. A request may even take place in the past
+ * although it would change the newest state: writing the value that the key had *then* changes nothing, and the client
+ * is told that it succeeded.
+ *
+ * After `maelstrom.service/Sequential`, with one difference: for a client that is more than 32 states behind, Maelstrom
+ * records an older state than the one it showed, so the client may go back in time afterwards.
+ */
+export const sequential = <State>(
+  machine: StateMachine<State>,
+  random: Pick<Random.Random, "nextDoubleUnsafe">,
+  remembered = rememberedStates
+): Service => {
+  // State number `i` is at index `i` modulo the length.
+  const states: Array<State> = [machine.initial]
+  const lastSeen = new Map<NodeId, number>()
+  let newest = 0
+  const state = (number: number) => states[number % remembered]!
+
+  return {
+    handle: (client, request) => {
+      const oldest = Math.max(lastSeen.get(client) ?? 0, newest - remembered + 1)
+      const seen = oldest + Math.floor(random.nextDoubleUnsafe() * (newest - oldest + 1))
+      const [after, answer] = machine.step(state(seen), request)
+      if (after === state(seen)) {
+        lastSeen.set(client, seen)
+        return answer
+      }
+      const [next, answerOfNewest] = machine.step(state(newest), request)
+      newest += 1
+      states[newest % remembered] = next
+      lastSeen.set(client, newest)
+      return answerOfNewest
+    }
+  }
+}
+
+/**
+ * Sequentially consistent, and as stale as that allows: each client sees the state after its own last change. Finds
+ * nodes that rely on `seq-kv` being fresher than it guarantees.
+ */
+export const stalest = <State>(machine: StateMachine<State>): Service =>
+  sequential(machine, { nextDoubleUnsafe: () => 0 }, Number.POSITIVE_INFINITY)
+
+/** The timestamp oracle returns the next integer, from 0. After `maelstrom.service/PersistentTSO`. */
+export const timestampOracle: StateMachine<number> = {
+  initial: 0,
+  step: (ts) => [ts + 1, { type: Timestamp.replyType, ts }]
+}
+
+/** The value of each key, under the key's {@link canonical} text. States share what they have in common. */
+type KeyValueState = HashMap.HashMap<string, Schema.Json>
+
+/**
+ * The key-value store. Keys and values are any JSON and are equal if they have the same type and content, like
+ * Clojure's `=`. A write or cas that sets the current value again changes nothing.
+ *
+ * After `maelstrom.service/PersistentKV`: `create_if_not_exists` may be any JSON, and only `false` and `null` mean no.
+ */
+export const keyValueStore: StateMachine<KeyValueState> = {
+  initial: HashMap.empty(),
+  step: (store, request) => {
+    const key = canonical(field(request, "key"))
+    const current = HashMap.get(store, key)
+    const creates = field(request, "create_if_not_exists")
+    const mayCreate = creates !== null && creates !== false
+    const [answer, value] = execute(request, Option.getOrUndefined(current), Edn.print, mayCreate)
+    const isNew = value !== undefined && !Option.exists(current, (current) => same(current, value))
+    return [isNew ? HashMap.set(store, key, value) : store, answer]
+  }
+}
+
+/**
+ * The answer to a request for a key, and the value to write, if any. `current` is undefined if the key does not exist;
+ * a cas then needs `creates`. `print` formats the expected value in an error, in which the services differ.
+ */
+const execute = (
+  request: Body,
+  current: Schema.Json | undefined,
+  print: (value: Schema.Json) => string,
+  creates = false
+): readonly [answer: Answer, value?: Schema.Json] => {
+  if (request.type === KeyValue.write.type) {
+    return [{ type: KeyValue.write.replyType }, field(request, "value")]
+  }
+  if (request.type === KeyValue.read.type) {
+    return [current === undefined ? keyDoesNotExist : { type: KeyValue.read.replyType, value: current }]
+  }
+  const from = field(request, "from")
+  if (current === undefined && !creates) {
+    return [keyDoesNotExist]
+  }
+  return current === undefined || same(current, from)
+    ? [{ type: KeyValue.cas.replyType }, field(request, "to")]
+    : [{ ...preconditionFailed, text: `current value ${Edn.print(current)} is not ${print(from)}` }]
+}
+
+const field = (body: Body, name: string): Schema.Json => body[name] ?? null
+
+const keyDoesNotExist = toBody(new KeyDoesNotExist({ text: "key does not exist" }))
+const preconditionFailed = toBody(new PreconditionFailed({ text: "" }))
+
+/**
+ * Eventually consistent, the last write wins: two replicas, each of which answers on its own. With every request a
+ * random replica is merged into a random replica (often itself, which does nothing), and then a random one answers. In
+ * a merge the value with the later Lamport timestamp wins, and the other write is lost.
+ *
+ * After `maelstrom.service/Eventual` and `LWWKV`, which ignores `create_if_not_exists`: a cas of a key that does not
+ * exist fails. Maelstrom (as of 0.2.4) computes merges but drops the result, so its replicas never converge. Ours do.
+ */
+export const lastWriteWins = (random: Random.Random): Service => {
+  const replicas = [emptyReplica(), emptyReplica()] as const
+  const anyReplica = () => replicas[random.nextDoubleUnsafe() < 0.5 ? 0 : 1]
+  return {
+    handle: (_client, request) => {
+      const source = anyReplica()
+      const dest = anyReplica()
+      if (source !== dest) {
+        merge(source, dest)
+      }
+      const replica = anyReplica()
+      const key = canonical(field(request, "key"))
+      const [answer, value] = execute(request, replica.entries.get(key)?.value, Edn.text)
+      if (value !== undefined) {
+        replica.entries.set(key, { timestamp: replica.clock++, value })
+        replica.written.add(key)
+      }
+      return answer
+    }
+  }
+}
+
+type Replica = ReturnType<typeof emptyReplica>
+
+const emptyReplica = () => ({
+  /** Greater than the timestamp of every entry. */
+  clock: 0,
+  entries: new Map<string, { readonly timestamp: number; readonly value: Schema.Json }>(),
+  /** The keys written here since this replica was last merged into the other. A merge only needs these. */
+  written: new Set<string>()
+})
+
+const merge = (source: Replica, dest: Replica) => {
+  dest.clock = Math.max(source.clock, dest.clock)
+  for (const key of source.written) {
+    const entry = source.entries.get(key)!
+    const other = dest.entries.get(key)
+    if (other === undefined || other.timestamp <= entry.timestamp) {
+      dest.entries.set(key, entry)
+    }
+  }
+  source.written.clear()
+}

@@ -1,0 +1,221 @@
+/**
+ * Turns everything that chance decided in a test into data among its options, so that parts of it can be left out.
+ *
+ * Operations become a script. What the nemesis did, and the fates and latencies of single messages, become
+ * interventions.
+ */
+import { Duration, Equal, Predicate } from "effect"
+import { payloadOf } from "../../../src/protocol/Message.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { isOfMessage, type Intervention } from "../nemesis/Intervention.ts"
+import * as Fate from "../network/Fate.ts"
+import { linkNumbers } from "../network/Journal.ts"
+import { isClient, reliable } from "../network/Network.ts"
+import * as Script from "../run/Script.ts"
+import type { TestOptions } from "../run/TestOptions.ts"
+import type { TestRecord } from "../run/TestProgram.ts"
+import * as Seeds from "../simulation/Seeds.ts"
+
+/** The same test with its operations as data. It runs the same, to the byte. */
+export const withOperations = (options: TestOptions, { history }: TestRecord): TestOptions => ({
+  ...options,
+  operations: options.operations ?? Script.ofHistory(history, options)
+})
+
+/**
+ * The same test with each operation at the time at which its client was free to begin it. It then stays there when
+ * earlier operations are removed. Undefined if all began on time.
+ */
+export const withTimes = (options: TestOptions, { history }: TestRecord): TestOptions | undefined => {
+  const { operations = [] } = options
+  const begun = Script.ofHistory(history, options)
+  const times = new Set(operations.map(({ client, time }) => `${time} ${client}`))
+  return begun.every(({ client, time }) => times.has(`${time} ${client}`))
+    ? undefined
+    : { ...options, operations: begun }
+}
+
+/**
+ * The same test with its faults as data. It may run slightly differently, because actions of the nemesis at the same
+ * instant are done in another order. Undefined if no fault was left to chance.
+ */
+export const withFaults = (options: TestOptions, record: TestRecord): TestOptions | undefined =>
+  options.nemesis.length === 0 && options.latencyDist === "constant" && Equal.equals(options.faults, reliable)
+    ? undefined
+    : {
+        ...options,
+        nemesis: [],
+        faults: reliable,
+        latencyDist: "constant",
+        interventions: [...(options.interventions ?? []), ...(record.drawnFaults ?? []), ...fates(options, record)]
+      }
+
+/** Messages with an unusual fate. The fates are drawn again, exactly as the network drew them. */
+const fates = (options: TestOptions, { history, journal, originNanos }: TestRecord): ReadonlyArray<Intervention> => {
+  const random = Seeds.random(options.seed, "network")
+  const meanMillis = Duration.toMillis(options.latency)
+  const changes = history.filter(
+    ({ f, value }) => /^(start|stop)-(loss|duplicate)$/.test(f) && Predicate.isNumber(value)
+  )
+  const faults = { ...options.faults }
+  let next = 0
+  const numberOf = linkNumbers()
+  return journal.flatMap(({ event, message: { dest, src }, timeNanos }): ReadonlyArray<Intervention> => {
+    if (event !== "send" || isClient(src) || isClient(dest)) {
+      return []
+    }
+    for (; changes[next] !== undefined && changes[next]!.time <= timeNanos - originNanos; next++) {
+      const { f, value } = changes[next]!
+      faults[f.endsWith("loss") ? "loss" : "duplicate"] = value as number
+    }
+    const nth = numberOf(src, dest)
+    const [millis, again] = Fate.draw(random, faults, options.latencyDist, meanMillis)
+    if (millis === undefined) {
+      return [{ what: "lose", src, dest, nth }]
+    }
+    return [
+      ...(millis === meanMillis ? [] : [{ what: "delay", src, dest, nth, millis } as const]),
+      ...(again === undefined ? [] : [{ what: "repeat", src, dest, nth, millis: again } as const])
+    ]
+  })
+}
+
+/**
+ * The order of an explored run, or of one with random priorities, as latencies of single messages. Undefined if the
+ * test had no chosen order. Events of one instant are a microsecond apart here, so a node's timers may see a
+ * difference, and the test may no longer fail.
+ */
+export const withLatencies = (options: TestOptions, record: TestRecord): TestOptions | undefined => {
+  const { changePoints, schedule, ...rest } = options
+  return changePoints === undefined && schedule === undefined
+    ? undefined
+    : {
+        ...rest,
+        network: "ideal",
+        latency: Duration.zero,
+        latencyDist: "constant",
+        interventions: [...(options.interventions ?? []), ...interventions(schedule, record)]
+      }
+}
+
+/** A message between servers: its link, its number there, and when it was sent and received. */
+interface Carried {
+  readonly src: NodeId
+  readonly dest: NodeId
+  readonly nth: number
+  readonly sentNanos: number
+  receivedNanos?: number
+}
+
+const apartNanos = 1000
+
+const interventions = (
+  schedule: ReadonlyArray<string> | undefined,
+  { history, journal, originNanos }: TestRecord
+): ReadonlyArray<Intervention> => {
+  const numberOf = linkNumbers()
+  const messages = new Map<string, Carried>()
+  const names = new Map<number, string>()
+  const between = journal.filter(({ message: { dest, src } }) => !isClient(src) && !isClient(dest))
+  for (const { event, message, timeNanos } of between) {
+    const { dest, id, src } = message
+    if (event === "send") {
+      const nth = numberOf(src, dest)
+      names.set(id, `${src} ${dest} ${nth}`)
+      messages.set(names.get(id)!, { src, dest, nth, sentNanos: timeNanos })
+    } else {
+      messages.get(names.get(id)!)!.receivedNanos ??= timeNanos
+    }
+  }
+
+  // Each crash has two entries: the request and the result.
+  const crashes = history.filter(({ f, value }) => f.startsWith("start-crash-") && Predicate.isString(value)).values()
+  const steps =
+    schedule?.map((step) => step.split(" ") as [what: string, ...rest: Array<string>]) ??
+    between.flatMap(({ event, message }) => (event === "recv" ? [["deliver", names.get(message.id)!]] : []))
+  const found: Array<Intervention> = []
+  /** By how much each message arrives later than it did. */
+  const later = new Map<string, number>()
+  let instant = 0
+  let count = 0
+  const moved = (nanos: number) => {
+    count = nanos === instant ? count + 1 : 1
+    instant = nanos
+    return count * apartNanos
+  }
+  for (const [what, ...rest] of steps) {
+    const name = rest.join(" ")
+    if (what === "crash") {
+      const { time } = crashes.next().value!
+      const seconds = () => (time + moved(time + originNanos)) / 1e9
+      const nodes = [name as NodeId]
+      found.push({ what: "crash", seconds: seconds(), nodes }, { what: "restart", seconds: seconds(), nodes })
+    } else if (what === "lose") {
+      const { dest, nth, src } = messages.get(name)!
+      found.push({ what: "lose", src, dest, nth })
+    } else if (what === "deliver" && messages.get(name)?.receivedNanos !== undefined) {
+      later.set(name, moved(messages.get(name)!.receivedNanos!))
+    }
+  }
+
+  // If a message is delayed, so are the messages that its receiver sends because of it.
+  const last = new Map<NodeId, readonly [nanos: number, later: number]>()
+  for (const { event, message, timeNanos } of between) {
+    const name = names.get(message.id)!
+    const own = later.get(name)
+    if (event === "recv") {
+      last.set(message.dest, [timeNanos, own ?? 0])
+    } else if (own !== undefined) {
+      const { dest, nth, receivedNanos, sentNanos, src } = messages.get(name)!
+      const [nanos, before] = last.get(src) ?? [-1, 0]
+      const millis = (receivedNanos! + own - sentNanos - (nanos === sentNanos ? before : 0)) / 1e6
+      found.push({ what: "delay", src, dest, nth, millis: Math.max(0, millis) })
+    }
+  }
+  return found
+}
+
+/**
+ * How a message is recognised in another run: by its time, or by its text if the other run has different times. The
+ * numbers of requests are not part of the text.
+ */
+export type Mark = "time" | "text"
+
+/**
+ * Applies interventions on messages of the run `before` to the same messages of the run `after`, where they may have
+ * other numbers on their links. Interventions on messages that are missing there are dropped; those on links and nodes
+ * stay.
+ */
+export const renumber = (
+  interventions: ReadonlyArray<Intervention>,
+  before: TestRecord,
+  after: TestRecord,
+  mark: Mark
+): ReadonlyArray<Intervention> => {
+  const places = new Map(Array.from(sent(before, mark), ({ number, place }) => [number, place]))
+  const numbers = new Map(Array.from(sent(after, mark), ({ nth, place }) => [place, nth]))
+  return interventions.flatMap((each): ReadonlyArray<Intervention> => {
+    if (!isOfMessage(each)) {
+      return [each]
+    }
+    const nth = numbers.get(places.get(`${each.src} ${each.dest} ${each.nth}`) ?? "")
+    return nth === undefined ? [] : [{ ...each, nth }]
+  })
+}
+
+/** Messages between servers: the number of each on its link, and its place among messages with the same mark. */
+const sent = function* ({ journal, originNanos }: TestRecord, mark: Mark) {
+  const numberOf = linkNumbers()
+  const counts = new Map<string, number>()
+  for (const { event, message, timeNanos } of journal) {
+    const { dest, src } = message
+    if (event === "send" && !isClient(src) && !isClient(dest)) {
+      const link = `${src} ${dest}`
+      const nth = numberOf(src, dest)
+      const alike = `${link} ${mark === "time" ? timeNanos - originNanos : `${message.body.type} ${JSON.stringify(payloadOf(message.body))}`}`
+      const count = counts.get(alike) ?? 0
+      counts.set(alike, count + 1)
+      yield { nth, number: `${link} ${nth}`, place: `${alike} ${count}` }
+    }
+  }
+}

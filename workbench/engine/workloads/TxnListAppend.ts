@@ -1,0 +1,157 @@
+/**
+ * The `txn-list-append` workload: transactions of reads and appends over lists, checked against consistency models.
+ *
+ * After `maelstrom.workload.txn-list-append` and `elle.list-append`. Elements are unique per key, and a list that was
+ * read shows in which order they were appended. So the order of versions is known, while registers leave most of it
+ * open; everything else is as for registers, see `elle/Elle.ts`.
+ */
+import { Effect, Schema } from "effect"
+import { ListAppend } from "../../../src/protocol/WorkloadCalls.ts"
+import { unansweredFinalReads } from "../checkers/FinalReads.ts"
+import type { Anomaly, CheckOptions, Verdict } from "../checkers/Verdict.ts"
+import { accepting, anything, list, listOf, must } from "../clients/Replies.ts"
+import { visibilityPromised } from "../elle/ConsistencyModel.ts"
+import * as Elle from "../elle/Elle.ts"
+import { content, entries, name, versionName, wrote } from "../elle/Explanation.ts"
+import { isProvedStrictlySerializable } from "../elle/StrictSerializability.ts"
+import { listAnomalies } from "../elle/ReadAnomalies.ts"
+import { allAccesses, type Transaction, transactionHistory, type TransactionHistory } from "../elle/Transaction.ts"
+import { duplicateAppend, lastWriters, type ListOrder, listOrder, listReads, versionGraph } from "../elle/Versions.ts"
+import { visibilityAnomalies } from "../elle/Visibility.ts"
+import { impossibleOrders } from "../elle/WriteOrders.ts"
+import { changedTransactions, impossibleReads } from "../elle/Warnings.ts"
+import type { History } from "../history/History.ts"
+import { divergence } from "./FinalState.ts"
+import { lostAppends } from "./LostWrites.ts"
+import {
+  committed,
+  type Transaction as ClientTransaction,
+  type TransactionGenerator,
+  transactions
+} from "./Transactions.ts"
+import type { Workload } from "./Workload.ts"
+
+/** The call, with the replies that clients accept: any elements, and null for a key without a list. */
+const calls = {
+  txn: accepting(ListAppend.txn, {
+    txn: listOf(
+      must(
+        Schema.Union([
+          Schema.Tuple([Schema.Literal("r"), anything, list]),
+          Schema.Tuple([Schema.Literal("append"), anything, anything])
+        ]),
+        "a micro-operation"
+      )
+    )
+  })
+}
+
+/** It completes with the reply's micro-operations, in which reads have their lists. */
+export const workload: Workload<ClientTransaction<"append">, TransactionGenerator<"append">, Elle.Results> = {
+  ...transactions("append"),
+  name: "txn-list-append",
+  summary: "Transactions that read lists and append to them, judged by --consistency-models.",
+  rpcs: ListAppend,
+  results: Elle.Results,
+
+  check: (history, options) => check(history, options),
+
+  client: (connection) => ({
+    invoke: ({ value }) => Effect.map(connection.call(calls.txn, { txn: value }), committed)
+  })
+}
+
+/**
+ * Checks whether the transactions satisfy the consistency models. If a test appended an element to a key twice, the
+ * validity is `"unknown"`, as in Elle. `isProved` decides whether a history needs no search for anomalies.
+ */
+export const check = (
+  history: History,
+  options: CheckOptions,
+  isProved: (history: TransactionHistory) => boolean = isProvedStrictlySerializable
+): Verdict<Elle.Results> => {
+  const transactions = transactionHistory(history, "lists")
+  const forbidden = Elle.forbiddenBy(options.consistencyModels)
+  const inTheEnd = [...divergence(transactions, options), ...unansweredFinalReads(history, options)]
+  if (isProved(transactions)) {
+    return Elle.flawless(inTheEnd)
+  }
+  const order = listOrder(transactions)
+  const warnings = [...warningsOf(transactions, order, options), ...inTheEnd]
+  const ambiguous = duplicateAppend(transactions)
+  if (ambiguous !== undefined) {
+    return Elle.undecided(transactions, ambiguous, warnings)
+  }
+  const dependencies = {
+    history: transactions,
+    accesses: allAccesses,
+    versions: versionGraph(transactions, order),
+    // A transaction of unknown outcome did commit if its element was read.
+    writers: lastWriters(transactions, ["ok", "info"]),
+    order: Elle.additionalOrder(forbidden)
+  }
+  const cases = [
+    ...listAnomalies(transactions, order),
+    ...Elle.anomaliesOf(dependencies, []),
+    ...visibilityAnomalies(transactions, visibilityPromised(options.consistencyModels))
+  ]
+  const judgement = Elle.judge(cases, forbidden)
+  const orders = judgement.reported.length > 0 ? [] : impossibleOrders(transactions, forbidden)
+  return Elle.verdict(judgement, [...warnings, ...orders])
+}
+
+/**
+ * Bugs that Maelstrom does not report:
+ *
+ * - `changed-transaction`, `changed-write`: a reply has other micro-operations than its request, or another element.
+ * - `garbage-read`: a list has an element that no client ever appended.
+ * - `future-read`: a list has an element that no client had begun to append.
+ * - `torn-transaction`: a list has the appends of a transaction to it incompletely or in another order.
+ * - `lost-write`: an acknowledged append disappeared, see `LostWrites.ts`.
+ *
+ * Final reads that disagree or did not succeed are warnings too, even where a proof makes these searches unnecessary.
+ */
+const warningsOf = (
+  transactions: TransactionHistory,
+  order: ListOrder,
+  options: CheckOptions
+): ReadonlyArray<Anomaly> => [
+  ...changedTransactions(transactions),
+  ...impossibleReads(transactions),
+  ...tornTransactions(transactions, order),
+  ...lostAppends(transactions, options)
+]
+
+/** Lists in which an append does not come after the previous one of its transaction. There is one case for each key. */
+const tornTransactions = (history: TransactionHistory, { versions }: ListOrder): ReadonlyArray<Anomaly> => {
+  const previous = new Map<number, readonly [earlier: number, appender: Transaction]>()
+  for (const transaction of history.transactions) {
+    const latest = new Map<number, number>()
+    for (const { key, version } of transaction.isExternal ? [] : allAccesses.writes(transaction)) {
+      const earlier = latest.get(key)
+      if (earlier !== undefined) {
+        previous.set(version, [earlier, transaction])
+      }
+      latest.set(key, version)
+    }
+  }
+  return (previous.size === 0 ? [] : [...versions.values()]).flatMap((ofKey) => {
+    const seen = new Set<number>()
+    const torn = ofKey.find((version) => {
+      seen.add(version)
+      return previous.has(version) && !seen.has(previous.get(version)![0])
+    })
+    if (torn === undefined) {
+      return []
+    }
+    const [earlier, appender] = previous.get(torn)!
+    const { read, reader } = Array.from(listReads(history)).find(({ elements }) => elements.includes(torn))!
+    return {
+      name: "torn-transaction",
+      message:
+        `${name(1, appender)} ${wrote(history, earlier)} before it appended ${versionName(history, torn)}, but ` +
+        `${name(2, reader)} read ${content(history, read)}.`,
+      operations: entries([appender, reader])
+    }
+  })
+}

@@ -1,0 +1,13 @@
+/**
+ * Delivers the items of every node to every node, despite lost messages and restarts. It suits nodes whose state can be
+ * merged in any order, such as a set or a sum. If nodes have to agree on an order, see `glomers/raft`.
+ *
+ * @module glomers/replication
+ */
+export * as CausalOrder from "../../src/services/replication/CausalOrder.ts"
+export * as Flush from "../../src/services/replication/Flush.ts"
+export * as HybridLogicalClock from "../../src/services/replication/HybridLogicalClock.ts"
+export * as RepairPolicy from "../../src/services/replication/RepairPolicy.ts"
+export * as Replication from "../../src/services/replication/Replication.ts"
+export * as Topology from "../../src/services/replication/Topology.ts"
+export * as VersionVector from "../../src/services/replication/VersionVector.ts"

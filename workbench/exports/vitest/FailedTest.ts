@@ -1,0 +1,98 @@
+/**
+ * What a failed test tells its author: the command that repeats its seed, and the folder in which the run is stored.
+ */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Cause, Context, Effect, Option, Path, Schema } from "effect"
+import { createRequire } from "node:module"
+import { relative } from "node:path"
+import * as PageData from "../../pages/report/PageData.ts"
+import * as PageFile from "../../pages/report/PageFile.ts"
+import type { ClientBinding } from "../../engine/history/History.ts"
+import { runner } from "../../runner/PackageManager.ts"
+import * as RunFolder from "../../engine/run/RunFolder.ts"
+import { format } from "../../engine/run/RunResults.ts"
+import type { TestRecord } from "../../engine/run/TestProgram.ts"
+
+/** The environment variable with the only seed to run. */
+const variable = "GLOMERS_SEED"
+
+/** The seeds to run: the one in the environment, or else the test's own. */
+export const seeds = (own: number | ReadonlyArray<number | string>): ReadonlyArray<string> => {
+  const only = process.env[variable]
+  if (only !== undefined) {
+    return [only]
+  }
+  return typeof own === "number" ? Array.from({ length: own }, (_, index) => String(index + 1)) : own.map(String)
+}
+
+/** The part of Vitest's context that identifies a test. */
+export interface TestContext {
+  readonly task: { readonly name: string; readonly file: { readonly filepath: string } }
+}
+
+/** The command that runs a test with one seed, for a shell. */
+export const command = (seed: string, { task }: TestContext): string => {
+  const file = relative(process.cwd(), task.file.filepath)
+  const name = task.name.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`).replaceAll("'", String.raw`'\''`)
+  return `${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${file} -t '${name}'`
+}
+
+/** Adds lines to the message of the error that a test failed with. */
+export const explain = (cause: Cause.Cause<unknown>, lines: ReadonlyArray<string>): Effect.Effect<void> =>
+  Effect.sync(() => {
+    const error = Cause.squash(cause)
+    if (error instanceof Error) {
+      error.message += `\n\n${lines.join("\n")}`
+    }
+  })
+
+/** Vitest has no public function that returns its configuration to a test. */
+const worker = Schema.decodeUnknownOption(
+  Schema.Struct({ __vitest_worker__: Schema.Struct({ config: Schema.Struct({ testTimeout: Schema.Number }) }) })
+)
+
+/**
+ * The time that all seeds of a test may take, in milliseconds: Vitest's `testTimeout`, or a minute if that has its
+ * default of five seconds.
+ */
+export const usualTimeout = (): number => {
+  const configured = Option.map(worker(globalThis), ({ __vitest_worker__: { config } }) => config.testTimeout)
+  return Option.getOrElse(
+    Option.filter(configured, (millis) => millis !== 5000),
+    () => 60_000
+  )
+}
+
+/** What is stored of a test besides its record. */
+export interface Summary extends Omit<PageData.Summary, "files" | "settings"> {
+  /** The folder in `store` that contains this kind of test. */
+  readonly kind: string
+  readonly seed: string
+  readonly options: ClientBinding
+  /** The content of `results.json`, except for its format and the version of this package. */
+  readonly results: object
+}
+
+/** The package's version. Node 20.0 cannot import JSON. */
+const { version }: { readonly version: string } = createRequire(import.meta.url)("glomers/package.json")
+
+/** The folder in which tests are stored: `glomers open` looks there for the last one. */
+export const Directory = Context.Reference<string>("glomers/vitest/FailedTest/Directory", {
+  defaultValue: () => "store"
+})
+
+/** Stores a test as `glomers test` does. Returns the path of its page, or of its folder if the page was not built. */
+export const store = Effect.fn("FailedTest.store")(function* (
+  record: TestRecord,
+  { kind, options, results, seed, ...summary }: Summary
+) {
+  const path = yield* Path.Path
+  const folder = yield* RunFolder.makeFolder(yield* Directory, kind, seed)
+  yield* RunFolder.write(folder, record, { format, version, ...results })
+  const hasPage = yield* PageFile.write(
+    folder,
+    { ...summary, settings: [{ name: "Test", text: summary.title }], files: RunFolder.fileNames(record) },
+    { ...record, ...options }
+  )
+  return hasPage ? path.join(folder, PageData.fileName) : folder
+}, Effect.provide(NodeServices.layer))

@@ -1,0 +1,103 @@
+/** `it.cluster`: a test that controls a cluster in simulated time. */
+import { Cause, Effect, type Scope } from "effect"
+import type { TestRecord } from "../../engine/run/TestProgram.ts"
+import * as Simulation from "../../engine/run/Simulation.ts"
+import * as FailedTest from "./FailedTest.ts"
+import * as SeededTest from "./SeededTest.ts"
+
+/** The cluster, and the seeds of its random choices. */
+export interface Options<Size extends number> extends Omit<Simulation.Options<Size>, "seed">, SeededTest.Options {}
+
+const definedBy =
+  (it: SeededTest.It) =>
+  <const Size extends number, A, E>(
+    name: string,
+    nodes: Simulation.Nodes,
+    options: Options<Size>,
+    program: (cluster: Simulation.SimulatedCluster<Size>) => Effect.Effect<A, E, Scope.Scope>
+  ): void =>
+    SeededTest.define(it, name, options, (seed, context) => run(nodes, { ...options, seed }, program, context))
+
+/**
+ * Defines a test whose program controls a cluster of these nodes and its time, see {@link Simulation.run}. If the
+ * program fails, the error names the seed and the page that shows all messages.
+ *
+ * ```ts
+ * it.cluster("has what a crashed node told", layer, { size: 3 }, ({ nodes: [one, two] }) =>
+ *   Effect.gen(function* () {
+ *     yield* one.call(Broadcast.broadcast, { message: 7 })
+ *     yield* Effect.sleep("1 second")
+ *     yield* one.crash
+ *     assert.deepStrictEqual((yield* two.call(Broadcast.read, {})).messages, [7])
+ *   })
+ * )
+ * ```
+ */
+export const cluster = Object.assign(SeededTest.withVariants(definedBy), {
+  each:
+    <Case>(cases: ReadonlyArray<Case>) =>
+    <const Size extends number, A, E>(
+      name: string,
+      nodes: Simulation.Nodes,
+      options: Options<Size>,
+      program: (cluster: Simulation.SimulatedCluster<Size>, value: Case) => Effect.Effect<A, E, Scope.Scope>
+    ): void =>
+      SeededTest.forEach(cases, (it, value) =>
+        definedBy(it)(name, nodes, options, (cluster) => program(cluster, value))
+      )
+})
+
+/** The test with one seed. */
+export const run = <Size extends number, A, E>(
+  nodes: Simulation.Nodes,
+  options: Simulation.Options<Size> & { readonly seed: string },
+  program: (cluster: Simulation.SimulatedCluster<Size>) => Effect.Effect<A, E, Scope.Scope>,
+  context: FailedTest.TestContext
+) => {
+  let left: TestRecord | undefined
+  const watched = (cluster: Simulation.SimulatedCluster<Size>) =>
+    Effect.onError(program(cluster), () =>
+      Effect.gen(function* () {
+        const nodes: ReadonlyArray<Simulation.SimulatedNode> = cluster.nodes
+        const logs = yield* Effect.forEach(nodes, ({ id, log }) => Effect.map(log, (lines) => [id, lines] as const))
+        left = { history: [], journal: cluster.journal, originNanos: 0, logs: Object.fromEntries(logs) }
+      })
+    )
+  return Effect.tapCause(Simulation.run(nodes, options, watched), (cause) =>
+    left === undefined ? Effect.void : explain(cause, left, options, context)
+  )
+}
+
+/** What a search has found: lines for the error, the seed that repeats it, and the moment at which it went wrong. */
+interface Found extends Pick<FailedTest.Summary, "pinpoint"> {
+  readonly found?: ReadonlyArray<string>
+  readonly repeated?: string
+}
+
+/** Adds the command that repeats the test, and the path of its page, to the error. */
+export const explain = Effect.fnUntraced(function* (
+  cause: Cause.Cause<unknown>,
+  record: TestRecord,
+  { seed, size }: { readonly seed: string; readonly size: number },
+  context: FailedTest.TestContext,
+  { found = [], repeated = seed, ...shown }: Found = {}
+) {
+  const again = FailedTest.command(repeated, context)
+  const failure = Cause.pretty(cause)
+  const stored = yield* FailedTest.store(record, {
+    kind: "cluster",
+    seed,
+    title: `${context.task.name}, seed ${seed}`,
+    verdict: "failed",
+    isValid: false,
+    error: failure.split("\n", 1)[0]!,
+    again,
+    figures: [],
+    anomalies: [],
+    warnings: [],
+    ...shown,
+    options: { nodeCount: size, concurrency: size },
+    results: { test: context.task.name, seed, failure }
+  })
+  yield* FailedTest.explain(cause, [...found, `To run it again: ${again}`, `All of it: ${stored}`])
+})

@@ -1,0 +1,85 @@
+/** `it.runners`: a test of an application that uses Effect's cluster, in a simulated data centre. */
+import { Cause, Clock, Effect, Exit, type Layer, Option, type Scope } from "effect"
+import { isStrike, printAll } from "../../engine/nemesis/Intervention.ts"
+import type * as Application from "../../engine/runners/Application.ts"
+import type { Future } from "../../engine/simulation/Seeds.ts"
+import { explain } from "./cluster.ts"
+import * as FailedTest from "./FailedTest.ts"
+import * as SeededTest from "./SeededTest.ts"
+
+/** The data centre, and the seeds of its random choices. */
+export interface Options<Size extends number> extends Application.Options<Size>, SeededTest.Options {}
+
+const definedBy =
+  (it: SeededTest.It) =>
+  <A, E, const Size extends number, A2, E2>(
+    name: string,
+    application: Layer.Layer<A, E, Application.Platform>,
+    options: Options<Size>,
+    program: (dataCentre: Application.DataCentre<Size>) => Effect.Effect<A2, E2, A | Application.Platform | Scope.Scope>
+  ): void =>
+    SeededTest.define(it, name, options, (seed, context) => run(application, options, program, seed, context))
+
+/**
+ * Defines a test whose program uses a cluster that runs this application, as in production, see
+ * {@link Application.run}. If the program fails, the error has the fewest faults and inputs with which it does, and the
+ * moment at which it went wrong.
+ * Experimental, like `effect/cluster`: minor releases may change it.
+ */
+export const runners = SeededTest.withVariants(definedBy)
+
+/** How long a failure may be searched for its smallest case and its moment. */
+const atMostMillis = 28_000
+
+/** The test with one seed, or with a case that was found. */
+export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E2>(
+  application: Layer.Layer<A, E, Application.Platform>,
+  options: Options<Size>,
+  program: (dataCentre: Application.DataCentre<Size>) => Effect.Effect<A2, E2, A | Application.Platform | Scope.Scope>,
+  seed: string,
+  context: FailedTest.TestContext
+) {
+  if (process.getBuiltinModule?.("node:sqlite") === undefined) {
+    return yield* Effect.die("it.runners needs the module node:sqlite, which Node 24 has")
+  }
+  // Other tests load neither Effect's cluster nor SQLite.
+  const Application = yield* Effect.promise(() => import("../../engine/runners/Application.ts"))
+  const { nameOf, parse, print, smallest } = yield* Effect.promise(() => import("../../engine/runners/smallest.ts"))
+  const repeat = (chosen: Application.Case, future?: Future) =>
+    Application.run(application, options, chosen, program, future)
+  const beganMillis = yield* Clock.currentTimeMillis
+  const given = parse(seed)
+  const first = yield* repeat(given)
+  if (Exit.isSuccess(first.exit)) {
+    return first.exit.value
+  }
+  const outcome = given.faults === undefined ? yield* smallest(first, repeat) : first
+  const { exit, record, repeated } = outcome
+  const size = options.runners
+  // In another future, no fault begins from its moment on.
+  const faultsBefore = (fromNanos: number) =>
+    repeated.faults.filter(
+      (each) => !isStrike(each) || ("seconds" in each && record.originNanos + each.seconds * 1e9 < fromNanos)
+    )
+  const { find } = yield* Effect.promise(() => import("../../runner/TurningPoint.ts"))
+  const leftMillis = beganMillis + atMostMillis - (yield* Clock.currentTimeMillis)
+  const point = yield* find(
+    { name: String(nameOf(outcome)), about: [] },
+    { ...record, nodeCount: size, concurrency: size },
+    (future) =>
+      Effect.map(
+        repeat({ ...repeated, faults: faultsBefore(future.fromNanos) }, future),
+        (other) => nameOf(other) === nameOf(outcome)
+      ),
+    { concurrency: 1, onFound: () => Effect.void }
+  ).pipe(Effect.timeoutOption(leftMillis), Effect.map(Option.getOrUndefined))
+  const error = Cause.squash(Exit.isFailure(exit) ? exit.cause : first.exit.cause)
+  const faults = printAll(repeated.faults.filter(isStrike)) || "no faults"
+  const inputs = repeated.inputs.length > 0 ? `; inputs ${repeated.inputs.join(" ")}` : ""
+  yield* explain(Cause.die(error), record, { seed: repeated.seed, size }, context, {
+    found: [`Smallest case: ${faults}${inputs}`, ...(point?.verdict === "stretch" ? point.text : [])],
+    repeated: print(repeated),
+    ...(point !== undefined && { pinpoint: point })
+  })
+  return yield* Effect.die(error)
+})

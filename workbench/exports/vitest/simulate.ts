@@ -1,0 +1,120 @@
+/** `it.simulate`: runs a workload with faults on a cluster in simulated time, one seed after another. */
+import { Effect, Schema } from "effect"
+import { Results } from "../../engine/checkers/Composite.ts"
+import { Evidence } from "../../engine/evidence/Evidence.ts"
+import * as EvidenceText from "../../engine/evidence/EvidenceText.ts"
+import * as JudgedTest from "../../engine/run/JudgedTest.ts"
+import { figuresOf } from "../../engine/run/RunResults.ts"
+import type { Nodes } from "../../engine/run/Simulation.ts"
+import { TestOptions } from "../../engine/run/TestOptions.ts"
+import { problemsOf } from "../../runner/TestReport.ts"
+import * as FailedTest from "./FailedTest.ts"
+import * as SeededTest from "./SeededTest.ts"
+
+/** The test, and its seeds. */
+export interface Options extends Omit<JudgedTest.Settings, "seed">, SeededTest.Options {}
+
+const definedBy =
+  (it: SeededTest.It) =>
+  (name: string, nodes: Nodes, options: Options): void => {
+    const { seeds: _seeds, timeout: _timeout, ...settings } = options
+    SeededTest.define(it, name, options, (seed, context) => run(nodes, { ...settings, seed }, context))
+  }
+
+/**
+ * Defines a test that runs a cluster of these nodes with one seed after another, and fails at the first run that is not
+ * valid. The error contains the smallest proof of the problem, the command that repeats the seed, and the path of a
+ * page that shows all messages.
+ *
+ * ```ts
+ * it.simulate("converges under partitions", layer, {
+ *   workload: "broadcast",
+ *   nemesis: ["partition", "loss"],
+ *   seeds: 50
+ * })
+ * ```
+ */
+export const simulate = Object.assign(SeededTest.withVariants(definedBy), {
+  each:
+    <Case>(cases: ReadonlyArray<Case>) =>
+    (name: string, nodes: Nodes, options: (value: Case) => Options): void =>
+      SeededTest.forEach(cases, (it, value) => definedBy(it)(name, nodes, options(value)))
+})
+
+/** The test with one seed. Its errors are formatted for Vitest. */
+export const run = Effect.fnUntraced(function* (
+  nodes: Nodes,
+  settings: JudgedTest.Settings & { readonly seed: string },
+  context: FailedTest.TestContext
+) {
+  const { seed } = settings
+  const again = FailedTest.command(seed, context)
+  const judged = yield* JudgedTest.run(nodes, settings).pipe(
+    Effect.mapError((failed) => {
+      const log = failed.log.map((line) => `  ${line}`)
+      return failure([`With seed ${seed} ${failed.message}`, ...log, "", `To run it again: ${again}`])
+    })
+  )
+  const { anomalies, result, warnings, workload } = judged
+  if (result.valid) {
+    return
+  }
+  const title = `${workload.name}, seed ${seed}`
+  const stored = yield* FailedTest.store(judged.record, {
+    kind: workload.name,
+    seed,
+    title,
+    verdict: result.results.validity === "unknown" ? "unknown" : "invalid",
+    isValid: false,
+    again,
+    figures: figuresShown(judged),
+    anomalies,
+    warnings,
+    options: judged.options,
+    results: resultsOf(judged, settings)
+  })
+  const proofs = problemsOf({ anomalies, warnings, strict: settings.strict }).flatMap(EvidenceText.lines)
+  return yield* Effect.fail(
+    failure([`${title} is not valid`, ...proofs, "", `To run it again: ${again}`, `All of it: ${stored}`])
+  )
+})
+
+/** An error without a stack trace, which would only point into this file. */
+const failure = (lines: ReadonlyArray<string>): Error => {
+  const error = new Error(lines.join("\n"))
+  error.stack = String(error)
+  return error
+}
+
+const figuresShown = ({ result, workload }: JudgedTest.JudgedTest) => {
+  const { okFraction, serverMessagesPerOperation } = figuresOf(workload, result.results)
+  return Object.entries({ "msgs/op": serverMessagesPerOperation, available: okFraction }).flatMap(([name, value]) =>
+    value === undefined ? [] : [{ name, text: String(Number(value.toFixed(4))) }]
+  )
+}
+
+/** The results as `glomers test` stores them, so that `glomers check` can read those of Maelstrom's workloads. */
+const resultsOf = (
+  { anomalies, options, result, warnings, workload }: JudgedTest.JudgedTest,
+  { seed, strict = false }: JudgedTest.Settings
+) => ({
+  challenge: null,
+  workload: workload.name,
+  strategy: null,
+  seed: Number(seed),
+  valid: result.valid,
+  wallMillis: 0,
+  limits: result.limits,
+  strict,
+  ...encode(workload)({ results: result.results, anomalies, warnings, options })
+})
+
+const encode = ({ results }: JudgedTest.JudgedTest["workload"]) =>
+  Schema.encodeSync(
+    Schema.Struct({
+      results: Results(results),
+      anomalies: Schema.Array(Evidence),
+      warnings: Schema.Array(Evidence),
+      options: TestOptions
+    })
+  )

@@ -1,0 +1,49 @@
+/** `it.simulated`: a test of any Effect program in simulated time. */
+import { Effect, type Scope } from "effect"
+import * as Seeds from "../../engine/simulation/Seeds.ts"
+import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
+import * as FailedTest from "./FailedTest.ts"
+import * as SeededTest from "./SeededTest.ts"
+
+const definedBy =
+  (it: SeededTest.It) =>
+  <A, E>(name: string, effect: Effect.Effect<A, E, Scope.Scope>, options: SeededTest.Options = {}): void =>
+    SeededTest.define(it, name, options, (seed, context) => run(effect, seed, context))
+
+/**
+ * Defines a test whose clock advances by itself: when all fibers wait, it jumps to the time at which the first one goes
+ * on. So sleeps, timeouts and schedules take no real time, and nothing has to adjust a `TestClock`. The seed decides
+ * everything random; `Date.now` and `Math.random` are not simulated.
+ *
+ * ```ts
+ * it.simulated("waits for the slower of two", Effect.gen(function* () {
+ *   const sleeps = Effect.all([Effect.sleep("1 day"), Effect.sleep("2 days")], { concurrency: 2 })
+ *   const [waited] = yield* Effect.timed(sleeps)
+ *   assert.strictEqual(Duration.toDays(waited), 2)
+ * }))
+ * ```
+ */
+export const simulated = Object.assign(SeededTest.withVariants(definedBy), {
+  each:
+    <Case>(cases: ReadonlyArray<Case>) =>
+    <A, E>(
+      name: string,
+      effect: (value: Case) => Effect.Effect<A, E, Scope.Scope>,
+      options?: SeededTest.Options
+    ): void =>
+      SeededTest.forEach(cases, (it, value) => definedBy(it)(name, effect(value), options))
+})
+
+/** The test with one seed. */
+export const run = <A, E>(
+  effect: Effect.Effect<A, E, Scope.Scope>,
+  seed: string,
+  context: FailedTest.TestContext
+): Effect.Effect<A, E> =>
+  Effect.suspend(() => {
+    const time = VirtualTime.make()
+    const random = Seeds.random(seed, "test")
+    return time.run(Effect.provide(Effect.scoped(effect), time.layer({ random })))
+  }).pipe(
+    Effect.tapCause((cause) => FailedTest.explain(cause, [`To run it again: ${FailedTest.command(seed, context)}`]))
+  )

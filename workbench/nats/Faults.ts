@@ -1,0 +1,212 @@
+/**
+ * Faults that a test injects into a live cluster: lost and duplicated messages, and paused and killed processes.
+ *
+ * A test holds each fault by a lease, which it renews every three seconds. Ten seconds after the last renewal the fault
+ * ends, even if the test was killed.
+ */
+import { Clock, Context, Duration, Effect, Option, Queue, Random, Result, Schema } from "effect"
+import { Init, type Message } from "../../src/protocol/Message.ts"
+import { NodeId } from "../../src/protocol/NodeId.ts"
+import { encodeMessage, Transport } from "../../src/services/Transport.ts"
+import { type ClusterName, control, lost } from "./Cluster.ts"
+import { Nats, type NatsError } from "./Nats.ts"
+import * as Parts from "./Parts.ts"
+
+/** Something that a test can set, and what the test learns each time that it sets it. */
+export interface LeasedSetting<A, Report> {
+  readonly value: Schema.Codec<A, Schema.Json>
+  readonly report: Schema.Codec<Report, Schema.Json>
+  /** The value without a lease. */
+  readonly usual: A
+}
+
+/** What happens to the messages from a node to other nodes and services. Messages to clients are never affected. */
+const LinkFaults = Schema.Struct({
+  /** The nodes that receive nothing from this one. */
+  cut: Schema.Array(NodeId),
+  /** The probabilities that a message is lost, and that it is delivered twice. */
+  loss: Schema.Finite,
+  duplicate: Schema.Finite
+})
+export interface LinkFaults extends Schema.Schema.Type<typeof LinkFaults> {}
+
+/** The links of a node, which the node controls. It reports how many requests clients have sent since it started. */
+export const links: LeasedSetting<LinkFaults, { readonly requests: number }> = {
+  value: LinkFaults,
+  report: Schema.Struct({ requests: Schema.Int }),
+  usual: { cut: [], loss: 0, duplicate: 0 }
+}
+
+const NodeCondition = Schema.Struct({
+  is: Schema.Literals(["running", "paused", "down"]),
+  /**
+   * The owner of the data that the node uses, if it stores any. Absent for its usual data. A running node is restarted
+   * when this changes.
+   */
+  dataOf: Schema.optionalKey(Schema.String)
+})
+export interface NodeCondition extends Schema.Schema.Type<typeof NodeCondition> {}
+
+/** The process of a node, which its supervisor controls. It reports the data that the node has used until then. */
+export const condition: LeasedSetting<NodeCondition, Pick<NodeCondition, "dataOf">> = {
+  value: NodeCondition,
+  report: Schema.Struct({ dataOf: Schema.optionalKey(Schema.String) }),
+  usual: { is: "running" }
+}
+
+/** How long a setting lasts without renewal. Its holder renews it three times as often. */
+export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/LeasedSetting/LeaseTime", {
+  defaultValue: () => Duration.seconds(10)
+})
+
+/** Another holder has the setting, and may keep it for any time. */
+export class Held extends Schema.TaggedError<Held>()("Held", { holder: Schema.String }) {}
+
+/**
+ * Sets something in the name of a holder, or returns it if there is no value. None if nothing follows the subject.
+ * Fails with `Held` while another holder has it.
+ */
+export const set = Effect.fn("Faults.set")(function* <A, Report>(
+  subject: string,
+  { report, value }: LeasedSetting<A, Report>,
+  holder: string,
+  setting?: A
+): Effect.fn.Return<Option.Option<Report>, NatsError | Held, Nats> {
+  const { isConnected, request } = yield* Nats
+  const payload = Schema.encodeSync(Schema.fromJsonString(Request(value)))({
+    holder,
+    ...(setting !== undefined && { setting })
+  })
+  const answer = yield* request((connection) => connection.request(subject, payload, { timeout: answerMillis })).pipe(
+    Effect.asSome,
+    Effect.catchTag("Disconnected", (error) => (isConnected() ? Effect.succeedNone : Effect.fail(error)))
+  )
+  if (Option.isNone(answer)) {
+    return Option.none()
+  }
+  const reply = yield* Effect.orDie(
+    Schema.decodeUnknownEffect(Schema.fromJsonString(Reply(report)))(answer.value.string())
+  )
+  return "report" in reply ? Option.some(reply.report) : yield* new Held({ holder: reply.holder })
+})
+
+/** The maximum time for applying a setting. */
+const answerMillis = 1000
+
+const Request = <A>(value: Schema.Codec<A, Schema.Json>) =>
+  Schema.Struct({ holder: Schema.String, setting: Schema.optionalKey(value) })
+
+const Reply = <Report>(report: Schema.Codec<Report, Schema.Json>) =>
+  Schema.Union([Schema.Struct({ report }), Schema.Struct({ holder: Schema.String })])
+
+/** Applies what is set on a subject until the scope closes. `apply` also runs for each renewal. */
+export const follow = Effect.fn("Faults.follow")(function* <A, Report, R>(
+  subject: string,
+  { report, usual, value }: LeasedSetting<A, Report>,
+  apply: (value: A) => Effect.Effect<Report, never, R>
+) {
+  const leaseMillis = Duration.toMillis(yield* LeaseTime)
+  const { isConnected, reconnections, subscribe } = yield* Nats
+  const requests = yield* subscribe(subject)
+  const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Request(value)))
+  const encode = Schema.encodeSync(Schema.fromJsonString(Reply(report)))
+  let lease: { readonly holder: string; readonly untilMillis: number; readonly connection: number } | undefined
+  const leaseOf = (holder: string) =>
+    Effect.map(Clock.currentTimeMillis, (now) => ({
+      holder,
+      untilMillis: now + leaseMillis,
+      connection: reconnections()
+    }))
+
+  const next = Effect.gen(function* () {
+    const now = yield* Clock.currentTimeMillis
+    const taken = Queue.take(requests)
+    const message = yield* lease === undefined
+      ? Effect.asSome(taken)
+      : Effect.timeoutOption(taken, Math.max(0, lease.untilMillis - now))
+    if (Option.isNone(message)) {
+      if (lease !== undefined && (!isConnected() || reconnections() !== lease.connection)) {
+        // The holder may have renewed it while the server was away.
+        lease = yield* leaseOf(lease.holder)
+        return
+      }
+      lease = undefined
+      return yield* apply(usual)
+    }
+    const request = decode(message.value.string())
+    if (Option.isNone(request)) {
+      return
+    }
+    const { holder, setting } = request.value
+    if (lease !== undefined && lease.holder !== holder) {
+      return message.value.respond(encode({ holder: lease.holder }))
+    }
+    lease = setting === undefined ? undefined : yield* leaseOf(holder)
+    return message.value.respond(encode({ report: yield* apply(setting ?? usual) }))
+  })
+  yield* Effect.forkScoped(Effect.forever(next))
+})
+
+/**
+ * Adds the {@link links} that a test sets to the transport of a node. Lost messages are published on a subject for
+ * observers, which see that they were sent.
+ */
+export const makeTransport = Effect.fnUntraced(function* (
+  cluster: ClusterName,
+  node: NodeId,
+  transport: Transport["Service"]
+) {
+  const { connection } = yield* Nats
+  const random = yield* Random.Random
+  let faults = links.usual
+  let requests = 0
+  yield* follow(control(cluster, "links", node), links, (value) =>
+    Effect.sync(() => {
+      faults = value
+      return { requests }
+    })
+  )
+
+  const happens = (probability: number) => probability > 0 && random.nextDoubleUnsafe() < probability
+
+  /** How many copies of a message are delivered. */
+  const copiesOf = ({ dest }: Message): number => {
+    if (isClient(dest)) {
+      return 1
+    }
+    return faults.cut.includes(dest) || happens(faults.loss) ? 0 : happens(faults.duplicate) ? 2 : 1
+  }
+
+  const lose = (message: Message): boolean =>
+    Result.isSuccess(
+      Result.flatMap(encodeMessage(message), (text) =>
+        Result.try(() => Parts.publish(connection, lost(cluster, message.dest), text, false))
+      )
+    )
+
+  return Transport.of({
+    run: (onMessage) =>
+      transport.run((message) => {
+        requests += isClient(message.src) && message.body.type !== Init.type ? 1 : 0
+        return onMessage(message)
+      }),
+    send: (message) =>
+      Effect.suspend(() => {
+        const copies = copiesOf(message)
+        return copies === 0
+          ? Effect.sync(() => void lose(message))
+          : copies === 1
+            ? transport.send(message)
+            : Effect.andThen(transport.send(message), transport.send(message))
+      }),
+    sendUnsafe: (message) => {
+      const copies = copiesOf(message)
+      return copies === 0
+        ? lose(message)
+        : transport.sendUnsafe(message) && (copies === 1 || transport.sendUnsafe(message))
+    }
+  })
+})
+
+/** As in Maelstrom, the names of clients start with `c`. */
+const isClient = (id: NodeId): boolean => id.startsWith("c")

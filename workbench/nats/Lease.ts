@@ -1,0 +1,171 @@
+/**
+ * Which process is which node of a cluster. At any time, at most one process acts as a node, so no request is handled
+ * twice when a node moves.
+ *
+ * After Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache Consistency" (SOSP
+ * 1989). A process takes a node's name in three steps:
+ *
+ * 1. It writes its id to the key of the node in two buckets: `leases`, from which the server removes keys that are not
+ *    renewed, and `record`, which keeps the id of the last owner.
+ * 2. It waits for its predecessor, which answers a question on the subject of the lease by renewing its own. This
+ *    fails, and the predecessor ends. The server reports when no process subscribes to that subject. A predecessor that
+ *    is paused or cut off cannot end, but stops acting as the node before its lease expires.
+ * 3. It subscribes to the subject of the lease, and then renews its own lease for the first time.
+ *
+ * What a process sent before it lost its lease may still arrive later, as after a crash.
+ */
+import { Clock, Context, Deferred, Duration, Effect, Option, Queue, Schedule, Schema } from "effect"
+import type { NodeId } from "../../src/protocol/NodeId.ts"
+import * as Bucket from "./Bucket.ts"
+import { bucket, type ClusterName, control, nodesUp } from "./Cluster.ts"
+import { Nats } from "./Nats.ts"
+
+/** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */
+export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/Lease/LeaseTime", {
+  defaultValue: () => Duration.seconds(6)
+})
+
+/** This process must not act as the node any longer: another one has its name, or the stores lack what it wrote. */
+export class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { text: Schema.String }) {
+  override readonly message = this.text
+}
+
+/** The name of a node, which belongs to this process until the scope closes. */
+export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
+
+/**
+ * Takes the first free name of a cluster, and waits while there is none. The name `wanted` is taken from the process
+ * that has it. Completes when no other process acts as the node.
+ *
+ * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
+ * the stores still have `written`. A node that continued would build on values that no other node can read.
+ */
+export const take = Effect.fn("Lease.take")(function* (
+  cluster: ClusterName,
+  names: ReadonlyArray<NodeId>,
+  wanted: NodeId | undefined,
+  written: Bucket.OwnWrites
+) {
+  const { reconnections, subscribe } = yield* Nats
+  const clock = yield* Clock.Clock
+  const leaseMillis = Duration.toMillis(yield* LeaseTime)
+  const leases = yield* Bucket.open(bucket(cluster, "leases"), Schema.String, { timeToLive: yield* LeaseTime })
+  const owners = yield* Bucket.open(bucket(cluster, "record"), Schema.String)
+  // Not from the seeded `Random`: it must differ between processes.
+  const owner = globalThis.crypto.randomUUID()
+
+  const logOnce = yield* Effect.cached(
+    Effect.logInfo(`All nodes of ${cluster} are up: waiting to take the place of one that ends`)
+  )
+  const free = Effect.firstSuccessOf(names.map((node) => Effect.as(leases.update(node, owner, 0), node))).pipe(
+    Effect.tapErrorTag("Conflict", () => logOnce),
+    Effect.retry(Schedule.spaced(leaseMillis / 3))
+  )
+  const node = yield* wanted === undefined ? free : Effect.as(leases.write(wanted, owner), wanted)
+  const release = Effect.gen(function* () {
+    const current = yield* leases.read(node)
+    if (Option.isSome(current) && current.value.value === owner) {
+      yield* leases.remove(node, current.value.revision)
+    }
+  })
+  yield* Effect.addFinalizer(() => Effect.ignore(Effect.timeout(release, "1 second")))
+  yield* owners.write(node, owner)
+  /** Whether the previous process has ended. If it is paused or cut off, it may still have its folder and its port. */
+  const isPredecessorGone = yield* predecessorEnded(control(cluster, "lease", node), leaseMillis)
+  const questions = yield* subscribe(control(cluster, "lease", node))
+
+  // A paused process cannot notice that time passes, and the monotonic clock stops while the machine sleeps.
+  const now = () => ({
+    monotonicMillis: Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
+    wallMillis: clock.currentTimeMillisUnsafe(),
+    reconnections: reconnections()
+  })
+  let renewed = now()
+  const age = (): number => {
+    const { monotonicMillis, reconnections, wallMillis } = now()
+    // Another process may have taken the name while this one had no connection.
+    return reconnections === renewed.reconnections
+      ? Math.max(monotonicMillis - renewed.monotonicMillis, wallMillis - renewed.wallMillis)
+      : Infinity
+  }
+
+  const renew = Effect.gen(function* () {
+    const started = now()
+    const current = yield* leases.read(node)
+    // An expired lease may be renewed if no other process has had the name since.
+    const last = Option.isSome(current) ? current : yield* owners.read(node)
+    if (Option.isSome(last) && last.value.value !== owner) {
+      return yield* new LeaseLost({ text: `another process is ${node} of ${cluster} now` })
+    }
+    yield* leases.update(node, owner, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
+    const fallen = started.reconnections === renewed.reconnections ? [] : yield* Bucket.fallenBack(written)
+    if (fallen.length > 0) {
+      return yield* new LeaseLost({
+        text:
+          `the server has lost what ${node} wrote last (${fallen.join(", ")}): it has an older state, from a backup or ` +
+          `after a power failure. Start ${node} again to continue from there`
+      })
+    }
+    renewed = started
+  })
+
+  yield* Effect.retry(renew, { while: (error) => error._tag === "Conflict" })
+  const lost = yield* Deferred.make<never, LeaseLost>()
+  /**
+   * Whether this process may act as the node. False while that is uncertain: after a pause, and after each reconnection
+   * until the lease is renewed. Ends before the successor begins, though clocks may differ in speed.
+   */
+  const isHeld = () => age() < 0.9 * leaseMillis
+  let hasStopped = false
+  const report = (reason: string) =>
+    Effect.suspend(() => {
+      if (hasStopped !== isHeld()) {
+        return Effect.void
+      }
+      hasStopped = !hasStopped
+      return hasStopped
+        ? Effect.logWarning(`${node} handles no messages until it can renew its lease: ${reason}`)
+        : Effect.logInfo(`${node} handles messages again`)
+    })
+  yield* Effect.timeoutOption(Queue.takeAll(questions), "100 millis").pipe(
+    Effect.flatMap((asked) => (Option.isSome(asked) || age() > leaseMillis / 3 ? renew : Effect.void)),
+    Effect.andThen(report("the server is slow")),
+    // The next renewal finds out about a conflict, and tries again after any other error.
+    Effect.catchIf(
+      (error) => error._tag !== "LeaseLost",
+      ({ text }) => report(text)
+    ),
+    Effect.forever,
+    Effect.catch((error) => Deferred.fail(lost, error)),
+    Effect.forkScoped
+  )
+  return {
+    node,
+    isHeld,
+    isPredecessorGone,
+    /** Fails when this process must end. */
+    lost: Deferred.await(lost)
+  }
+})
+
+/** Whether a process has the name of a node, or had it a few seconds ago. */
+export const isTaken = (cluster: ClusterName, node: NodeId) =>
+  Effect.map(nodesUp(cluster), (nodes) => nodes.includes(node))
+
+/**
+ * Asks the predecessor to end, until the server reports that it has, or its lease has certainly expired. Returns
+ * whether it has ended.
+ */
+const predecessorEnded = Effect.fnUntraced(function* (subject: string, leaseMillis: number) {
+  const { isConnected, request } = yield* Nats
+  const hasEnded = request((connection) => connection.request(subject, "", { timeout: 50 })).pipe(
+    Effect.as(false),
+    Effect.catchIf(
+      (error) => error._tag !== "Refused",
+      // The server reports at once that nothing subscribes to the subject.
+      ({ _tag }) => Effect.succeed(_tag === "Disconnected" && isConnected())
+    )
+  )
+  const ended = Effect.repeat(hasEnded, { until: (has) => has, schedule: Schedule.spaced("10 millis") })
+  return Option.isSome(yield* Effect.timeoutOption(ended, leaseMillis))
+})

@@ -1,0 +1,193 @@
+/**
+ * Runs a node of a cluster on NATS. It does not wait for an `init` as Maelstrom would send it: it derives its identity
+ * from the cluster's record and its lease, and sends the `init` to itself.
+ */
+import { Duration, Effect, Layer, Predicate, Schedule } from "effect"
+import { type Body, Init, type Message, MessageId } from "../../src/protocol/Message.ts"
+import { NodeId } from "../../src/protocol/NodeId.ts"
+import * as Handlers from "../../src/services/Handlers.ts"
+import * as Node from "../../src/services/Node.ts"
+import * as NodeProgram from "../../src/services/NodeProgram.ts"
+import { Transport } from "../../src/services/Transport.ts"
+import * as Bucket from "./Bucket.ts"
+import * as Cluster from "./Cluster.ts"
+import * as Faults from "./Faults.ts"
+import * as Lease from "./Lease.ts"
+import { Disconnected, Nats, retryWhileAway } from "./Nats.ts"
+import * as NatsStores from "./NatsStores.ts"
+import * as NatsTransport from "./NatsTransport.ts"
+
+/** The cluster that a process joins, and the node that it becomes. */
+export interface Membership {
+  readonly cluster: Cluster.ClusterName
+  readonly candidate: Cluster.Candidate
+  /** Defaults to the first free name. */
+  readonly node?: NodeId | undefined
+}
+
+/** What a process adds to its node, once it has the node's name. */
+export interface Extension<E, R> {
+  /** Runs before the node receives messages, for instance to lock its folder. */
+  readonly prepare: (node: NodeId) => Effect.Effect<void, E, R>
+  /** Wraps the transport of the node, for instance to add clients that are not on the network. */
+  readonly wrap: (
+    transport: Transport["Service"],
+    lease: Pick<Lease.Lease, "node" | "isPredecessorGone">
+  ) => Effect.Effect<Transport["Service"], E, R>
+}
+
+/**
+ * Runs a node with the stores of its cluster, until another process takes its name, or it is told to stop. Fails if the
+ * cluster rejects it, or if the server goes away for more than 30 seconds before the node has started.
+ */
+export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never>(
+  behaviour: NodeProgram.NodeLayer<E>,
+  membership: Membership,
+  { prepare, wrap }: Extension<E2, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
+) {
+  const { isConnected, reconnections } = yield* Nats
+  const before = reconnections()
+  let hasStarted = false
+  const attempt = Effect.gen(function* () {
+    const written: Bucket.OwnWrites = new Map()
+    const { replicas, transport: network, ...lease } = yield* join(membership, written, prepare)
+    const { isHeld, lost, node } = lease
+    const transport = yield* Effect.raceFirst(wrap(network, lease), lost)
+    const stores = yield* Layer.build(NatsStores.layer(membership.cluster, written)).pipe(
+      Effect.provideService(Bucket.Replicas, replicas),
+      Effect.updateService(Nats, (nats) => ({
+        ...nats,
+        request: (ask) =>
+          Effect.suspend(() =>
+            isHeld() ? nats.request(ask) : new Disconnected({ text: `this may not be ${node} now` })
+          )
+      }))
+    )
+    hasStarted = true
+    return yield* NodeProgram.run(behaviour, Layer.succeedContext(stores)).pipe(
+      Effect.provideService(Transport, transport),
+      Effect.raceFirst(lost)
+    )
+  })
+  // A server without JetStream fails with `Disconnected` too, though it is connected and always was.
+  const isAway = (error: unknown) =>
+    Predicate.isTagged(error, "NoAnswer") ||
+    (Predicate.isTagged(error, "Disconnected") && (!isConnected() || reconnections() > before))
+  return yield* retryWhileAway(
+    attempt,
+    (error) => !hasStarted && isAway(error),
+    Schedule.upTo(Schedule.spaced("500 millis"), { duration: Duration.seconds(30) })
+  )
+})
+
+/**
+ * Joins a cluster, and returns the transport of the node that this process is until the scope closes. `written` are the
+ * last writes of the node to its stores. See {@link Extension} for `prepare`.
+ */
+export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
+  { candidate, cluster, node }: Membership,
+  written: Bucket.OwnWrites = new Map(),
+  prepare: Extension<E, R>["prepare"] = () => Effect.void
+) {
+  const { nodes, replicas } = yield* Cluster.join(cluster, candidate)
+  if (node !== undefined && !nodes.includes(node)) {
+    return yield* new Cluster.OtherCluster({
+      text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
+    })
+  }
+  const lease = yield* Lease.take(cluster, nodes, node, written).pipe(Effect.provideService(Bucket.Replicas, replicas))
+  yield* Effect.raceFirst(prepare(lease.node), lease.lost)
+  const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
+  const transport = yield* Faults.makeTransport(cluster, lease.node, network)
+  const { closed } = yield* Nats
+  return {
+    ...lease,
+    replicas,
+    transport: initialised(transport, lease.node, nodes),
+    lost: Effect.raceFirst(lease.lost, closed)
+  }
+})
+
+/** A transport that handles messages only after it is certain that no other process does, and sends none before. */
+const whileHeld = ({ isHeld }: Lease.Lease, transport: Transport["Service"]): Transport["Service"] => {
+  const held = Effect.repeat(Effect.sleep("10 millis"), { until: isHeld })
+  return {
+    run: (onMessage) =>
+      transport.run((message) => (isHeld() ? onMessage(message) : Effect.andThen(held, onMessage(message)))),
+    send: (message) => Effect.suspend(() => (isHeld() ? transport.send(message) : Effect.void)),
+    sendUnsafe: (message) => isHeld() && transport.sendUnsafe(message)
+  }
+}
+
+/**
+ * A transport that starts with an `init`, whose reply it drops. Other `init` messages, such as a test sends to each
+ * node, are answered as if the node had just been initialised, once it is.
+ */
+const initialised = (
+  transport: Transport["Service"],
+  node: NodeId,
+  nodes: ReadonlyArray<NodeId>
+): Transport["Service"] => {
+  const init: Message = {
+    src: host,
+    dest: node,
+    body: { type: Init.type, msg_id: MessageId.make(1), node_id: node, node_ids: nodes } as Body
+  }
+  let isUp = false
+  const waiting: Array<Message> = []
+  const greet = ({ body, src }: Message) =>
+    transport.send({
+      src: node,
+      dest: src,
+      body: { type: Init.replyType, ...(body.msg_id !== undefined && { in_reply_to: body.msg_id }) }
+    })
+  const onUp = Effect.suspend(() => {
+    isUp = true
+    return Effect.andThen(Effect.logInfo(`${node} is up`), Effect.forEach(waiting.splice(0), greet, { discard: true }))
+  })
+  return {
+    run: (onMessage) =>
+      Effect.andThen(
+        onMessage(init),
+        transport.run((message) => {
+          if (message.body.type !== Init.type) {
+            return onMessage(message)
+          }
+          return isUp ? greet(message) : Effect.sync(() => void waiting.push(message))
+        })
+      ),
+    send: (message) =>
+      message.dest === host
+        ? // An error is dropped: the program fails with it as well.
+          message.body.type === Init.replyType
+          ? onUp
+          : Effect.void
+        : transport.send(message),
+    sendUnsafe: (message) => message.dest !== host && transport.sendUnsafe(message)
+  }
+}
+
+/** Cannot clash with a real address: it starts like a client's but contains a space. */
+const host = NodeId.make("c init")
+
+/**
+ * A client of a cluster, which calls its nodes and services until the scope closes.
+ *
+ * ```ts
+ * const client = yield* NatsNode.makeClient(cluster)
+ * const { offset } = yield* client.call(Kafka.send, NodeId.make("n0"), { key: "k", msg: 1 })
+ * ```
+ */
+export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: Cluster.ClusterName) {
+  // Not from the seeded `Random`: it must differ between clients.
+  const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)
+  const transport = yield* NatsTransport.make(cluster, id)
+  const calls = Node.makePendingCalls()
+  const handlers = yield* Handlers.make(transport)
+  yield* transport
+    .run((message) =>
+      message.body.in_reply_to === undefined ? Effect.void : calls.complete(message.body.in_reply_to, message)
+    )
+    .pipe(Effect.forkScoped)
+  return Node.make({ node_id: id, node_ids: [id] }, transport, handlers, calls)
+})

@@ -1,0 +1,212 @@
+/**
+ * Maelstrom's services on JetStream: `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso` of a cluster, for nodes on any
+ * machines.
+ *
+ * All writes to a bucket have one order, in which each gets a revision. A compare-and-set by value reads a key, and
+ * sets it if it is still at the revision that was read. Reads go to the leader of the bucket. Only those of `lww-kv`
+ * may be answered by any replica: two replicas in turn could show a newer state and then an older one, which `seq-kv`
+ * forbids.
+ *
+ * One server is linearizable as long as its disk keeps its data. It acknowledges before it syncs (nats-server issue
+ * 7564), so a power failure may lose the last seconds; a crash of its process does not. Three servers have lost writes
+ * when killed during changes of membership (7545, 6888), and split (7567).
+ */
+import { createHash } from "node:crypto"
+import { Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
+import { Json } from "../../src/protocol/Json.ts"
+import { NodeId } from "../../src/protocol/NodeId.ts"
+import {
+  Crash,
+  KeyDoesNotExist,
+  MalformedRequest,
+  PreconditionFailed,
+  type RpcError,
+  TemporarilyUnavailable,
+  Timeout
+} from "../../src/protocol/RpcError.ts"
+import { RpcServer } from "../../src/protocol/Rpcs.ts"
+import { KeyValue, Timestamp } from "../../src/protocol/Services.ts"
+import * as Handlers from "../../src/services/Handlers.ts"
+import { fromStore, LinKv, LinTso, LwwKv, SeqKv, type Store } from "../../src/services/Kv.ts"
+import type { Stores } from "../../src/services/NodeProgram.ts"
+import * as Bucket from "./Bucket.ts"
+import * as Cluster from "./Cluster.ts"
+import { type Nats, type NatsError, retryWhileAway, tooLong } from "./Nats.ts"
+import * as NatsTransport from "./NatsTransport.ts"
+
+/**
+ * The services of a cluster, for its nodes.
+ *
+ * The last writes to the linearizable ones are noted in `written`. Nodes build on these stores without reading them
+ * again, so a node must end if its writes are lost. `seq-kv` and `lww-kv` may always answer with an older state.
+ */
+export const layer = (
+  cluster: Cluster.ClusterName,
+  written?: Bucket.OwnWrites
+): Layer.Layer<Stores, NatsError, Nats> => {
+  const kv = (name: StoreName) => Effect.map(store(cluster, name, written), (store) => fromStore(name, store))
+  return Layer.mergeAll(
+    Layer.effect(LinKv, kv("lin-kv")),
+    Layer.effect(SeqKv, kv("seq-kv")),
+    Layer.effect(LwwKv, kv("lww-kv")),
+    Layer.effect(
+      LinTso,
+      Effect.map(timestamps(cluster, written), (next) => LinTso.of({ next }))
+    )
+  )
+}
+
+/**
+ * Answers requests to the services by their names on the network of a cluster. They are for nodes in any language,
+ * which speak Maelstrom's protocol and know nothing of JetStream.
+ *
+ * Starts when the server has created the buckets, even if it goes away before, and runs until the connection is lost
+ * for good. Several processes may run it: each request is delivered to one.
+ */
+export const serve = Effect.fn("NatsStores.serve")(function* (cluster: Cluster.ClusterName) {
+  const attempt = Effect.gen(function* () {
+    const replicas = yield* Cluster.read(cluster).pipe(
+      Effect.map((record) => record.replicas),
+      Effect.catchTag("OtherCluster", () => Bucket.Replicas)
+    )
+    return yield* Effect.provideService(serveAll(cluster), Bucket.Replicas, replicas)
+  }).pipe(Effect.tapError(({ text }) => Effect.logWarning(`The services of ${cluster} are not up yet: ${text}`)))
+  return yield* retryWhileAway(attempt, ({ _tag }) => _tag !== "Refused")
+})
+
+const serveAll = Effect.fnUntraced(function* (cluster: Cluster.ClusterName) {
+  for (const name of storeNames) {
+    const { cas, read, write } = yield* store(cluster, name)
+    const handlers = KeyValue.toLayer({
+      read: ({ key }) => Effect.map(read(key), (value) => ({ value })),
+      write: ({ key, value }) => Effect.as(write(key, value), {}),
+      cas: ({ create_if_not_exists, from, key, to }) =>
+        Effect.as(cas(key, { from, to, create: create_if_not_exists === true }), {})
+    })
+    yield* serveOne(cluster, name, handlers)
+  }
+  const next = yield* timestamps(cluster)
+  const answer = () => Effect.map(next, (ts) => ({ ts }))
+  yield* serveOne(cluster, "lin-tso", Layer.effectDiscard(RpcServer.use((server) => server.handle(Timestamp, answer))))
+  yield* Effect.logInfo(`The services of ${cluster} are up`)
+  return yield* Effect.never
+})
+
+const serveOne = Effect.fnUntraced(function* (
+  cluster: Cluster.ClusterName,
+  name: string,
+  layer: Layer.Layer<never, never, RpcServer>
+) {
+  const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
+  const handlers = yield* Handlers.make(transport)
+  yield* Layer.build(Layer.provide(layer, Layer.succeed(RpcServer, handlers)))
+  yield* Effect.forkScoped(transport.run(handlers.dispatch))
+})
+
+/** The names of the key-value stores. */
+export const storeNames = ["lin-kv", "seq-kv", "lww-kv"] as const
+type StoreName = (typeof storeNames)[number]
+
+const names = [...storeNames, "lin-tso"] as const
+
+/**
+ * One of the key-value stores. Without a connection, operations fail with `TemporarilyUnavailable`. Those in flight
+ * when it was lost fail with the indefinite `Timeout`.
+ */
+export const store = Effect.fn("NatsStores.store")(function* (
+  cluster: Cluster.ClusterName,
+  name: StoreName,
+  written?: Bucket.OwnWrites
+) {
+  const values = yield* open(cluster, name, written)
+
+  const casOnce = Effect.fnUntraced(function* (key: string, { create, from, to }: Parameters<Store["cas"]>[1]) {
+    const current = yield* values.read(key)
+    if (Option.isNone(current) && create !== true) {
+      return yield* absent
+    }
+    if (Option.isSome(current) && canonical(current.value.value) !== canonical(from)) {
+      return yield* new PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
+    }
+    yield* values.update(key, to, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
+  })
+
+  return {
+    read: (key) =>
+      Effect.flatMap(Effect.mapError(values.read(keyOf(key)), toRpcError), (entry) =>
+        Option.isSome(entry) ? Effect.succeed(entry.value.value) : Effect.fail(absent)
+      ),
+    write: (key, value) => Effect.asVoid(Effect.mapError(values.write(keyOf(key), value), toRpcError)),
+    cas: (key, change) =>
+      casOnce(keyOf(key), change).pipe(
+        // Another write was faster, but may have written the very value in `from`.
+        Effect.retry({ while: (error) => error._tag === "Conflict", schedule: afterConflict }),
+        Effect.mapError(toRpcError)
+      )
+  } satisfies Store
+})
+
+const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
+
+/** Timestamps of a cluster: the revisions of a key that is written for each. */
+const timestamps = Effect.fn("NatsStores.timestamps")(function* (
+  cluster: Cluster.ClusterName,
+  written?: Bucket.OwnWrites
+) {
+  const bucketOfOne = yield* open(cluster, "lin-tso", written)
+  return Effect.mapError(bucketOfOne.write("ts", null), toRpcError)
+})
+
+/** Removes all data of the services of a cluster. Timestamps continue to increase. */
+export const clear = Effect.fn("NatsStores.clear")(function* (cluster: Cluster.ClusterName) {
+  const existing = yield* Bucket.names
+  // Does not create a bucket: only the nodes know the number of its replicas.
+  const used = names.filter((name) => existing.includes(Cluster.bucket(cluster, name)))
+  yield* Effect.forEach(used, (name) => Effect.flatMap(open(cluster, name), ({ clear }) => clear), { discard: true })
+})
+
+const open = (cluster: Cluster.ClusterName, name: (typeof names)[number], written?: Bucket.OwnWrites) =>
+  Bucket.open(Cluster.bucket(cluster, name), Json, {
+    readsAnywhere: name === "lww-kv",
+    written: name.startsWith("lin-") ? written : undefined
+  })
+
+const absent = new KeyDoesNotExist({ text: "key does not exist" })
+
+const toRpcError = (error: NatsError | Bucket.Conflict | RpcError): RpcError => {
+  switch (error._tag) {
+    case "Disconnected":
+    case "Conflict":
+      return new TemporarilyUnavailable({ text: error.text })
+    case "NoAnswer":
+      return new Timeout({ text: error.text })
+    case "Refused":
+      return error.code === tooLong
+        ? new MalformedRequest({ text: `the value is longer than the server accepts: ${error.text}` })
+        : new Crash({ text: error.text })
+    default:
+      return error
+  }
+}
+
+/** The key of a bucket for a JSON value. Keys allow few characters, so it is encoded, and hashed if it is long. */
+const keyOf = (value: Schema.Json): string => {
+  const text = canonical(value)
+  return text.length > maxKeyLength
+    ? `sha256=${createHash("sha256").update(text).digest("base64url")}`
+    : Buffer.from(text).toString("base64url")
+}
+
+/** A subject must fit into a line of 4,096 bytes with everything else in it. */
+const maxKeyLength = 500
+
+/** The JSON text of a value with sorted keys: equal values have the same text, and different values different ones. */
+const canonical = (value: Schema.Json): string =>
+  JSON.stringify(value, (_key, part: unknown) =>
+    Predicate.isObject(part) && !Array.isArray(part) && !isLongInteger(part)
+      ? Object.fromEntries(Object.entries(part).toSorted(([left], [right]) => Order.String(left, right)))
+      : part
+  )
+
+// Node 20 has no `JSON.isRawJSON`.
+const isLongInteger = (part: unknown): boolean => "isRawJSON" in JSON && JSON.isRawJSON(part)

@@ -1,0 +1,132 @@
+/**
+ * A work queue on JetStream: each item is delivered to one worker, and to another if it is not done in time.
+ *
+ * ```ts
+ * const queue = yield* WorkQueue.open("orders", Schema.fromJsonString(Order))
+ * yield* queue.put("pizza.17", order)
+ * const take = yield* queue.taker("pizza")
+ * for (const { done, value, working } of yield* take(1, Duration.seconds(30))) {
+ *   yield* working(bake(value))
+ *   yield* done
+ * }
+ * ```
+ */
+import type { JsMsg } from "@nats-io/jetstream"
+import { Context, Duration, Effect, Schedule, Schema, Stream } from "effect"
+import * as Policy from "../../src/services/Policy.ts"
+import { fromClient, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
+
+/** How long an item stays with a worker that sends no sign of life. Workers send one three times as often. */
+export const HoldTime = Context.Reference<Duration.Duration>("glomers/nats/WorkQueue/HoldTime", {
+  defaultValue: () => Duration.seconds(6)
+})
+
+/** An item that this process has taken. */
+export interface Taken<out A> {
+  readonly value: A
+  /** How often it has been taken: more than once if another worker has not finished it. */
+  readonly times: number
+  /** Runs the work on the item, and keeps the item from other workers in the meantime. */
+  working<B, E, R>(work: Effect.Effect<B, E, R>): Effect.Effect<B, E, R>
+  /** Removes it from the queue. */
+  readonly done: Effect.Effect<unknown>
+  /** Returns the item to the queue at once. */
+  readonly giveBack: Effect.Effect<void>
+}
+
+/** Takes up to `max` items, and waits for them at most `wait`, which must be a second or more. */
+export type Take<A> = (max: number, wait: Duration.Duration) => Effect.Effect<ReadonlyArray<Taken<A>>, NatsError>
+
+/**
+ * Opens a queue, or creates it. Its name consists of letters, digits, `-` and `_`. It has items of one type by name:
+ * words of such signs, separated by dots. Items that are not taken are removed after a week.
+ */
+export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, schema: Schema.Codec<A, string>) {
+  const { connection, request } = yield* Nats
+  const holdTime = yield* HoldTime
+  const timeout = Duration.toMillis(yield* Policy.RpcTimeout)
+  const { jetstream, jetstreamManager } = yield* Effect.promise(() => import("@nats-io/jetstream"))
+  const manager = yield* request((connection) => jetstreamManager(connection, { timeout }))
+  const client = jetstream(connection, { timeout })
+  yield* request(() =>
+    manager.streams.add({
+      name,
+      subjects: [`${name}.>`],
+      retention: "workqueue",
+      max_age: nanos(maxAge),
+      // Rejects an item while the queue has one of the same name.
+      discard: "new",
+      discard_new_per_subject: true,
+      max_msgs_per_subject: 1
+    })
+  )
+  const decode = Schema.decodeEffect(schema)
+  const encode = Schema.encodeSync(schema)
+
+  const taken = Effect.fnUntraced(function* (message: JsMsg): Effect.fn.Return<Taken<A>, NatsError> {
+    const value = yield* Effect.mapError(
+      decode(message.string()),
+      (error) => new Refused({ text: `${message.subject} has an unexpected form: ${error.message}`, code: 0 })
+    )
+    const stillWorking = Effect.repeat(
+      Effect.sync(() => message.working()),
+      Schedule.spaced(Duration.divideUnsafe(holdTime, 3))
+    )
+    return {
+      value,
+      times: message.info.deliveryCount,
+      working: (work) => Effect.raceFirst(work, Effect.andThen(stillWorking, Effect.never)),
+      // If the acknowledgement is lost, the item is delivered again.
+      done: Effect.promise(() => message.ackAck().catch(() => false)),
+      giveBack: Effect.sync(() => message.nak())
+    }
+  })
+
+  return {
+    /**
+     * Adds an item, which stays in the queue until it is done. Does nothing if the queue has an item of this name.
+     * Returns the effect that removes the item again.
+     */
+    put: (item: string, value: A): Effect.Effect<Effect.Effect<void, NatsError>, NatsError> =>
+      request(() => client.publish(`${name}.${item}`, encode(value))).pipe(
+        // Deletes the message itself: after a purge by subject, consumers of other items miss theirs (nats-server 2.9).
+        Effect.map(({ seq }) => Effect.asVoid(request(() => manager.streams.deleteMessage(name, seq, false)))),
+        Effect.catchIf(exists, () => Effect.succeed(Effect.void))
+      ),
+    /** Returns the function that takes items whose names start with a word. All takers of a word share its items. */
+    taker: Effect.fnUntraced(function* (word: string): Effect.fn.Return<Take<A>, NatsError> {
+      yield* request(() =>
+        manager.consumers.add(name, {
+          durable_name: word,
+          filter_subject: `${name}.${word}.>`,
+          ack_policy: "explicit",
+          ack_wait: nanos(holdTime),
+          max_ack_pending: -1,
+          inactive_threshold: nanos(maxAge)
+        })
+      )
+      const consumer = yield* request(() => client.consumers.get(name, word))
+      return (max, wait) =>
+        Effect.acquireUseRelease(
+          request(() => consumer.fetch({ max_messages: max, expires: Duration.toMillis(wait), bind: true })),
+          (messages) => Stream.fromAsyncIterable(messages, fromClient).pipe(Stream.mapEffect(taken), Stream.runCollect),
+          (messages) => Effect.promise(() => messages.close())
+        ).pipe(
+          // The client library waits forever if the server goes away in between.
+          Effect.timeoutOrElse({
+            duration: Duration.sum(wait, Duration.millis(timeout)),
+            orElse: () => Effect.fail(new NoAnswer({ text: `${name} does not answer` }))
+          })
+        )
+    }),
+    /** Declares that no process will take items whose names start with a word again. */
+    close: (word: string) => Effect.asVoid(request(() => manager.consumers.delete(name, word)))
+  }
+})
+
+const maxAge = Duration.weeks(1)
+
+const nanos = (duration: Duration.Duration): number => Duration.toMillis(duration) * 1e6
+
+/** Whether an item was rejected because the queue has one of its name. */
+const exists = (error: NatsError): boolean => error._tag === "Refused" && /per subject/.test(error.text)

@@ -1,0 +1,76 @@
+/** State that the parts of a page share: the messages and the period that the reader looks at, and the colours. */
+import { computed, signal } from "@preact/signals"
+import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import { patternOf } from "./PageData.ts"
+import { type Colours, font } from "./Series.ts"
+
+/** The ids of highlighted messages; undefined if none are highlighted. */
+export const highlighted = signal<ReadonlySet<number> | undefined>(undefined)
+
+/** The index of the message that the reader has clicked. */
+export const chosen = signal<number | undefined>(undefined)
+
+/** The search for messages: `=7` finds a value, anything else a text. */
+export const search = signal("")
+
+/** The period that the diagram shows, in microseconds. */
+export const viewport = signal({ from: 0, to: 1 })
+
+/** The search as a regular expression. */
+export const pattern = computed(() => patternOf(search.value))
+
+/** Highlights the messages of a proof, and moves the diagram to them. */
+export const lookAt = ({ messages }: Evidence, end: number): void => {
+  highlighted.value = new Set(messages.map(({ message: { id } }) => id))
+  const times = messages.flatMap(({ received, sent }) => [sent / 1000, (received ?? sent) / 1000])
+  if (times.length > 0) {
+    viewport.value = around(times, end)
+  }
+}
+
+/**
+ * A period that contains the given times, with some room around them. If a wide gap separates them, as between the loss
+ * of a value and the read that reveals it much later, the period contains only those before the gap: they are the
+ * cause.
+ */
+const around = (times: ReadonlyArray<number>, end: number) => {
+  const sorted = times.toSorted((left, right) => left - right)
+  const gaps = sorted.slice(1).map((time, index) => time - sorted[index]!)
+  const widest = gaps.indexOf(Math.max(...gaps, 0))
+  const whole = sorted.at(-1)! - sorted[0]!
+  const last = gaps[widest]! > whole / 2 && whole > 1_000_000 ? sorted[widest]! : sorted.at(-1)!
+  const room = Math.max((last - sorted[0]!) * 0.15, 5_000)
+  return { from: Math.max(sorted[0]! - room, 0), to: Math.min(last + room, end) }
+}
+
+/** A canvas knows no variables, and a variable may depend on light or dark: an element tells what they come to. */
+const readColours = (): Colours => {
+  const probe = document.documentElement.appendChild(document.createElement("i"))
+  const colour = (name: string) => {
+    probe.style.color = `var(--${name})`
+    return getComputedStyle(probe).color
+  }
+  const found = {
+    text: colour("ink"),
+    muted: colour("soft"),
+    line: colour("rule"),
+    band: colour("band"),
+    down: colour("down"),
+    client: colour("client"),
+    server: colour("ink"),
+    lost: colour("lost"),
+    surface: colour("paper")
+  }
+  probe.remove()
+  return found
+}
+
+/** The colours of the style sheet, for canvases. They follow the reader's choice of light or dark. */
+export const colours = signal(readColours())
+
+const drawAgain = () => {
+  colours.value = readColours()
+}
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", drawAgain)
+// A canvas keeps the typeface with which it was drawn.
+void document.fonts.load(font).then(drawAgain)

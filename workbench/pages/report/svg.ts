@@ -1,0 +1,131 @@
+/** Draws runs as SVG for documents: operations over time, and the messages of a proof. */
+import { LineChart, ScatterChart } from "echarts/charts"
+import { GridComponent, LegendComponent, MarkAreaComponent, TitleComponent } from "echarts/components"
+import * as ECharts from "echarts/core"
+import { SVGRenderer } from "echarts/renderers"
+import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import type { ClientBinding, History } from "../../engine/history/History.ts"
+import { shortText } from "./PageData.ts"
+import { faultsOf, operationsOf } from "./RunData.ts"
+import * as Series from "./Series.ts"
+import type { Colours } from "./Series.ts"
+
+ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, MarkAreaComponent])
+ECharts.use([TitleComponent, SVGRenderer])
+
+type Run = ClientBinding & { readonly history: History }
+
+/** Latencies over time with their median and 99th percentile. Faults are shaded. */
+export const latency = (title: string, run: Run): string => overTime(title, run, Series.latencies)
+
+/** Operations per second. Faults are shaded. */
+export const rate = (title: string, run: Run): string => overTime(title, run, Series.rates)
+
+/** The messages of a proof as arrows between the parties, from top to bottom. */
+export const messages = (title: string, { message, messages }: Evidence): string => {
+  const parties = [...new Set<string>(messages.flatMap(({ message: { dest, src } }) => [src, dest]))].toSorted(byKind)
+  const column = Math.max(170, 480 / parties.length)
+  const x = (party: string) => 130 + parties.indexOf(party) * column
+  const [width, height] = [x(parties.at(-1)!) + 180, top + messages.length * rowHeight]
+  const text = (x: number, y: number, content: string, colour = colours.text) =>
+    `<text x="${x}" y="${y}" fill="${colour}">${escaped(content)}</text>`
+  const arrows = messages.map(({ lostTo, message: { body, dest, src }, received, sent }, row) => {
+    const y = top + row * rowHeight
+    const [from, to, isLost] = [x(src), x(dest), received === undefined]
+    const colour = isLost ? colours.lost : colours.client
+    const end = isLost ? from + (to - from) * 0.6 : to
+    const back = to < from ? 9 : -9
+    const tip = isLost ? `m-5-5 10 10m0-10-10 10` : `l${back}-4m${-back} 4 ${back} 4`
+    const fate = isLost ? `, lost${lostTo === undefined ? "" : `: ${lostTo}`}` : ""
+    return [
+      text(16, y + 4, `${(sent / 1e9).toFixed(3)} s`, colours.muted),
+      `<path d="M${from} ${y}H${end}${tip}" stroke="${colour}" stroke-width="2" fill="none"/>`,
+      text(
+        Math.min(from, to) + 10,
+        y - 6,
+        `${shortText(JSON.stringify(body)).trim()}${fate}`,
+        isLost ? colour : undefined
+      )
+    ].join("")
+  })
+  const lanes = parties.map(
+    (party) => `${text(x(party) - 8, 72, party)}<path d="M${x(party)} 80V${height}" stroke="${colours.line}"/>`
+  )
+  return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" font-family="sans-serif" font-size="12">
+<rect width="100%" height="100%" fill="${colours.surface}"/>
+${[text(16, 24, title), text(16, 44, message, colours.muted), ...lanes, ...arrows].join("\n")}
+</svg>
+`
+}
+
+const escaped = (text: string): string =>
+  text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;")
+
+/** The place of the first message and the distance between messages, in pixels. */
+const top = 110
+const rowHeight = 34
+
+/** Clients first, then nodes by number, then services. */
+const byKind = (left: string, right: string): number =>
+  kindOf(left) - kindOf(right) || left.localeCompare(right, "en", { numeric: true })
+
+const kindOf = (name: string): number => (/^c\d/.test(name) ? 0 : /^n\d/.test(name) ? 1 : 2)
+
+const overTime = (
+  title: string,
+  run: Run,
+  seriesOf: (operations: ReturnType<typeof operationsOf>, end: number) => Series.Chart
+): string => {
+  const operations = operationsOf(run)
+  const end = operations.began.reduce((last, at, index) => Math.max(last, at + Math.max(operations.took[index]!, 0)), 1)
+  const chart = seriesOf(operations, end)
+  const faults = faultsOf(run).map(({ from, to }) => [
+    { xAxis: from / 1e9 },
+    { xAxis: to === undefined ? "max" : to / 1e9 }
+  ])
+  return render(900, 420, {
+    title: { text: title, subtext: chart.title, left: "center" },
+    legend: { bottom: 8, itemGap: 28, data: chart.lines.map(({ name }) => name) },
+    grid: { top: 70, left: 60, right: 24, bottom: 62 },
+    xAxis: { type: "value", min: 0, max: end / 1e6, axisLabel: { formatter: "{value} s" } },
+    yAxis: { type: "value", min: 0 },
+    series: [
+      ...chart.lines.map(({ isScattered = false, name, points, role }) => ({
+        type: isScattered ? "scatter" : "line",
+        name,
+        color: colours[role],
+        symbol: isScattered ? "circle" : "none",
+        symbolSize: 3,
+        data: thinned(isScattered ? points.filter(([, value]) => value !== null) : points)
+      })),
+      { type: "line", data: [], markArea: { silent: true, itemStyle: { color: colours.band }, data: faults } }
+    ]
+  })
+}
+
+/** Every n-th point, so that at most a thousand remain. */
+const thinned = <A>(points: ReadonlyArray<A>): ReadonlyArray<A> => {
+  const stride = Math.ceil(points.length / 1000)
+  return stride <= 1 ? points : points.filter((_, index) => index % stride === 0)
+}
+
+const render = (width: number, height: number, option: object): string => {
+  const chart = ECharts.init(null, null, { renderer: "svg", ssr: true, width, height })
+  chart.setOption({ animation: false, backgroundColor: colours.surface, ...option })
+  const text = chart.renderToSVGString()
+  chart.dispose()
+  return text
+}
+
+/** The colours of a page in light mode, which suit documents. */
+const colours: Colours = {
+  text: "#1c2430",
+  muted: "#5d6878",
+  line: "#dfe3ea",
+  band: "#fdf1cf",
+  down: "#c9ced8",
+  client: "#0b62b0",
+  server: "#0c7a5b",
+  lost: "#c0341d",
+  surface: "#ffffff"
+}

@@ -1,0 +1,122 @@
+/** The JSON that the server of `glomers serve` sends to its pages. */
+import type { Progress } from "../../engine/run/TestProgram.ts"
+import type { Entry } from "../../runner/Scenario.ts"
+
+/** How a run ended; `no verdict` if it is still running, was killed, had a node that failed, or is only a history. */
+export type Verdict = "valid" | "over limit" | "unknown" | "invalid" | "no verdict"
+
+/** A stored run in the list. Unknown fields are null. */
+export interface Run {
+  /** Its folder within the store, with slashes. */
+  readonly path: string
+  /** When it began, in milliseconds since 1970. */
+  readonly began: number | null
+  readonly verdict: Verdict
+  readonly workload: string | null
+  readonly challenge: string | null
+  readonly strategy: string | null
+  /** The program under test, if the nodes were not our own. */
+  readonly program: string | null
+  readonly seed: number | null
+  readonly nodeCount: number | null
+  /** The faults that were injected. */
+  readonly nemesis: ReadonlyArray<string>
+  /** The names of the anomalies that were found. */
+  readonly found: ReadonlyArray<string>
+  readonly figures: ReadonlyArray<Figure>
+}
+
+export interface Figure {
+  readonly name: string
+  readonly text: string
+}
+
+/** All runs of a store, newest first. */
+export interface Runs {
+  readonly store: string
+  readonly runs: ReadonlyArray<Run>
+}
+
+/** A stored run with everything that two runs are compared by. */
+export interface Details extends Run {
+  readonly title: string
+  /** The findings of a strict check, one sentence each. */
+  readonly problems: ReadonlyArray<{ readonly name: string; readonly message: string }>
+  /** The arguments of `glomers test` that repeat the run; null if it does not contain them. */
+  readonly arguments: ReadonlyArray<string> | null
+  readonly files: ReadonlyArray<string>
+}
+
+/** The challenges and faults that a test can have. */
+export interface Choices {
+  readonly challenges: ReadonlyArray<Entry>
+  readonly faults: ReadonlyArray<string>
+}
+
+/** A test that was started from a page. Its number is unique as long as the server runs. */
+export interface LiveTest {
+  readonly id: number
+  readonly title: string
+  readonly command: string
+  readonly state: "waiting" | "running" | "ended" | "cancelled" | "failed"
+  readonly progress: Progress
+  /** For how many seconds of the test's own time clients begin operations. */
+  readonly timeLimit: number
+  /** The stored run, once the test has ended. */
+  readonly run?: { readonly path: string; readonly verdict: Verdict }
+  /** Why there is no verdict. */
+  readonly problem?: string
+}
+
+/** A sweep in the list: runs of one test with many seeds. */
+export interface Sweep {
+  /** Its folder within the store, with slashes. */
+  readonly path: string
+  /** When it began, in milliseconds since 1970. */
+  readonly began: number
+  /** The challenge, or the workload if it was run without a challenge. */
+  readonly challenge: string
+  readonly strategy: string
+  /** The faults that were injected. */
+  readonly faults: ReadonlyArray<string>
+  /** The number of seeds, of those that were run, of valid runs, and of runs without a verdict. */
+  readonly seeds: number
+  readonly runs: number
+  readonly valid: number
+  readonly unjudged: number
+  readonly findings: ReadonlyArray<Finding>
+  /** Messages between servers, the median of all runs; null if none were counted. */
+  readonly messagesPerOperation: number | null
+}
+
+/** An anomaly of some runs of a sweep. */
+export interface Finding {
+  readonly name: string
+  readonly runs: number
+  /** For each kind of fault, in how many of these runs it was in force. */
+  readonly faults: Readonly<Record<string, number>>
+  /** The lowest seeds with this anomaly. */
+  readonly seeds: ReadonlyArray<number>
+  /** A stored run with this anomaly; null if there is none. */
+  readonly run: string | null
+}
+
+/** A sweep with everything that its page shows. */
+export interface SweepDetails extends Sweep {
+  /** The arguments of `glomers test` for one of its runs, without the seed. */
+  readonly arguments: ReadonlyArray<string>
+  readonly firstSeed: number
+  /** How long it took. */
+  readonly seconds: number
+  readonly figures: ReadonlyArray<Distribution>
+}
+
+/** The distribution of a figure over the runs of a sweep. */
+export interface Distribution {
+  readonly name: string
+  readonly median: number
+  readonly p95: number
+  readonly p99: number
+  /** Each value, to three digits, with the number of runs that had it; the lowest value first. */
+  readonly counts: ReadonlyArray<readonly [value: number, runs: number]>
+}

@@ -1,0 +1,169 @@
+/**
+ * What a run without anomalies shows: of its first values the one that took longest to reach all nodes, or a write and
+ * a read of it.
+ */
+import { type Evidence, select, type Setting } from "../../engine/evidence/Evidence.ts"
+import { type Call, calls as callsOf, entries, nodeName } from "../../engine/history/History.ts"
+import { deltaOf, totalOf } from "./WrongTotal.ts"
+
+/** A value that spread through the cluster, and since when each node has had it, in nanoseconds of the run. */
+interface Spread {
+  readonly write: Call
+  readonly had: ReadonlyArray<readonly [node: string, since: number]>
+}
+
+/** How each value spread that is not written to a key: the first ones, `atMost` so many. */
+export const spreads = (setting: Setting, atMost = Number.POSITIVE_INFINITY): ReadonlyArray<Spread> => {
+  const isSpread = ({ invocation }: Call) => {
+    const written = isWrite(invocation.f) ? (setting.workload.written?.(invocation) ?? []) : []
+    return written.length === 1 && written[0]!.key === undefined
+  }
+  const writes = callsOf(setting.history).filter(isSpread).slice(0, atMost)
+  // Each as a proof of its own, since similar proofs are shown as one.
+  const lives = select(
+    writes.map((call, index) => proof(String(index), [call])),
+    setting
+  )
+  return lives.flatMap(({ life, name }) =>
+    life === undefined || life.key !== undefined ? [] : [{ write: writes[Number(name)]!, had: life.had }]
+  )
+}
+
+/** The messages of the example, in the form of a proof. Undefined if the run has no successful operation. */
+export const make = (run: Setting): Evidence | undefined => {
+  const beginning = beginningOf(run)
+  const early = spreads(beginning, mostExamined)
+  const whole = early.filter(({ had }) => had.length === run.nodeCount)
+  // All values may take longer than the beginning to spread. Then one value of the whole run has to do.
+  const isSlow = early.length > 0 && whole.length === 0
+  const setting = isSlow ? run : beginning
+  const done = callsOf(setting.history).filter(({ completion }) => completion?.type === "ok")
+  const arrivals = (isSlow ? spreads(run, 1) : whole)
+    .filter(({ write }) => write.completion?.type === "ok")
+    .map(({ had, write }) => {
+      const [node, at] = had.reduce((last, next) => (next[1] > last[1] ? next : last))
+      return { write, node, took: at - write.invocation.time }
+    })
+  const slowest = arrivals.toSorted((left, right) => right.took - left.took)[0]
+  if (slowest !== undefined) {
+    const read = done.findLast(
+      ({ invocation }) => !isWrite(invocation.f) && nodeName(invocation, setting) === slowest.node
+    )
+    return select([proof("spread", read === undefined ? [slowest.write] : [slowest.write, read])], setting)[0]
+  }
+  const counted = addition(setting)
+  if (counted !== undefined) {
+    return counted
+  }
+  const first = done.find(({ invocation }) => isWrite(invocation.f)) ?? done[0]
+  if (first === undefined) {
+    return undefined
+  }
+  const seen = writeAndRead(done, setting)
+  if (seen !== undefined) {
+    return select([proof("exchange", seen)], setting)[0]
+  }
+  const node = nodeName(first.invocation, setting)
+  const others = done.filter((call) => call !== first && call.invocation.time >= first.completion!.time)
+  const isElsewhere = ({ invocation }: Call) => nodeName(invocation, setting) !== node
+  const second =
+    others.find((call) => isElsewhere(call) && call.invocation.f !== first.invocation.f) ??
+    others.find(isElsewhere) ??
+    others[0]
+  return select([proof("exchange", second === undefined ? [first] : [first, second])], setting)[0]
+}
+
+/** A write to a key, and a read at another node that returned it. */
+const writeAndRead = (done: ReadonlyArray<Call>, setting: Setting): readonly [write: Call, read: Call] | undefined => {
+  const writes = done.filter(({ invocation }) => isWrite(invocation.f)).slice(0, mostExamined)
+  for (const write of writes) {
+    const [written] = setting.workload.written?.(write.invocation) ?? []
+    const node = nodeName(write.invocation, setting)
+    const read =
+      written?.key !== undefined &&
+      done.find(
+        ({ completion, invocation }) =>
+          invocation.time > write.completion!.time &&
+          nodeName(invocation, setting) !== node &&
+          shows(completion!.value, String(written.key), written.value)
+      )
+    if (read) {
+      return [write, read]
+    }
+  }
+  return undefined
+}
+
+/**
+ * Whether operations of a poll or a transaction returned a value for a key, as the last one if they returned a list.
+ */
+const shows = (operations: unknown, key: string, value: unknown): boolean => {
+  const isLast = (found: unknown): boolean => found === value || (Array.isArray(found) && isLast(found.at(-1)))
+  return (
+    Array.isArray(operations) &&
+    operations.some(
+      (operation: unknown) =>
+        Array.isArray(operation) &&
+        (operation[0] === "poll"
+          ? Object.entries(operation[1] as object).some(
+              ([name, records]) => name === key && (records as ReadonlyArray<unknown>).some(isLast)
+            )
+          : operation[0] === "r" && String(operation[1]) === key && isLast(operation[2]))
+    )
+  )
+}
+
+/** Every run has a report, and with thousands of values the slowest one would take longer to find than the run took. */
+const mostExamined = 20
+
+/** The beginning of a long run, which has such an example already. */
+const beginningOf = (run: Setting): Setting => {
+  const { history, journal = [], originNanos = 0 } = run
+  const end = history[entriesOfBeginning]
+  return end === undefined
+    ? run
+    : {
+        ...run,
+        history: history.slice(0, entriesOfBeginning),
+        journal: journal.filter(({ timeNanos }) => timeNanos - originNanos < end.time)
+      }
+}
+
+/** The number of entries of a history that count as its beginning. */
+const entriesOfBeginning = 500
+
+/**
+ * The shortest time in which a total was read, a value was added, and a total of the same node was read again that is
+ * greater by exactly this value. Undefined if there is no such addition.
+ */
+const addition = (setting: Setting): Evidence | undefined => {
+  const done = callsOf(setting.history).filter(({ completion }) => completion?.type === "ok")
+  const reads = done.filter(({ invocation }) => invocation.f === "read")
+  const triples = done
+    .filter(({ invocation }) => invocation.f === "add" && Number(invocation.value) > 0)
+    .flatMap((add) => {
+      const after = reads.find(({ invocation }) => invocation.time > add.completion!.time)
+      const before = reads.findLast(
+        ({ completion, invocation }) =>
+          completion!.time < add.invocation.time &&
+          after !== undefined &&
+          nodeName(invocation, setting) === nodeName(after.invocation, setting)
+      )
+      return before !== undefined && after !== undefined && totalOf(after) - totalOf(before) === deltaOf(add)
+        ? [[before, add, after] as const]
+        : []
+    })
+  const [shortest] = triples.toSorted((left, right) => span(left) - span(right))
+  return shortest && select([proof("total", shortest)], setting)[0]
+}
+
+const proof = (name: string, calls: ReadonlyArray<Call>) => ({
+  name,
+  message: "",
+  operations: calls.flatMap(entries)
+})
+
+/** The time from the first of these calls to the last. */
+const span = (calls: ReadonlyArray<Call>): number => calls.at(-1)!.completion!.time - calls[0]!.invocation.time
+
+const isWrite = (f: string): boolean => !/^(read|poll|list)/.test(f)

@@ -1,0 +1,211 @@
+/** What a page says first about a run: its verdict in a few words, why, and the story that shows it. */
+import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import { list } from "../../engine/nemesis/FaultsInForce.ts"
+import * as Figure from "../report/Figure.ts"
+import { isRepeated } from "../report/hints.ts"
+import type { PageData } from "../report/PageData.ts"
+import * as Moment from "./Moment.ts"
+import { duration } from "./Numbers.ts"
+import * as Story from "./Story.ts"
+
+export interface Outcome {
+  readonly isValid: boolean
+  readonly headline: ReadonlyArray<Moment.Said>
+  /** What was found, in a sentence or two. */
+  readonly lead: string
+  /** Absent if there are no messages to tell of. */
+  readonly story?: Story.Story
+}
+
+/**
+ * What a run is about: the first anomaly, or else what only a strict check rejects. A malformed reply, or a value in it
+ * that no client sent, comes before both: what clients cannot read or recognize is missing as well.
+ */
+export const problemOf = ({
+  anomalies,
+  warnings
+}: Pick<PageData["summary"], "anomalies" | "warnings">): Evidence | undefined =>
+  warnings.find(({ name }) => name === "malformed-reply") ??
+  warnings.find(({ name }) => name === "wrong-type" || name === "phantom") ??
+  anomalies[0] ??
+  warnings[0]
+
+export const make = (data: PageData): Outcome => {
+  const { error = "Its error is in results.json.", example, figures, isValid, verdict } = data.summary
+  const problem = problemOf(data.summary)
+  const evidence = example ?? problem
+  const story =
+    evidence === undefined || evidence.messages.length === 0
+      ? undefined
+      : Story.make(data, evidence, problem !== undefined)
+  const spread = story?.value === undefined ? [] : Moment.headline(story, story.width)
+  const rest = { isValid, ...(story !== undefined && { story }) }
+  if (problem !== undefined) {
+    const isLost = spread.some(({ isBad }) => isBad)
+    const said = !isLost
+      ? plain(problem.message)
+      : problem.name === "lost"
+        ? lostInWords(story!.value!, Math.max(Figure.spread(data).missing, problem.count))
+        : `The number ${story!.value!} is missing on ${list(story!.lacking)}.`
+    return {
+      ...rest,
+      headline: isLost ? spread : [{ text: headlineOf(problem), isBad: true }],
+      lead: isValid ? `${said} Maelstrom accepts that; --strict does not.` : said
+    }
+  }
+  if (!isValid) {
+    const missed = figures.filter(({ text }) => text.includes("≥"))
+    return missed.length === 0
+      ? {
+          ...rest,
+          headline: [{ text: verdict === "unknown" ? "Nobody can tell." : "The test failed.", isBad: true }],
+          lead: verdict === "unknown" ? "The run shows too little for a verdict." : error
+        }
+      : {
+          ...rest,
+          headline: [
+            ...spread,
+            { text: missed.some(({ name }) => name.endsWith("ms")) ? "Too late." : "Too many messages.", isBad: true }
+          ],
+          lead: missed.map(limitInWords).join(" ")
+        }
+  }
+  const { headline, shown } = proofOf(data) ?? {
+    headline: "Every answer was right.",
+    shown: "every answer was right"
+  }
+  const took = spread.length === 0 ? 0 : spreadMillis(example!)
+  return {
+    ...rest,
+    headline: spread.length > 0 ? spread : [{ text: headline, isBad: false }],
+    lead: [
+      `The checker agrees: ${shown}${losses(data)}.`,
+      ...(took < 1 ? [] : [`The number ${story!.value!} was everywhere after ${duration(took)}.`]),
+      ...scoreOf(data.summary)
+    ].join(" ")
+  }
+}
+
+/** The figures of a run beside their limits, and the best published result within these. */
+const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string> => {
+  const limited = figures.flatMap(({ name, text }) => {
+    const [measured, limit] = text.split(" < ").map(Number)
+    const unit = name === "msgs/op" ? "messages for each request" : "ms"
+    return limit === undefined ? [] : [`${Number(measured!.toFixed(measured! < 1 ? 2 : 1))} of ${limit} ${unit}`]
+  })
+  const { latency = 0, messages = 0 } = plane?.limits ?? {}
+  const [best] = (plane?.published ?? [])
+    .filter((each) => each.latency < latency && each.messages < messages)
+    .toSorted((left, right) => left.messages - right.messages)
+  return limited.length === 0
+    ? []
+    : [
+        `Your score: ${list(limited.slice(0, 2))}.`,
+        ...(best === undefined
+          ? []
+          : [`The best that was published: ${best.messages} messages and ${best.latency} ms.`])
+      ]
+}
+
+/** The messages that did not arrive, as the end of a sentence about a run that was valid all the same. */
+const losses = ({ messages: { took } }: PageData): string => {
+  const lost = took.filter((each) => each < 0).length
+  return lost === 0 ? "" : `, though ${lost} of ${took.length} messages did not arrive`
+}
+
+/** What a valid run has shown, by an operation that its clients had. `shown` is part of a sentence. */
+const proofs: { readonly [operation: string]: { readonly headline: string; readonly shown: string } } = {
+  echo: { headline: "Every word came back.", shown: "each client got back what it had sent" },
+  generate: { headline: "No id twice.", shown: "no id was given out twice" },
+  broadcast: { headline: "All know.", shown: "every number reached every node" },
+  add: { headline: "The total is right.", shown: "in the end every node had all additions" },
+  poll: { headline: "Nothing was lost.", shown: "every message kept its offset, and no reader passed one over" },
+  cas: { headline: "As if there were one.", shown: "the answers fit one order of all requests" },
+  txn: { headline: "Every transaction holds.", shown: "no transaction saw what it must not see" }
+}
+
+const proofOf = ({ operations }: PageData) => {
+  const had = new Set(operations.f)
+  return proofs[Object.keys(proofs).find((operation) => had.has(operation)) ?? ""]
+}
+
+const lostInWords = (value: string, count: number): string =>
+  count === 1 ? `Only the number ${value} was lost.` : `The number ${value} is one of ${count} that some node lacks.`
+
+/**
+ * The message of a checker without the positions of operations in the history, which this page does not show, and
+ * without the type of a malformed reply, whose request the message names.
+ */
+const plain = (message: string): string =>
+  message
+    .replaceAll(/ \((entry )?\d+\)| \(the shortest of \d+ cases\)| by process \d+/g, "")
+    .replace(/^T1(, T\d+)+: /, "")
+    .replace(/(?<= is malformed: )\w+ of \w+( to \w+)?: /, "")
+
+/** Milliseconds from the request that brought a value to the arrival at the last node. */
+const spreadMillis = ({ life, messages }: Evidence): number =>
+  (Math.max(...life!.had.map(([, since]) => since)) - messages[0]!.sent) / 1e6
+
+/** A limit that was missed, from a figure such as `24.5 ≥ 20`. */
+const limitInWords = ({ name, text }: PageData["summary"]["figures"][number]): string => {
+  const [measured, limit] = text.split(" ≥ ").map(Number) as [number, number]
+  switch (name) {
+    case "msgs/op":
+      return `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit}).`
+    case "median ms":
+      return `Half of the numbers took ${measured} ms or more to be everywhere (limit: ${limit} ms).`
+    default:
+      return `The slowest took ${measured} ms (limit: ${limit} ms).`
+  }
+}
+
+const headlineOf = (problem: Evidence): string => {
+  const { message, name } = problem
+  const [, operation] = (name === "never-succeeded" && /^No (\w+) operation/.exec(message)) || []
+  const known = isRepeated(problem) ? "One number, twice." : headlines[name]
+  return (
+    known ??
+    (operation !== undefined
+      ? `No ${operation} succeeded.`
+      : name.endsWith("-skip")
+        ? "A message was passed over."
+        : name.startsWith("G")
+          ? "Both cannot be right."
+          : "That is not right.")
+  )
+}
+
+/** What an anomaly means, in a few words. */
+const headlines: { readonly [name: string]: string } = {
+  "endless-messages": "They never stop sending.",
+  "failed-after-crash": "One did not survive a crash.",
+  "wrong-echo": "That was another word.",
+  "malformed-reply": "Nobody understands that answer.",
+  refused: "A request was refused.",
+  unanswered: "A request was never answered.",
+  unavailable: "Too many requests failed.",
+  duplicated: "One id, given out twice.",
+  phantom: "Nobody sent that.",
+  "garbage-read": "Nobody sent that.",
+  "wrong-type": "A number became a text.",
+  "final-read-unacceptable": "The total is wrong.",
+  "went-back": "The total went back.",
+  "impossible-read": "No additions make that total.",
+  duplicate: "One message, several offsets.",
+  "inconsistent-offsets": "One offset, several messages.",
+  "lost-write": "A write is gone.",
+  "lost-commit": "A commit is forgotten.",
+  "nonmonotonic-poll": "A log was read twice.",
+  "int-nonmonotonic-poll": "The order has changed.",
+  "hidden-records": "A message is hidden.",
+  "final-reads-disagree": "The nodes disagree.",
+  nonlinearizable: "One answer fits nowhere.",
+  unseen: "A message was never seen.",
+  "unheard-writes": "One never hears the other.",
+  internal: "It forgot its own write.",
+  G0: "Two writes, out of order.",
+  G1a: "That was never written.",
+  G1b: "Read before it was done.",
+  G1c: "Each came before the other.",
+  "lost-update": "Two changed it, one counts."
+}

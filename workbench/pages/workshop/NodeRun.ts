@@ -1,0 +1,215 @@
+/**
+ * Runs and judges a scenario, as `glomers test` does: with a node that a visitor of the workshop has written, or with
+ * our own.
+ */
+import { Duration, Effect, Schema } from "effect"
+import type { Judged, Program, Test } from "./Answer.ts"
+import { tasks } from "./tasks.ts"
+import * as ReportPage from "../report/ReportPage.ts"
+import * as RunData from "../report/RunData.ts"
+import { spreads } from "../story/Example.ts"
+import * as Outcome from "../story/Outcome.ts"
+import { cannotRun } from "../../runner/CannotRun.ts"
+import { execute, Programs, reportOf } from "../../runner/execute.ts"
+import { findSmallest } from "../../runner/findSmallest.ts"
+import { type Scenario, toCommand } from "../../runner/Scenario.ts"
+import { planOf, scenarioOf } from "../../runner/ScenarioPlan.ts"
+import type { TestPlan } from "../../runner/TestPlan.ts"
+import * as TestReport from "../../runner/TestReport.ts"
+import { failureOf, tryFuture } from "../../runner/tryFuture.ts"
+import * as TurningPoint from "../../runner/TurningPoint.ts"
+import * as Script from "../../engine/nodes/guest/Script.ts"
+import * as Wasi from "../../engine/nodes/guest/Wasi.ts"
+import * as SimulatedTest from "../../engine/run/SimulatedTest.ts"
+import { figures } from "../../engine/run/RunResults.ts"
+import { notStarted, type Progress, type TestRecord } from "../../engine/run/TestProgram.ts"
+import { workloads } from "../../engine/workloads/Workloads.ts"
+
+/**
+ * Stops programs that send messages without end: several times as many as any limit allows. This is the most frequent
+ * mistake of beginners, whose nodes pass on what they know already.
+ */
+const calm = ({ messages, seconds }: Progress) =>
+  messages <= 10_000 * (1 + seconds)
+    ? Effect.void
+    : cannotRun(
+        `Your nodes sent ${messages} messages in less than ${(Math.floor(seconds * 10) + 1) / 10} s. Does a node pass on ` +
+          "a message that it has had already? Does every node pass on each message to all others? Are old values sent " +
+          "again one by one, and not in one message?"
+      )
+
+/** Stops runs that need too much memory in a page: reads return everything written so far, so each is larger. */
+const small = ({ messages, operations, seconds }: Progress) =>
+  messages <= 400_000 && operations <= 21_000
+    ? Effect.void
+    : cannotRun(
+        `after ${seconds.toFixed(1)} s of its time there were ${operations} operations and ${messages} messages, too ` +
+          "many for a page: lower the rate, the time limit or the number of nodes, or run it on the command line"
+      )
+
+/** Compiles a file that a visitor has chosen, which may be anything. */
+const compile = Effect.fnUntraced(function* (wasm: ArrayBuffer) {
+  if (!Wasi.isSupported) {
+    return yield* cannotRun("This browser cannot suspend WebAssembly. Chrome and Edge can.")
+  }
+  const module = yield* Effect.tryPromise({
+    try: () => WebAssembly.compile(wasm),
+    catch: () =>
+      cannotRun(
+        "This file is not WebAssembly. Go builds it with GOOS=wasip1 GOARCH=wasm go build -o node.wasm ., Rust with " +
+          "cargo build --release --target wasm32-wasip1."
+      )
+  })
+  const problem = Wasi.problemOf(module)
+  return problem === undefined ? module : yield* cannotRun(`This program ${problem}.`)
+})
+
+/** Plans a test, and provides what runs its nodes. `isSearch`: it is one of many in search of a failure. */
+const planned = Effect.fnUntraced(function* <A, E, R>(
+  { program, scenario }: Test,
+  use: (plan: TestPlan, isGuest: boolean) => Effect.Effect<A, E, R>,
+  isSearch = false
+) {
+  const guest = program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : Script.program(program.files))
+  const plan = yield* planOf(scenario, guest && { kind: "guest", bin: "node", args: [], digest: "" }, isSearch)
+  return yield* use(plan, guest !== undefined).pipe(
+    Effect.provideService(Programs, (plan, setting) =>
+      SimulatedTest.run(guest!, workloads[plan.workload], plan.options, setting)
+    )
+  )
+})
+
+/** Runs and judges a scenario, or the smallest that fails in the same way if it asks for that. */
+export const run = Effect.fn("NodeRun.run")(function* (
+  scenario: Scenario,
+  program?: Program,
+  onProgress: (progress: Progress | "judging") => void = () => {}
+) {
+  return yield* planned({ scenario, program }, (plan, isGuest) =>
+    Effect.gen(function* () {
+      let last = notStarted
+      const first = yield* execute(plan, {
+        guard: Effect.fnUntraced(function* (now) {
+          yield* isGuest ? calm(now) : Effect.void
+          yield* small(now)
+          onProgress((last = now))
+        })
+      })
+      const smallest =
+        scenario.flags["shrink"] === "true"
+          ? yield* findSmallest(plan, reportOf(plan, first), first, {
+              onTried: (smallest) => Effect.sync(() => onProgress({ ...last, smallest }))
+            })
+          : undefined
+      onProgress("judging")
+      if (smallest === undefined) {
+        return judgedOf(scenario, plan, first)
+      }
+      const shrunk = { ...plan, options: smallest.options }
+      return judgedOf(yield* scenarioOf(shrunk), shrunk, smallest.record)
+    })
+  )
+})
+
+/** Judges a run, also by the limit that the workshop adds to a challenge without limits. */
+const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
+  const report = reportOf(plan, record)
+  const limit = plan.nodes.kind === "guest" ? tasks[plan.challenge ?? ""]?.mostMessages : undefined
+  if (limit === undefined) {
+    return report
+  }
+  const measured = figures(plan.workload, report.results).serverMessagesPerOperation ?? Number.POSITIVE_INFINITY
+  const ok = measured < limit
+  const limits = [{ id: "serverMessagesPerOperation", limit, measured, ok } as const]
+  return { ...report, valid: report.valid && ok, limits }
+}
+
+/** What the page shows of a run. */
+const judgedOf = (scenario: Scenario, plan: TestPlan, record: TestRecord, report = judge(plan, record)): Judged => {
+  const setting = { ...record, ...plan.options }
+  const surroundings = { ...ReportPage.example(report, record), again: toCommand(scenario), files: [] }
+  const data = RunData.make(ReportPage.summary(report, surroundings), setting)
+  return {
+    scenario,
+    data,
+    outcome: Outcome.make(data),
+    knowledge: spreads({ ...setting, workload: workloads[plan.workload] }).map(({ had }) =>
+      had.map(([node, since]) => [node, since / 1000] as const)
+    ),
+    log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
+    mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
+  }
+}
+
+/**
+ * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then those with
+ * `--seeds 1..19`, which search for failures.
+ */
+export const officialTests = 20
+
+/** Runs the official tests of a challenge up to the first that fails, which it returns. */
+export const confirm = Effect.fn("NodeRun.confirm")(function* (
+  challenge: string,
+  program: Program | undefined,
+  onPassed: (tests: number) => void = () => {},
+  tests = officialTests
+) {
+  for (let seed = 0; seed < tests; seed++) {
+    const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
+    const failed = yield* planned(
+      { scenario, program },
+      // The official tests are as large as they are.
+      (plan) =>
+        Effect.map(execute(plan, { guard: calm }), (record) => {
+          const report = judge(plan, record)
+          // As for a search, messages may have random priorities in place of latencies.
+          const search = plan.options.changePoints === undefined ? {} : { search: "pct" }
+          const same = { ...scenario, flags: { ...scenario.flags, ...search } }
+          return report.valid ? undefined : judgedOf(same, plan, record, report)
+        }),
+      seed > 0
+    )
+    if (failed !== undefined) {
+      return failed
+    }
+    onPassed(seed + 1)
+  }
+  return undefined
+})
+
+/** Searches for the moment at which a run went wrong; undefined if it did not fail. */
+export const pinpoint = Effect.fn("NodeRun.pinpoint")(function* (
+  test: Test,
+  onFound: (soFar: TurningPoint.TurningPoint) => void
+) {
+  return yield* planned(test, (plan) =>
+    Effect.gen(function* () {
+      const record = yield* execute(plan)
+      const failure = failureOf(reportOf(plan, record))
+      return failure === undefined
+        ? undefined
+        : yield* TurningPoint.find(
+            failure,
+            { ...record, ...plan.options },
+            (future) => Effect.map(tryFuture(plan, failure, future), ({ fails }) => fails),
+            { concurrency: 1, onFound: (point) => Effect.sync(() => onFound(point)) }
+          )
+    })
+  )
+})
+
+const decode = Schema.decodeEffect(TestReport.Line)
+
+/** The scenario of a stored run from its `results.json`; fails with `CannotRun` if a browser cannot run it. */
+export const ofStored = Effect.fn("NodeRun.ofStored")(function* (text: string) {
+  const report = yield* Effect.mapError(decode(text), () => cannotRun("this is no results.json of a run"))
+  const plan = TestReport.planOf(report)
+  if (plan === undefined || plan.challenge === null || plan.nodes.kind !== "layer") {
+    return yield* cannotRun("its nodes are programs, which a browser does not start")
+  }
+  if (plan.options.schedule !== undefined) {
+    const text = "it has an order that was explored; the results.json in its folder smallest has latencies instead"
+    return yield* cannotRun(text)
+  }
+  return yield* scenarioOf(plan)
+})

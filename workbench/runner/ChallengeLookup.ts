@@ -1,0 +1,94 @@
+/** Looks up challenges and strategies by name. Errors list the valid names. */
+import { Effect, Option } from "effect"
+import {
+  type Challenge,
+  defaultStrategy,
+  findStrategy,
+  type Strategy,
+  usesDurability
+} from "../../src/challenges/Challenge.ts"
+import { challenges, find, ids, officialChallenges } from "../../src/challenges/registry.ts"
+import type { DurabilityLevel } from "../../src/services/Storage.ts"
+import { type CannotRun, cannotRun } from "./CannotRun.ts"
+
+/**
+ * The challenges of Gossip Glomers for `all`, and those of Maelstrom's other workloads as well for `everything`;
+ * undefined for any other word.
+ */
+export const several = (word: string): ReadonlyArray<Challenge> | undefined =>
+  word === "all" ? officialChallenges : word === "everything" ? challenges : undefined
+
+/** Describes the valid arguments of commands that accept one or several challenges. */
+export const idsOrSeveral = (): string => ["all", "everything", ...ids].join(", ")
+
+const missing = cannotRun(`expected a challenge, one of: ${idsOrSeveral()}`)
+
+const unknown = (id: string): CannotRun => {
+  const ofWorkload = challenges.filter(({ workload }) => workload === id).map((challenge) => challenge.id)
+  return cannotRun(
+    ofWorkload.length === 0
+      ? `there is no challenge ${id}, expected one of: ${idsOrSeveral()}`
+      : `${id} is a workload, expected one of its challenges: ${ofWorkload.join(", ")}; or -w ${id} with --bin`
+  )
+}
+
+/** Finds a challenge by id. Fails with `CannotRun` if it does not exist, or is missing. */
+export const challenge = Effect.fnUntraced(function* (id: string | null | undefined) {
+  if (id === null || id === undefined) {
+    return yield* missing
+  }
+  const found = find(id)
+  return found === undefined ? yield* unknown(id) : found
+})
+
+export interface NamedStrategy extends Strategy {
+  readonly name: string
+}
+
+/** Finds a strategy by name; without a name, the default. Fails with `CannotRun` if it does not exist. */
+export const strategy = Effect.fnUntraced(function* (
+  challenge: Challenge,
+  name: string = defaultStrategy(challenge)
+): Effect.fn.Return<NamedStrategy, CannotRun> {
+  const found = findStrategy(challenge, name)
+  if (found === undefined) {
+    const names = Object.keys(challenge.strategies).join(", ")
+    return yield* cannotRun(`challenge ${challenge.id} has no strategy ${name}, expected one of: ${names}`)
+  }
+  return { ...found, name }
+})
+
+export interface Chosen {
+  readonly challenge: Challenge
+  readonly strategy: NamedStrategy
+}
+
+/**
+ * The challenge of this id with the given strategy; or {@link several}, each with its default. Fails with `CannotRun`
+ * if there is none, or if several were named and any of `ofOne` is given, which are for a single challenge.
+ */
+export const choose = Effect.fnUntraced(function* (
+  id: string | undefined,
+  ofOne: { readonly [flag: string]: unknown; readonly "--strategy"?: string | undefined }
+): Effect.fn.Return<ReadonlyArray<Chosen>, CannotRun> {
+  const all = several(id ?? "")
+  const given = Object.keys(ofOne).find((flag) => ofOne[flag] !== undefined)
+  if (all !== undefined && given !== undefined) {
+    return yield* cannotRun(`${given} needs one challenge, got ${id}`)
+  }
+  return yield* Effect.forEach(all ?? [yield* challenge(id)], (challenge) =>
+    Effect.map(strategy(challenge, ofOne["--strategy"]), (strategy) => ({ challenge, strategy }))
+  )
+})
+
+/** Remarks on a strategy that other flags have replaced, and on a `--durability` that has no effect on it. */
+export const remarks = (
+  { id }: Challenge,
+  strategy: NamedStrategy,
+  durability: Option.Option<DurabilityLevel>
+): ReadonlyArray<string> => [
+  ...(strategy.replacement === undefined ? [] : [`${id} --strategy ${strategy.name} is now ${strategy.replacement}`]),
+  ...(Option.exists(durability, (level) => level !== "memory") && !usesDurability(strategy)
+    ? [`without effect on ${id} ${strategy.name}: --durability`]
+    : [])
+]

@@ -1,0 +1,183 @@
+/** Prints reports: a table with one row for each run, and below it why runs are not valid. */
+import { Duration } from "effect"
+import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
+import * as RunResults from "../engine/run/RunResults.ts"
+import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
+import {
+  failureRate,
+  idle,
+  RunFailed,
+  sizeInWords,
+  smallestFolder,
+  type SmallestRun,
+  type TestReport,
+  verdict
+} from "./TestReport.ts"
+import * as Text from "./Text.ts"
+
+/** A table with one row for each run. */
+export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string => Text.table(header, outcomes.map(row))
+
+const header = ["challenge", "strategy", "verdict", "msgs/op", "median ms", "max ms", "available", "wall s", "seed"]
+
+const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
+  outcome.challenge ?? outcome.workload,
+  outcome.strategy ?? "-",
+  ...(outcome instanceof RunFailed
+    ? ["could not run", ...header.slice(3, -1).map(() => "-")]
+    : [verdict(outcome), ...allFigures(outcome).map(({ text }) => text), (outcome.wallMillis / 1000).toFixed(2)]),
+  String(outcome.seed ?? "-")
+]
+
+/** What was run, in a few words. */
+export const title = (run: Pick<TestReport, "challenge" | "seed" | "strategy" | "workload">): string => {
+  const { seed, strategy } = run
+  return [subject(run), ...(strategy === null ? [] : [strategy]), ...(seed === null ? [] : [`seed ${seed}`])].join(", ")
+}
+
+/** The same for a plan, with `null` in place of the seed for all seeds. */
+export const titleOfPlan = ({ nodes, ...plan }: Omit<TestPlan, "seed"> & Pick<TestReport, "seed">): string =>
+  title({ ...plan, strategy: strategyOf(nodes) })
+
+/** A key figure of a run: messages between servers per operation, a latency, or the share of successful operations. */
+export interface Figure {
+  readonly name: string
+  readonly value: number | undefined
+  /** The value, compared with its limit if it has one. */
+  readonly text: string
+}
+
+/** The key figures of a run, without those that its workload does not have. */
+export const figures = (report: Measured): ReadonlyArray<Figure> =>
+  allFigures(report).filter(({ value }) => value !== undefined)
+
+/** A number to four decimal places, without trailing zeros. */
+export const number = (value: number | undefined): string =>
+  value === undefined ? "-" : String(Number(value.toFixed(4)))
+
+/** The part of a report that its figures are computed from. */
+type Measured = Pick<TestReport, "limits" | "results" | "workload">
+
+const allFigures = ({ limits, results, workload }: Measured): ReadonlyArray<Figure> => {
+  const { okFraction, serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(workload, results)
+  const figure = (name: string, value: number | undefined, limit?: RunResults.LimitId): Figure => {
+    const checked = limits.find(({ id }) => id === limit)
+    const text = checked === undefined ? number(value) : `${number(value)} ${checked.ok ? "<" : "≥"} ${checked.limit}`
+    return { name, value, text }
+  }
+  return [
+    figure("msgs/op", serverMessagesPerOperation, "serverMessagesPerOperation"),
+    figure("median ms", stableLatencyMillis?.median, "medianLatencyMillis"),
+    figure("max ms", stableLatencyMillis?.maximum, "maximumLatencyMillis"),
+    figure("available", okFraction)
+  ]
+}
+
+export const limitNames: { readonly [id in RunResults.LimitId]: string } = {
+  serverMessagesPerOperation: "server messages per operation",
+  medianLatencyMillis: "median latency (ms)",
+  maximumLatencyMillis: "maximum latency (ms)"
+}
+
+/** Why a run has no verdict. */
+export const failure = (failed: RunFailed): string =>
+  [`${title(failed)}, could not run: ${failed.message}`, ...failed.logLines.map((line) => `  ${line}`)].join("\n")
+
+/**
+ * Why a run is not valid, and the warnings of a valid one; empty if there are none. `program` are the words that start
+ * glomers in a shell.
+ */
+export const details = (report: TestReport, program: ReadonlyArray<string> = ["npx", "glomers"]): string => {
+  const { anomalies, warnings, limits, stored, strict, valid } = report
+  const missed = limits.filter(({ ok }) => !ok)
+  const faults = untouched(report)
+  const sections = [
+    ...quiet(report),
+    ...(faults === undefined ? [] : [`  faults: ${faults}.`]),
+    ...missed.map(
+      ({ id, limit, measured }) => `  limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`
+    ),
+    ...(valid ? [] : anomalies.flatMap(EvidenceText.lines)),
+    ...(warnings.length === 0
+      ? []
+      : strict
+        ? warnings.flatMap(EvidenceText.lines)
+        : [
+            "  What Maelstrom lets through (--strict makes it count):",
+            ...warnings.map((warning) => `    warning: ${EvidenceText.headline(warning)}${EvidenceText.more(warning)}`)
+          ])
+  ]
+  return sections.length === 0
+    ? ""
+    : [
+        `${title(report)}: ${verdict(report)}`,
+        ...sections,
+        ...(report.smallest === undefined ? toShrink(report, program) : smallest(report.smallest, stored, program)),
+        ...toPinpoint(report, program),
+        ...(stored === undefined ? [] : [`  All of it: ${stored}`])
+      ].join("\n")
+}
+
+/** Whether {@link details} would print nothing but faults that had no effect. */
+export const isOnlyIdle = (report: TestReport): boolean =>
+  untouched(report) !== undefined && details({ ...report, idleFaults: [] }) === ""
+
+/** One line for all runs in which the same faults had no effect. */
+export const idleNote = (reports: ReadonlyArray<TestReport>): string =>
+  Array.from(Map.groupBy(reports, untouched), ([text, alike]) => {
+    const names = new Set(alike.map(({ challenge, workload }) => challenge ?? workload))
+    return `In ${[...names].join(" and ")} ${text}.`
+  }).join("\n")
+
+const untouched = (report: TestReport): string | undefined => {
+  const text = idle(report)
+  return text !== undefined && !report.strict && report.idleFaults?.includes("partition") ? `${text}${hint}` : text
+}
+
+const hint = " (--strict draws only partitions that cut a link)"
+
+/** Reports that nodes were left alone for less time than Maelstrom would leave them. */
+const quiet = ({ options, recoveryMillis = Number.POSITIVE_INFINITY }: TestReport): ReadonlyArray<string> =>
+  options?.silence === undefined || recoveryMillis >= Duration.toMillis(options.recovery)
+    ? []
+    : [
+        `  quiet: nodes fell silent, and were asked for the last time after ${(recoveryMillis / 1000).toFixed(1)} s ` +
+          `(--recovery ${Duration.toSeconds(options.recovery)} waits as long as Maelstrom does).`
+      ]
+
+/** The smallest run that fails in the same way: its size, its steps, and the command that repeats it. */
+const smallest = (
+  run: SmallestRun,
+  stored: string | undefined,
+  program: ReadonlyArray<string>
+): ReadonlyArray<string> => {
+  const rate = failureRate(run)
+  return [
+    `  The ${run.isMinimal ? "smallest run" : "smallest run so far"} with ${run.name} has ${sizeInWords(run)} ` +
+      `(${run.tried} tried)${rate === undefined ? "" : `; ${rate}`}:`,
+    ...run.steps.map((step) => `    ${step}`),
+    ...(stored === undefined ? [] : [`    ${Text.quoted([...program, "replay", `${stored}/${smallestFolder}`])}`])
+  ]
+}
+
+/**
+ * The command that finds when a run in simulated time went wrong. A program that fails at a single operation without
+ * faults was wrong from the start.
+ */
+const toPinpoint = ({ anomalies, nodes, smallest, stored, valid }: TestReport, program: ReadonlyArray<string>) =>
+  valid ||
+  stored === undefined ||
+  anomalies.length === 0 ||
+  (smallest?.operations === 1 && smallest.faults === 0) ||
+  (nodes?.kind !== "layer" && nodes?.kind !== "guest")
+    ? []
+    : [`  When it went wrong: ${Text.quoted([...program, "pinpoint", stored])}`]
+
+/** The command that searches for the smallest run of processes, which takes long enough to be left to the user. */
+const toShrink = (
+  { anomalies, nodes, options, stored, valid }: TestReport,
+  program: ReadonlyArray<string>
+): ReadonlyArray<string> =>
+  valid || stored === undefined || anomalies.length === 0 || nodes?.kind !== "process" || options?.operations
+    ? []
+    : [`  To find the smallest run that fails so: ${Text.quoted([...program, "shrink", stored])}`]

@@ -1,0 +1,128 @@
+/**
+ * Finds the moment from which a failed run could no longer end well.
+ *
+ * A run in simulated time can continue from any moment with other random numbers. Where the share of such futures that
+ * fail like the run rises, it went wrong. This is a bisection with noisy answers, because a single future may end
+ * either way: the next ones begin where the rise is as likely to be earlier as later, given all that were tried.
+ */
+import { Array, Effect, Schema } from "effect"
+import type { Future } from "../engine/simulation/Seeds.ts"
+
+/** How many futures were run from a moment, and how many of them failed like the run. */
+export const Share = Schema.Struct({ atNanos: Schema.Finite, fails: Schema.Int, of: Schema.Int })
+export interface Share extends Schema.Schema.Type<typeof Share> {}
+
+/** Whether the share rises in a stretch, is high from the start, or rises little by little. */
+export const Verdict = Schema.Literals(["stretch", "always", "nowhere"])
+export type Verdict = typeof Verdict.Type
+
+/** `low` and `high` begin and end the stretch, and count all futures from before it and from after it. */
+export interface Found {
+  readonly verdict: Verdict
+  readonly low: Share
+  readonly high: Share
+  /** The share at each moment that was tried, in order. */
+  readonly shares: ReadonlyArray<Share>
+}
+
+/**
+ * Searches a run in which something happened at the given times, in nanoseconds of its journal. `fails` runs a future
+ * and tells whether it fails like the run, up to `concurrency` of them at the same time. `onFound` follows the search.
+ */
+export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
+  times: Iterable<number>,
+  fails: (future: Future) => Effect.Effect<boolean, E, R>,
+  { concurrency, onFound }: { readonly concurrency: number; readonly onFound: (found: Found) => Effect.Effect<void> }
+) {
+  const moments = momentsOf(times)
+  const last = moments.length - 1
+  // After the last event nothing can change.
+  const tried = new Map<number, Tried>([[last, { moment: last, fails: batch, of: batch }]])
+  for (let moment = 0; ;) {
+    const before = tried.get(moment) ?? { fails: 0, of: 0 }
+    const futures = Array.makeBy(batch, (index) => ({ fromNanos: moments[moment]!, seed: String(before.of + index) }))
+    const outcomes = yield* Effect.forEach(futures, fails, { concurrency })
+    tried.set(moment, { moment, fails: before.fails + outcomes.filter(Boolean).length, of: before.of + batch })
+
+    const inOrder = [...tried.values()].toSorted((one, other) => one.moment - other.moment)
+    const { next, ...found } = step(inOrder, moments)
+    yield* onFound(found)
+    if (next === undefined) {
+      return found
+    }
+    moment = next
+  }
+})
+
+/** The times in order, with regular ones between them: something may have been decided while no message was sent. */
+const momentsOf = (times: Iterable<number>): ReadonlyArray<number> => {
+  const events = [...times].toSorted((left, right) => left - right)
+  const [first, last] = [events[0]!, events.at(-1)!]
+  const regular = Array.makeBy(500, (part) => first + Math.round(((last - first) * part) / 500))
+  return [...new Set([...events, ...regular])].toSorted((left, right) => left - right)
+}
+
+/** The futures from a moment, which is given by its index. */
+interface Tried extends Omit<Share, "atNanos"> {
+  readonly moment: number
+}
+
+/** How many futures are run at a time, and how many at most: from the start if these leave doubt, and in all. */
+const batch = 4
+const mostFromStart = 48
+const most = 300
+
+/** A smaller rise may be chance, or one of many. */
+const leastRise = 0.3
+
+/** In a longer stretch, as a share of the run, the share rises little by little. */
+const longestStretch = 0.05
+
+/** What the futures show so far, and the moment from which to run more; absent once the search is over. */
+const step = (tried: ReadonlyArray<Tried>, moments: ReadonlyArray<number>): Found & { readonly next?: number } => {
+  const sum = (some: ReadonlyArray<Tried>, moment: number): Share => ({
+    atNanos: moments[moment]!,
+    fails: some.reduce((sum, { fails }) => sum + fails, 0),
+    of: some.reduce((sum, { of }) => sum + of, 0)
+  })
+  const shares = tried.map((each) => sum([each], each.moment))
+  const [start, end] = [shares[0]!, shares.at(-1)!]
+
+  // Where most futures fail from the start on, no moment can make a difference. The noise of a share is 1 / √of.
+  const mostBefore = 1 - leastRise
+  if (start.of < mostFromStart && Math.abs(share(start) - mostBefore) <= 1 / Math.sqrt(start.of)) {
+    return { verdict: "stretch", low: start, high: end, shares, next: 0 }
+  }
+  if (share(start) > mostBefore) {
+    return { verdict: "always", low: start, high: end, shares }
+  }
+
+  let likelihood = 0
+  const gaps = tried.slice(1).map(({ moment: to }, index) => {
+    const from = tried[index]!.moment
+    const [low, high] = [sum(tried.slice(0, index + 1), from), sum(tried.slice(index + 1), to)]
+    const own = share(low) < share(high) ? (to - from) * chance(low) * chance(high) : 0
+    likelihood += own
+    return { from, to, low, high, own, until: likelihood }
+  })
+  const gapAt = (part: number) => gaps.find(({ until }) => until >= part * likelihood)!
+  const [first, middle, last] = [gapAt(0.025), gapAt(0.5), gapAt(0.975)]
+  const found = { verdict: "stretch", low: first.low, high: last.high, shares } as const
+  if (last.to - first.from > 1 && sum(tried, 0).of < most) {
+    const part = 1 - (middle.until - likelihood / 2) / middle.own
+    return { ...found, next: middle.from + Math.round(part * (middle.to - middle.from)) }
+  }
+  const isLong = last.high.atNanos - first.low.atNanos > longestStretch * (end.atNanos - start.atNanos)
+  return isLong || share(last.high) - share(first.low) < leastRise ? { ...found, verdict: "nowhere" } : found
+}
+
+const share = ({ fails, of }: Share): number => fails / of
+
+/** How likely this outcome is, in its order, if any share is as likely as another. */
+const chance = ({ fails, of }: Share): number => {
+  let product = 1 / (of + 1)
+  for (let k = 1; k <= fails; k++) {
+    product *= k / (of - fails + k)
+  }
+  return product
+}

@@ -1,0 +1,154 @@
+import { readFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { assert, describe, it } from "@effect/vitest"
+import type { AnyWorkload } from "../engine/workloads/Workload.ts"
+import { workloadNames, workloads } from "../engine/workloads/Workloads.ts"
+import { root, sourceFiles } from "./sourceFiles.ts"
+
+/** A path without its first folder: no folder of `src` has the name of a folder of `workbench`. */
+const short = (path: string): string => path.replace(/^(src|workbench)\//, "")
+
+const files = sourceFiles.map((path) => ({ path, file: short(path), text: readFileSync(join(root, path), "utf8") }))
+
+/** The layers that each layer imports. `types` are erased, so they load no code. */
+const layers: { readonly [layer: string]: { readonly values: ReadonlyArray<string>; readonly types?: string } } = {
+  protocol: { values: [] },
+  services: { values: ["protocol"] },
+  "services/replication": { values: ["protocol", "services"] },
+  "services/raft": { values: ["protocol", "services"] },
+  nats: { values: ["protocol", "services"] },
+  challenges: { values: ["protocol", "services", "services/replication", "services/raft"], types: "engine" },
+  engine: { values: ["protocol", "services"] },
+  runner: { values: ["protocol", "services", "engine", "challenges"] },
+  pages: { values: ["protocol", "engine", "challenges", "runner"] },
+  cli: { values: ["protocol", "services", "nats", "engine", "challenges", "runner", "pages"] },
+  exports: { values: ["protocol", "services", "services/replication", "services/raft", "engine", "runner", "pages"] }
+}
+
+/** The layer of a file: the longest of their names that its path begins with. */
+const layerOf = (file: string): string =>
+  Object.keys(layers)
+    .filter((layer) => file.startsWith(`${layer}/`))
+    .toSorted((a, b) => b.length - a.length)[0] ?? file
+
+const imports = files.flatMap(({ file, path: from, text }) =>
+  Array.from(text.matchAll(/(?:(import|export)(\s+type)?[^"']*?from\s*|import\()"(\.[^"]+)"/g), ([, , type, path]) => ({
+    file,
+    target: short(join(dirname(from), path!)),
+    isType: type !== undefined
+  }))
+)
+
+/** The workloads whose names a text quotes. */
+const named = ({ text }: { readonly text: string }) =>
+  workloadNames.filter((name) => text.includes(`"${name}"`) || text.includes(`'${name}'`))
+
+describe("the sources", () => {
+  it("are in a layer each", () => {
+    assert.sameMembers([...new Set(files.map(({ file }) => layerOf(file)))], Object.keys(layers))
+    assert.isAbove(imports.length, 500)
+  })
+
+  it("import downwards only", () => {
+    const upward = imports.filter(({ file, isType, target }) => {
+      const [from, to] = [layerOf(file), layerOf(target)]
+      const { types, values } = layers[from]!
+      return from !== to && target !== "package.json" && !values.includes(to) && !(isType && types === to)
+    })
+    assert.deepStrictEqual(upward, [])
+  })
+
+  it("of pages load nothing of the command line, and no module of Node", () => {
+    const isEntry = /^pages\/\w+\/(main|worker)\.tsx?$/
+    const loaded = new Set(files.filter(({ file }) => isEntry.test(file)).map(({ file }) => file))
+    assert.isAtLeast(loaded.size, 6)
+    // A set goes on with what is added meanwhile.
+    for (const file of loaded) {
+      for (const { target } of imports.filter((each) => each.file === file && !each.isType)) {
+        loaded.add(target)
+      }
+    }
+    const foreign = files.filter(({ file, text }) => file.startsWith("cli/") || /(from|import\() ?"node:/.test(text))
+    assert.deepStrictEqual(
+      foreign.map(({ file }) => file).filter((file) => loaded.has(file)),
+      []
+    )
+  })
+
+  it("of the command line have folders that import each other in no cycle", () => {
+    const edges = imports.flatMap(({ file, target }) => {
+      const [from, to] = [file, target].map((path) => /^cli\/(\w+)\//.exec(path)?.[1])
+      return from === undefined || to === undefined || from === to ? [] : [{ from, to }]
+    })
+    // What imports nothing that is left is in no cycle.
+    let left = edges
+    for (let before = -1; before !== left.length;) {
+      before = left.length
+      const importing = new Set(left.map(({ from }) => from))
+      left = left.filter(({ to }) => importing.has(to))
+    }
+    assert.isAbove(edges.length, 50)
+    assert.deepStrictEqual(left, [])
+  })
+
+  it("have comments of at most 120 columns, as the formatter has for code", () => {
+    const wide = files.flatMap(({ file, text }) =>
+      text
+        .split("\n")
+        .flatMap((line, index) =>
+          line.length > 120 && /^\s*(\*|\/\*|\/\/)/.test(line) ? [`${file}:${index + 1}`] : []
+        )
+    )
+    assert.deepStrictEqual(wide, [])
+  })
+
+  it("name a workload in its own files, in the map of workloads, and where a challenge is set", () => {
+    const shared =
+      /^engine\/workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
+    const own = /^(engine\/workloads|challenges|protocol|cli\/init\/templates)\//
+    // `lin-kv` is also the name of a service.
+    const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores)\.ts$/
+    const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))
+    // A name without a hyphen may also be that of a call or an operation, but two of them are a list of workloads.
+    const naming = others.filter((file) => named(file).some((name) => name.includes("-")) || named(file).length > 1)
+    assert.deepStrictEqual(
+      naming.map(({ file }) => file),
+      []
+    )
+  })
+
+  it("know no more of a workload than it says itself", () => {
+    const others = /^(?!engine\/workloads\/)(engine|runner|cli)\//
+    const ofOneWorkload = imports.filter(
+      ({ file, target }) => others.test(file) && /^engine\/workloads\/(?!Workloads?\.ts$)/.test(target)
+    )
+    assert.deepStrictEqual(ofOneWorkload, [])
+
+    // The names of its operations and calls, except the words that stores, the journal and the nemesis use too.
+    const shared = new Set(["read", "write", "cas", "send", "crash"])
+    const words = Object.values(workloads)
+      .flatMap(({ functions, neverSucceeds = [], rpcs }: AnyWorkload) =>
+        functions.concat(
+          neverSucceeds,
+          rpcs.calls.map(({ type }) => type)
+        )
+      )
+      .filter((word) => !shared.has(word))
+    const quoting = files.flatMap(({ file, text }) =>
+      others.test(file) ? words.filter((word) => text.includes(`"${word}"`)).map((word) => `${file}: ${word}`) : []
+    )
+    assert.deepStrictEqual(quoting, [])
+  })
+
+  it("give Maelstrom's keys in one place, and read results by no path", () => {
+    // Where the keys are made; where Maelstrom's own file is read; and Elle, whose cases are in its own form.
+    const allowed = /^(engine\/json\/JepsenKeys\.ts|engine\/elle\/|cli\/maelstrom\/MaelstromResults\.ts)/
+    const keys =
+      /["'](?:valid\?|(?:ok|send|stable|lost)-count|ok-fraction|stable-latencies|msgs-per-op|by-f|latency-graph|anomaly-types)["']/
+    const elsewhere = files.filter(({ file, text }) => !allowed.test(file) && keys.test(text))
+    assert.deepStrictEqual(
+      elsewhere.map(({ file }) => file),
+      []
+    )
+  })
+})

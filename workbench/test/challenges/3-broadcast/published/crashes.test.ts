@@ -1,0 +1,42 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { challenge3b } from "../../../../../src/challenges/3-broadcast/challenge.ts"
+import { NodeId } from "../../../../../src/protocol/NodeId.ts"
+import { calls } from "../../../../engine/history/History.ts"
+import { run } from "../../runs.ts"
+
+/** What each of two nodes shows in the end if the first is sent a value, and one of them crashes and restarts. */
+const shown = (strategy: string, crashed: "n0" | "n1", seconds: number) =>
+  Effect.map(
+    run(challenge3b.strategies[strategy]!.layer, "broadcast", {
+      nodeCount: 2,
+      concurrency: 2,
+      timeLimit: "5 seconds",
+      operations: [{ time: 0, client: 0, f: "broadcast", value: 7 }],
+      interventions: [
+        { what: "crash", seconds, nodes: [NodeId.make(crashed)] },
+        { what: "restart", seconds: seconds + 1, nodes: [NodeId.make(crashed)] }
+      ]
+    }),
+    ({ history }) =>
+      calls(history)
+        .filter(({ invocation }) => invocation["final"] === true)
+        .map(({ completion }) => completion?.value)
+  )
+
+describe("a crash of a node of another author's design", () => {
+  it.effect.each(["queues", "queues-5", "vector-gossip-silent", "periodic-sync-few"])(
+    "loses a value that the node has not sent yet: %s",
+    (strategy) => Effect.map(shown(strategy, "n0", 0.05), (values) => assert.deepStrictEqual(values, [[], []]))
+  )
+
+  it.effect.each(["queues", "queues-5"])(
+    "takes from the node what it had acknowledged to its neighbours: %s",
+    (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], []]))
+  )
+
+  it.effect.each(["periodic-sync-few", "primary-backup-few", "primary-backup-asks", "vector-gossip-silent"])(
+    "is made up for by the next comparison: %s",
+    (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], [7]]))
+  )
+})

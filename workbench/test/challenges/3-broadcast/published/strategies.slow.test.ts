@@ -1,0 +1,82 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { challenge3b } from "../../../../../src/challenges/3-broadcast/challenge.ts"
+import type { Strategy } from "../../../../../src/challenges/Challenge.ts"
+import * as InProcessTest from "../../../../engine/run/InProcessTest.ts"
+import * as TestOptions from "../../../../engine/run/TestOptions.ts"
+import { judge } from "../../../../engine/run/TestResult.ts"
+import { broadcast } from "../../../../engine/workloads/Broadcast.ts"
+
+const seeds = ["1", "2"]
+
+const run = Effect.fnUntraced(function* ({ layer }: Strategy, options: TestOptions.Settings) {
+  const settings = TestOptions.make(options)
+  const record = yield* InProcessTest.run(layer, broadcast, settings)
+  return { ...record, ...judge("broadcast", settings, record) }
+})
+
+const efficient = {
+  nodeCount: 25,
+  concurrency: 25,
+  rate: 100,
+  latency: "100 millis",
+  timeLimit: "3 seconds",
+  recovery: "5 seconds"
+} as const
+
+const partitioned: TestOptions.Settings = {
+  rate: 10,
+  timeLimit: "8 seconds",
+  nemesis: ["partition"],
+  nemesisInterval: "2 seconds"
+}
+
+const { strategies } = challenge3b
+const flood = strategies["flood"]!
+const faultTolerant = Object.entries(strategies).filter(([name]) => !["replicated", "simple", "flood"].includes(name))
+
+describe("the designs of other authors", () => {
+  for (const [name, strategy] of [["flood", flood], ...faultTolerant] as const) {
+    for (const seed of seeds) {
+      it.effect(`brings every value to every node: ${name}, seed ${seed}`, () =>
+        Effect.gen(function* () {
+          const { anomalies, results, valid } = yield* run(strategy, { ...efficient, seed })
+          assert.deepStrictEqual(anomalies, [])
+          assert.isTrue(valid)
+          assert.strictEqual(results.workload.neverReadCount, 0)
+          assert.isAbove(results.workload.stableCount, 100)
+        })
+      )
+    }
+  }
+
+  for (const [name, strategy] of faultTolerant) {
+    for (const seed of seeds) {
+      it.effect(`loses nothing in partitions: ${name}, seed ${seed}`, () =>
+        Effect.map(run(strategy, { ...partitioned, seed }), ({ anomalies, valid }) => {
+          assert.deepStrictEqual(anomalies, [])
+          assert.isTrue(valid)
+        })
+      )
+    }
+  }
+
+  it.effect("loses values in partitions where nothing is repaired", () =>
+    Effect.map(run(flood, { ...partitioned, seed: seeds[0]! }), ({ anomalies, valid }) => {
+      assert.isFalse(valid)
+      assert.isNotEmpty(anomalies)
+    })
+  )
+
+  it.effect.each([
+    { name: "flood", strategy: flood, type: "tell", perValue: 2 * 40 - 24 },
+    { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell", perValue: 24 },
+    { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell_ok", perValue: 24 }
+  ])("costs $perValue messages $type a value on 25 nodes: $name", ({ perValue, strategy, type }) =>
+    Effect.map(run(strategy, efficient), ({ history, journal }) => {
+      const values = history.filter(({ f, type }) => f === "broadcast" && type === "ok").length
+      const sent = journal.filter(({ event, message }) => event === "send" && message.body.type === type).length
+      assert.strictEqual(sent, values * perValue)
+    })
+  )
+})

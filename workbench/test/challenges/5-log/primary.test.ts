@@ -1,0 +1,41 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { layer } from "../../../../src/challenges/5-log/published/primary.ts"
+import { LinKv, SeqKv } from "../../../../src/services/Kv.ts"
+import type { Settings } from "../../../engine/run/TestOptions.ts"
+import { crashes, run } from "../runs.ts"
+
+const test = (commitStore: typeof LinKv | typeof SeqKv, settings: Settings) =>
+  Effect.map(
+    run(layer(commitStore), "kafka", {
+      nodeCount: 2,
+      concurrency: 4,
+      rate: 100,
+      timeLimit: "5 seconds",
+      kv: "stale",
+      finalReads: true,
+      ...settings
+    }),
+    ({ history, problems }) => ({ crashed: crashes(history), names: problems.map((text) => text.split(":")[0]) })
+  )
+
+describe("logs that only the first node writes", () => {
+  it.effect("keep what was acknowledged where nodes are cut off and crash", () =>
+    Effect.gen(function* () {
+      const faults = { nemesis: ["partition", "crash"], nemesisInterval: "1 second", latency: "5 millis" } as const
+      const { crashed, names } = yield* test(LinKv, faults)
+      assert.isAbove(crashed, 1)
+      assert.deepStrictEqual(names, [])
+    })
+  )
+
+  it.effect("append a record twice if the network repeats its send", () =>
+    Effect.map(test(LinKv, { faults: { loss: 0, duplicate: 0.2, reorder: 0 } }), ({ names }) =>
+      assert.include(names, "duplicate")
+    )
+  )
+
+  it.effect("have old commits at the other nodes if these are in seq-kv, where only the first node writes", () =>
+    Effect.map(test(SeqKv, {}), ({ names }) => assert.deepStrictEqual(names, ["lost-commit"]))
+  )
+})

@@ -1,0 +1,45 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
+import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
+import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
+import { Durability } from "../../../../src/services/Storage.ts"
+import * as Simulation from "../../../engine/run/Simulation.ts"
+
+const synced = Layer.provide(challenge5c.strategies["replicated"]!.layer, Layer.succeed(Durability, "synced"))
+
+describe("a log whose owner has restarted", () => {
+  it.effect("shows elsewhere nothing new before what its owner had told nobody when it crashed", () =>
+    Effect.forEach([10, 15, 20, 25, 30], (cutAfter) =>
+      Simulation.run(synced, { size: 2 }, ({ heal, nodes: [owner, other], partition }) =>
+        Effect.gen(function* () {
+          const ownerOf = Logs.rendezvous([owner.id, other.id])
+          const key = Array.from({ length: 20 }, (_, key) => String(key)).find((key) => ownerOf(key) === owner.id)!
+          const send = (msg: number) => owner.call(Kafka.send, { key, msg })
+          yield* send(0)
+          yield* Effect.sleep("5 seconds")
+          yield* send(1)
+          yield* owner.crash
+          yield* owner.restart
+          // What the owner tells of its earlier log is lost, and what it tells of the present one is not.
+          yield* Effect.sleep(cutAfter).pipe(
+            Effect.andThen(partition([owner], [other])),
+            Effect.andThen(Effect.sleep("15 millis")),
+            Effect.andThen(heal),
+            Effect.forkChild
+          )
+          for (let msg = 2; msg < 100; msg++) {
+            yield* send(msg)
+            yield* Effect.sleep("10 millis")
+            const { msgs } = yield* other.call(Kafka.poll, { offsets: { [key]: 0 } })
+            const seen = msgs[key]!.map(([, message]) => message)
+            assert.deepStrictEqual<unknown>(seen, [...seen.keys()])
+          }
+          yield* Effect.sleep("5 seconds")
+          const { msgs } = yield* other.call(Kafka.poll, { offsets: { [key]: 0 } })
+          assert.strictEqual(msgs[key]!.length, 100)
+        })
+      )
+    )
+  )
+})

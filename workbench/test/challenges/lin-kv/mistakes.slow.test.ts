@@ -1,0 +1,45 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Option } from "effect"
+import { linKv } from "../../../../src/challenges/lin-kv/challenge.ts"
+import { StepOfServer } from "../../../../src/services/raft/Raft.ts"
+import { Durability } from "../../../../src/services/Storage.ts"
+import { mistakes } from "../../services/raft/mistakes.ts"
+import { run } from "../runs.ts"
+
+/** Cuts that follow each other so quickly that leaders seldom stay for long. */
+const options = {
+  nodeCount: 3,
+  concurrency: 6,
+  rate: 60,
+  timeLimit: "15 seconds",
+  nemesis: ["partition"],
+  nemesisInterval: "2 seconds",
+  recovery: "3 seconds",
+  latency: "5 millis",
+  latencyDist: "exponential"
+} as const
+
+/** The mistakes that clients can see without a crash at the worst moment; for the others see `test/services/raft`. */
+const visible = [
+  "a read from a stale leader",
+  "a log that is not truncated on conflict",
+  "an answer before commit"
+] as const
+
+describe("a store over a Raft that makes a mistake", () => {
+  for (const mistake of visible) {
+    it.effect(`is found not to be linearizable within 50 seeds: ${mistake}`, () =>
+      Effect.gen(function* () {
+        const layer = linKv.strategies["raft"]!.layer.pipe(
+          Layer.provide([Layer.succeed(Durability, "synced"), Layer.succeed(StepOfServer, mistakes[mistake]!)])
+        )
+        const isFound = Effect.fnUntraced(function* (seed: number) {
+          const { problems } = yield* run(layer, "lin-kv", { ...options, seed: String(seed) })
+          return problems.some((problem) => problem.includes("fits nowhere"))
+        })
+        const seeds = Array.from({ length: 50 }, (_, index) => index + 1)
+        assert.isTrue(Option.isSome(yield* Effect.findFirst(seeds, isFound)))
+      })
+    )
+  }
+})

@@ -1,0 +1,65 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { ConfigProvider, Effect, Option } from "effect"
+import { Command } from "effect/cli"
+import * as NatsFlags from "../../../cli/flags/NatsFlags.ts"
+import { Nats } from "../../../nats/Nats.ts"
+import * as Settings from "../../../nats/Settings.ts"
+import * as NatsServer from "../../nats/NatsServer.ts"
+
+/** Connects as a command with these arguments and this environment would. */
+const connect = (args: ReadonlyArray<string>, env: Record<string, string> = {}) => {
+  const command = Command.make("test", { server: NatsFlags.server, login: NatsFlags.login }, ({ server, login }) =>
+    Effect.provide(Effect.asVoid(Nats), NatsFlags.layer(server, login))
+  )
+  return Command.runWith(command, { version: "0", renderErrors: false })(args).pipe(
+    Effect.provide(ConfigProvider.layer(ConfigProvider.fromEnv({ env }))),
+    Effect.provide(NodeServices.layer)
+  )
+}
+
+describe("the flags of a NATS server", () => {
+  it.effect("refuse what is no server's URL", () =>
+    Effect.gen(function* () {
+      const error = yield* Effect.flip(connect(["--transport", "localhost:4222"]))
+      assert.strictEqual(error._tag, "ShowHelp")
+    })
+  )
+
+  it.effect("show no password of a URL that they refuse", () =>
+    Effect.gen(function* () {
+      const error = yield* Effect.flip(connect([], { NATS_URL: "http://ada:secret@host" }))
+      assert(error._tag === "ShowHelp")
+      const text = error.errors.map(({ message }) => message).join()
+      assert.include(text, "http://…@host")
+      assert.notInclude(text, "secret")
+    })
+  )
+
+  it.effect("name none to commands that do without one, whatever the environment says", () =>
+    Effect.gen(function* () {
+      const named = Command.make("test", { transport: NatsFlags.transport }, ({ transport }) =>
+        Effect.sync(() => assert.isTrue(Option.isNone(transport)))
+      )
+      yield* Command.runWith(named, { version: "0" })([])
+    }).pipe(
+      Effect.provide(ConfigProvider.layer(ConfigProvider.fromEnv({ env: { NATS_URL: "nats://127.0.0.1:4222" } }))),
+      Effect.provide(NodeServices.layer)
+    )
+  )
+
+  describe.skipIf(!NatsServer.isInstalled)("of a real server", () => {
+    it.live("take from the environment what the command line leaves out, and show no secret", () =>
+      Effect.gen(function* () {
+        const { url } = yield* NatsServer.NatsServer
+        yield* connect(["--transport", url, "--nats-user", "ada", "--nats-password", "secret"])
+        yield* connect([], { NATS_URL: url, NATS_USER: "ada", NATS_PASSWORD: "secret" })
+        yield* connect(["--nats-password", "secret"], { NATS_URL: url, NATS_USER: "ada", NATS_PASSWORD: "wrong" })
+        const error = yield* Effect.flip(connect(["--transport", url], { NATS_USER: "ada", NATS_PASSWORD: "wrong" }))
+        assert.strictEqual(error._tag, "CannotRun")
+        assert.include(error.message, Settings.show(Option.getOrThrow(Settings.parse(url))))
+        assert.notInclude(error.message, "wrong")
+      }).pipe(Effect.provide(NatsServer.layer(["--user", "ada", "--pass", "secret"])))
+    )
+  })
+})

@@ -1,0 +1,41 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Headers } from "effect/http"
+import { isForeign, isOwnHost } from "../../../cli/http/Listener.ts"
+
+describe("a request's host", () => {
+  it.each(["127.0.0.1:8080", "localhost:8080", "LOCALHOST", "[::1]:8080", "192.168.1.7", "build-box:80"])(
+    "is this server's where it is %s",
+    (host) => assert.isTrue(isOwnHost(host, "Build-Box"))
+  )
+
+  it.each([
+    undefined,
+    "",
+    "evil.example",
+    "localhost.evil.example:8080",
+    "127.0.0.1.evil.example",
+    "evil.example@127.0.0.1",
+    "127.0.0.1:8080/evil.example",
+    "[::1].evil.example"
+  ])("is that of a page whose name was made to stand for this machine where it is %s", (host) =>
+    assert.isFalse(isOwnHost(host, "127.0.0.1"))
+  )
+})
+
+describe("a request that changes something", () => {
+  const host = "127.0.0.1:8080"
+
+  it.each([{ origin: `http://${host}`, "sec-fetch-site": "same-origin" }, { origin: `http://${host}` }, {}])(
+    "is taken from this server's pages and from programs: %j",
+    (headers) => assert.isFalse(isForeign(Headers.fromInput({ host, ...headers })))
+  )
+
+  it.each([
+    { origin: "http://evil.example" },
+    // Another server of this machine.
+    { origin: "http://127.0.0.1:3000", "sec-fetch-site": "same-site" },
+    // A file of a run, which a node may have written.
+    { origin: "null" },
+    { "sec-fetch-site": "cross-site" }
+  ])("is refused from elsewhere: %j", (headers) => assert.isTrue(isForeign(Headers.fromInput({ host, ...headers }))))
+})

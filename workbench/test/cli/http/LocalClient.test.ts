@@ -1,0 +1,65 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
+import { singleNode } from "../../../../src/challenges/3-broadcast/Broadcast.ts"
+import { payloadOf } from "../../../../src/protocol/Message.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as LocalClient from "../../../cli/http/LocalClient.ts"
+import * as NodeProgram from "../../../../src/services/NodeProgram.ts"
+import { TestTransport } from "../../../../src/services/Transport.ts"
+import { Transport } from "../../../../src/services/Transport.ts"
+import { echo, slow } from "../../../../test/services/testChallenges.ts"
+
+const n0 = NodeId.make("n0")
+
+/** Starts a node with a client in its process. */
+const started = Effect.fnUntraced(function* (behaviour: NodeProgram.NodeLayer) {
+  const { client, transport } = LocalClient.make(n0, yield* Transport)
+  yield* NodeProgram.run(behaviour).pipe(Effect.provideService(Transport, transport), Effect.forkScoped)
+  const test = yield* TestTransport
+  yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
+  return client
+})
+
+describe("a client in the process of a node", () => {
+  it.effect("is answered as others are, and nothing of it goes over the network", () =>
+    Effect.gen(function* () {
+      const client = yield* started(echo)
+      const test = yield* TestTransport
+      const sent = test.sent.length
+      assert.deepStrictEqual(payloadOf(yield* client.call("echo", { echo: [1] })), { echo: [1] })
+      assert.strictEqual((yield* Effect.flip(client.call("echo", {}))).code, 12)
+      assert.strictEqual((yield* Effect.flip(client.call("ehco", {}))).code, 10)
+      assert.strictEqual(test.sent.length, sent)
+      assert.strictEqual((yield* test.request("c1", "n0", { type: "echo", echo: 2 }))["echo"], 2 as never)
+    }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+  )
+
+  it.effect("keeps an answer as it was when the node goes on", () =>
+    Effect.gen(function* () {
+      const client = yield* started(singleNode)
+      yield* client.call("broadcast", { message: 1 })
+      const read = yield* client.call("read", {})
+      yield* client.call("broadcast", { message: 2 })
+      assert.deepStrictEqual(payloadOf(read), { messages: [1] })
+    }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+  )
+
+  it.effect("waits for longer than a node waits for others, and not for ever", () =>
+    Effect.gen(function* () {
+      const client = yield* started(slow)
+      const inTime = yield* Effect.forkScoped(client.call("slow", { millis: 4500 }))
+      const late = yield* Effect.forkScoped(Effect.flip(client.call("slow", { millis: 5500 })))
+      yield* TestClock.adjust("6 seconds")
+      assert.strictEqual((yield* Fiber.join(inTime)).type, "slow_ok")
+      assert.strictEqual((yield* Fiber.join(late))._tag, "Timeout")
+    }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+  )
+
+  it.effect("is refused for now before there is a node", () =>
+    Effect.gen(function* () {
+      const { client } = LocalClient.make(n0, yield* Transport)
+      assert.strictEqual((yield* Effect.flip(client.call("echo", { echo: 1 })))._tag, "TemporarilyUnavailable")
+    }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+  )
+})

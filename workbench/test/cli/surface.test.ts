@@ -1,0 +1,125 @@
+import { readFileSync } from "node:fs"
+import { assert, describe, it } from "@effect/vitest"
+import { ConfigProvider, Effect, Option, Record, Redacted } from "effect"
+import { Command } from "effect/cli"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { challenges } from "../../../src/challenges/registry.ts"
+import * as NatsFlags from "../../cli/flags/NatsFlags.ts"
+import { invoke } from "./Invocation.ts"
+import { temporaryDirectory } from "./Printed.ts"
+
+/**
+ * All commands and strategies with a line each, and below a command its flags, with their choices if they have some.
+ */
+const listed = readFileSync(new URL("surface.txt", import.meta.url), "utf8")
+  .trimEnd()
+  .split("\n")
+
+/** The lines under a heading in the help of a command. */
+const section = (help: string, heading: string): string => help.split(`\n${heading}\n`)[1]?.split(/^(?! )/m)[0] ?? ""
+
+/** The lines of the flags in the help of a command. Only the program itself lists the global ones. */
+const flagsIn = (help: string, isProgram: boolean): ReadonlyArray<string> =>
+  Array.from(
+    section(help, isProgram ? "GLOBAL FLAGS" : "FLAGS").matchAll(/^ {2}(--[\w-]+(?:, -\w)?)(.*)$/gm),
+    ([, names, rest = ""]) => {
+      const [, choices] = /\(choices: ([^;)]*)/.exec(rest) ?? []
+      return choices === undefined ? `  ${names}` : `  ${names}: ${choices}`
+    }
+  )
+
+/** The lines of a command and of its subcommands, from their help. */
+const linesOf = Effect.fnUntraced(function* (
+  ...command: ReadonlyArray<string>
+): Effect.fn.Return<ReadonlyArray<string>> {
+  const { stdout: help } = yield* invoke([...command, "--help"])
+  const subcommands = Array.from(section(help, "SUBCOMMANDS").matchAll(/^ {2}([\w-]+)/gm), ([, name]) => name!)
+  const below = yield* Effect.forEach(subcommands, (name) => linesOf(...command, name))
+  return [["glomers", ...command].join(" "), ...flagsIn(help, command.length === 0), ...below.flat()]
+})
+
+const strategies = challenges.map(({ id, strategies }) => `${id} --strategy: ${Object.keys(strategies).join(", ")}`)
+
+/** Each choice of each flag as a text of its own, with its command. */
+const single = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
+  let command = ""
+  return lines.flatMap((line) => {
+    const [names = "", choices] = line.split(": ")
+    command = line.startsWith(" ") ? command : names
+    const subjects = line.startsWith(" ")
+      ? names
+          .trim()
+          .split(", ")
+          .map((name) => `${command} ${name}`)
+      : [names]
+    // A flag that gets choices takes less than before.
+    const values = choices?.split(", ") ?? ["any value"]
+    return subjects.flatMap((subject) => [subject].concat(values.map((value) => `${subject} ${value}`)))
+  })
+}
+
+const recorded = (name: string) => new URL(`../recorded/${name}/history.jsonl.gz`, import.meta.url).pathname
+
+describe("the surface of the command line", () => {
+  it.live("has all that surface.txt lists, and lists all that it has", () =>
+    Effect.gen(function* () {
+      const [now, before] = [single([...(yield* linesOf()), ...strategies]), single(listed)]
+      const removed = before.filter((each) => !now.includes(each))
+      const added = now.filter((each) => !before.includes(each))
+      assert.deepStrictEqual(removed, [], "released commands, flags and choices keep working: offer these again")
+      assert.deepStrictEqual(added, [], "users will rely on these: add them to surface.txt")
+    })
+  )
+
+  it.live("runs a strategy under the name that it had before, and says how it is written now", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const run = (...strategy: ReadonlyArray<string>) =>
+        invoke(["test", "5c", ...strategy, "--time-limit", "1", "--rate", "20", "--json", "--out", out])
+      const before = yield* run("--strategy", "durable")
+      const now = yield* run("--strategy", "replicated", "--durability", "replicated")
+      assert.deepStrictEqual([before.code, now.code], [0, 0])
+      assert.strictEqual(
+        before.stderr,
+        "glomers: 5c --strategy durable is now --strategy replicated --durability replicated\n"
+      )
+      assert.deepStrictEqual(JSON.parse(before.stdout).results, JSON.parse(now.stdout).results)
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+
+  it.live("exits with 0 if all is valid, with 1 if something is not, and with 2 if it cannot run", () =>
+    Effect.gen(function* () {
+      const check = ["check", "-w", "broadcast"]
+      assert.strictEqual((yield* invoke([...check, recorded("bc-dup-1")])).code, 0)
+      assert.strictEqual((yield* invoke([...check, recorded("bc-lose-1")])).code, 1)
+      assert.strictEqual((yield* invoke([...check, recorded("none")])).code, 2)
+    })
+  )
+
+  it.live("reads GLOMERS_LOG and MAELSTROM from the environment", () =>
+    Effect.gen(function* () {
+      assert.include((yield* invoke(["list"], { GLOMERS_LOG: "loud" })).stderr, "GLOMERS_LOG is not one of: ")
+      const { stderr } = yield* invoke(["maelstrom", "1"], { MAELSTROM: "/dev/null/none" })
+      assert.include(stderr, "$MAELSTROM is /dev/null/none")
+    })
+  )
+
+  it.live("reads the login of a NATS server from the environment", () =>
+    Effect.gen(function* () {
+      const names = ["USER", "PASSWORD", "TOKEN", "CREDS", "CA", "CERT", "KEY"]
+      const env = Object.fromEntries(names.map((name) => [`NATS_${name}`, `the ${name}`]))
+      const command = Command.make("test", NatsFlags.login, (login) =>
+        Effect.sync(() => {
+          const values = Record.values(login).map((value) => {
+            const given = Option.getOrThrow<string | Redacted.Redacted>(value)
+            return Redacted.isRedacted(given) ? Redacted.value(given) : given
+          })
+          assert.deepStrictEqual(values, Object.values(env))
+        })
+      )
+      yield* Command.runWith(command, { version: "" })([]).pipe(
+        Effect.provide([ConfigProvider.layer(ConfigProvider.fromEnv({ env })), NodeServices.layer])
+      )
+    })
+  )
+})

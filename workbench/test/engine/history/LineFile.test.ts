@@ -1,0 +1,82 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Result } from "effect"
+import * as Zlib from "node:zlib"
+import { GrowingList, GrowingLists } from "../../../engine/collections/GrowingList.ts"
+import { compress, LongLines, type Pieces, type Take } from "../../../engine/history/LineFile.ts"
+
+const upTo = (length: number) => Array.from({ length }, (_, index) => index)
+
+/** Reads lists of one source, and gives what was parsed of each to know it: nothing but numbers are in these lists. */
+const parsedOf = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const longLines = new LongLines(() => "n0")
+  const lists = new GrowingLists<string>()
+  return lines.map((line) => {
+    const parsed: Array<string> = []
+    let value: ReadonlyArray<unknown> = []
+    const take: Take<string> = (text, repeated) => {
+      parsed.push(text)
+      const list = JSON.parse(text).value as ReadonlyArray<unknown>
+      const elements = repeated === undefined ? lists.take("n0", list) : repeated.with(list)
+      value = elements?.toArray() ?? list
+      return repeated !== undefined && elements === undefined ? Result.fail("") : Result.succeed(elements)
+    }
+    longLines.read(Buffer.from(line), take)
+    assert.deepStrictEqual(value, JSON.parse(line).value)
+    return parsed.map((text) => (text === line ? "all" : text)).join(", then ")
+  })
+}
+
+const line = (value: ReadonlyArray<unknown>) => JSON.stringify({ f: "read", value, type: "ok" })
+
+describe("LongLines", () => {
+  it("has nothing parsed but what a list has not repeated", () => {
+    const lists = [upTo(100), upTo(200), upTo(200), [...upTo(200), 7, "]"], [...upTo(200), 7, "]", 8]]
+    assert.deepStrictEqual(parsedOf(lists.map(line)), ["all", "all", line([]), line([7, "]"]), line([8])])
+  })
+
+  it("has lists parsed as a whole that go on otherwise, end earlier, or hold what may change", () => {
+    const known = [line(upTo(100)), line(upTo(200))]
+    for (const next of [
+      line([...upTo(199), 1990]),
+      line([...upTo(199), 0]),
+      line(upTo(150)),
+      line(upTo(200)).replace(",199]", ",199.0]"),
+      line(upTo(200)).replaceAll(",", ", ")
+    ]) {
+      assert.deepStrictEqual(parsedOf([...known, next]).at(-1), "all", next)
+    }
+    const added = line([...upTo(200), ["ü"], null])
+    assert.deepStrictEqual(parsedOf([...known, added]).at(-1), `${line([["ü"], null])}, then all`)
+  })
+
+  it("keeps reading lists that somebody writes with spaces", () => {
+    const spaced = [100, 200, 300, 300].map((length) => line(upTo(length)).replaceAll(",", ", "))
+    assert.deepStrictEqual(parsedOf(spaced), ["all", "all", "all", "all"])
+  })
+})
+
+const decompressed = (texts: ReadonlyArray<Pieces>) => {
+  const bytes = Buffer.concat([...compress(texts.flat())])
+  return { size: bytes.length, text: Zlib.zstdDecompressSync(bytes).toString() }
+}
+
+const multiplesOfSeven = (length: number) => Array.from({ length }, (_, index) => index * 7)
+
+describe("RepeatedText.compress", () => {
+  it("is what zstd reads, and small where lists are repeated", () => {
+    const lists = [new GrowingList(), new GrowingList()]
+    // Also over many blocks, shorter than before, and with characters of several bytes before it.
+    const texts = [0, 1, 20, 30_000, 29_990].flatMap((length) =>
+      Array.from({ length: 20 }, (_, turn): Pieces => ["é[", lists[turn % 2]!.take(multiplesOfSeven(length))!, "]\n"])
+    )
+    const { size, text } = decompressed(texts)
+    assert.isTrue(text === texts.map((pieces) => pieces.join("")).join(""))
+    assert.isBelow(size, text.length / 10)
+  })
+
+  it("leaves all else as it is, however long", () => {
+    const long = "0123456789".repeat(50_000)
+    assert.isTrue(decompressed([[long, "\n"], [long]]).text === `${long}\n${long}`)
+    assert.strictEqual(decompressed([]).text, "")
+  })
+})

@@ -1,0 +1,95 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { MessageId } from "../../../../src/protocol/Message.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import type { Journal } from "../../../engine/network/Journal.ts"
+import { isWaiting } from "../../../engine/run/TestProgram.ts"
+import { workloads } from "../../../engine/workloads/Workloads.ts"
+import * as broadcastNode from "../nodes/reference/broadcast.ts"
+import { run } from "../testRuns.ts"
+
+const quiet = { nodeCount: 3, timeLimit: "2 seconds", recovery: "10 seconds", silence: "1 second" } as const
+
+/** Nodes that tell each other every value once, when they are told themselves or later, and never repeat it. */
+const telling = (delay: "0 seconds" | "3 seconds") =>
+  broadcastNode.make({
+    alter: (replica) => ({
+      ...replica,
+      broadcast: (value) => Effect.asVoid(Effect.forkDetach(Effect.delay(replica.broadcast(value), delay)))
+    }),
+    repeat: () => Effect.void
+  })
+
+const recoveryOf = (node: typeof broadcastNode.layer, settings: Parameters<typeof run>[2] = quiet) =>
+  Effect.map(run(node, workloads.broadcast, settings), ({ recoveryMillis }) => recoveryMillis ?? Number.NaN)
+
+/** Messages that all arrive, from the names of both ends and a body. */
+const journal = (...messages: ReadonlyArray<readonly [src: string, dest: string, body: object]>): Journal =>
+  messages.flatMap(([src, dest, body], id) =>
+    (["send", "recv"] as const).map((event) => ({
+      timeNanos: id,
+      event,
+      message: { id, src: NodeId.make(src), dest: NodeId.make(dest), body: { type: "news", ...body } },
+      size: 1
+    }))
+  )
+
+const request = (msg_id: number, value = 7) => ({ msg_id: MessageId.make(msg_id), value })
+const reply = (in_reply_to: number) => ({ type: "news_ok", in_reply_to: MessageId.make(in_reply_to) })
+
+describe("the quiet before the final operations", () => {
+  it.effect("ends when servers have been silent for a second", () =>
+    Effect.gen(function* () {
+      const millis = yield* recoveryOf(telling("0 seconds"))
+      assert.isAtLeast(millis, 1000)
+      assert.isBelow(millis, 1100)
+    })
+  )
+
+  it.effect("ends when they have been silent for three where messages may have been lost, as nodes notice late", () =>
+    Effect.gen(function* () {
+      const millis = yield* recoveryOf(telling("0 seconds"), { ...quiet, nemesis: ["partition"] })
+      assert.isAtLeast(millis, 3000)
+      assert.isBelow(millis, 3100)
+    })
+  )
+
+  it.effect("goes on while a node has not passed on what it was told last", () =>
+    Effect.gen(function* () {
+      const millis = yield* recoveryOf(telling("3 seconds"))
+      assert.isAbove(millis, 3000)
+      assert.isBelow(millis, 5000)
+    })
+  )
+
+  it.effect("lasts as long as Maelstrom's where nodes never fall silent", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(yield* recoveryOf(broadcastNode.layer), 10_000)
+    })
+  )
+
+  it.effect("lasts as long as it is told to", () =>
+    Effect.gen(function* () {
+      const { silence: _, ...settings } = quiet
+      assert.strictEqual(yield* recoveryOf(telling("0 seconds"), { ...settings, recovery: "4 seconds" }), 4000)
+    })
+  )
+})
+
+describe("a node that may ask again", () => {
+  it("is one that got no reply", () => {
+    assert.isTrue(isWaiting(journal(["n0", "n1", request(1)])))
+    assert.isTrue(isWaiting(journal(["n0", "n1", request(1)], ["n2", "n0", reply(1)])))
+    assert.isFalse(isWaiting(journal(["n0", "n1", request(1)], ["n1", "n0", reply(1)])))
+  })
+
+  it("is none that got a reply once it had asked again", () => {
+    const again = journal(["n0", "n1", request(1)], ["n0", "n1", request(2)], ["n1", "n0", reply(2)])
+    assert.isFalse(isWaiting(again))
+    assert.isTrue(isWaiting([...again, ...journal(["n0", "n1", request(3, 8)])]))
+  })
+
+  it("is no client", () => {
+    assert.isFalse(isWaiting(journal(["c1", "n1", request(1)])))
+  })
+})

@@ -1,0 +1,37 @@
+/** Explores small runs of nodes in this process. */
+import { Duration, Effect } from "effect"
+import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { Bounds } from "../../../engine/search/DeliveryOrder.ts"
+import { explore as exploreRuns } from "../../../engine/search/explore.ts"
+import * as InProcessTest from "../../../engine/run/InProcessTest.ts"
+import * as TestOptions from "../../../engine/run/TestOptions.ts"
+import { judge } from "../../../engine/run/TestResult.ts"
+import { workloads } from "../../../engine/workloads/Workloads.ts"
+
+/** Options for so many values that the first node is told, a millisecond apart. */
+export const values = (size: number, count: number): TestOptions.TestOptions => ({
+  ...TestOptions.make({ nodeCount: size, concurrency: size, timeLimit: "20 millis", recovery: "5 seconds" }),
+  operations: Array.from({ length: count }, (_, value) => ({ time: value * 1e6, client: 0, f: "broadcast", value }))
+})
+
+/** What is lost in a run, by the names of anomalies. */
+export const lost = Effect.fnUntraced(function* (
+  layer: NodeLayer,
+  options: TestOptions.TestOptions,
+  setting: InProcessTest.Setting = {}
+) {
+  const record = yield* InProcessTest.run(layer, workloads.broadcast, options, setting)
+  const { anomalies, warnings } = judge("broadcast", options, record, { strict: true })
+  return [...anomalies, ...warnings].filter(({ operations }) => operations.length > 0)
+})
+
+/** Explores a run of broadcasts. */
+export const explore = (layer: NodeLayer, options: TestOptions.TestOptions, bounds: Partial<Bounds> = {}) =>
+  exploreRuns({
+    drops: 0,
+    crashes: 0,
+    waits: 0,
+    ...bounds,
+    atMost: Duration.minutes(2),
+    run: (order) => lost(layer, options, { order })
+  })

@@ -1,0 +1,113 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as Intervention from "../../../engine/nemesis/Intervention.ts"
+import { defaults } from "../../../engine/run/TestOptions.ts"
+import { startSearch } from "../../../engine/shrink/Shrink.ts"
+import { scenarios } from "../nodes/broken/scenarios.ts"
+import { shrink } from "./plantedBugs.ts"
+
+const planted = (workload: string, bug: string) => {
+  const scenario = scenarios.find(({ name }) => name === workload)!
+  return [scenario, scenario.broken.find((node) => node.bug === bug)!] as const
+}
+
+describe("shrinking", () => {
+  it.effect("leaves one value and one link of a cluster that loses what it sends into a partition", () =>
+    Effect.gen(function* () {
+      const { isMinimal, run, size } = yield* shrink(
+        ...planted("broadcast", "loses what it sends into a partition"),
+        Duration.minutes(1)
+      )
+      assert.deepStrictEqual(size, { nodes: 2, operations: 1, faults: 1 })
+      assert.match(Intervention.printAll(run.options.interventions!), /^\d+(\.\d+)? (cut|drop) n\d n\d$/)
+      assert.isTrue(isMinimal)
+    })
+  )
+
+  it.effect("needs no random priorities for that where a run was found with some", () =>
+    Effect.gen(function* () {
+      const [scenario, bug] = planted("broadcast", "loses what it sends into a partition")
+      const options = { ...scenario.options, changePoints: 3 }
+      const { run, size } = yield* shrink({ ...scenario, options }, bug, Duration.minutes(1))
+      assert.deepInclude(size, { operations: 1, faults: 1 })
+      assert.notProperty(run.options, "changePoints")
+    })
+  )
+
+  it.effect("keeps to the message that was lost when those before it are gone", () =>
+    Effect.gen(function* () {
+      const { run, size } = yield* shrink(
+        ...planted("unique ids", "is dead after its first error"),
+        Duration.minutes(1)
+      )
+      assert.deepStrictEqual(size, { nodes: 1, operations: 1, faults: 1 })
+      assert.match(Intervention.printAll(run.options.interventions!), /^lose (lin-tso n\d|n\d lin-tso) 1$/)
+    })
+  )
+
+  it.effect("knows that message by what it says where no run is like another", () =>
+    Effect.gen(function* () {
+      const { layer } = challenge3b.strategies.flood!
+      const [n0, n1] = [NodeId.make("n0"), NodeId.make("n1")]
+      const interventions = [{ what: "lose", src: n0, dest: n1, nth: 5 }] as const
+      const options = { nodeCount: 2, concurrency: 2, timeLimit: "5 seconds", interventions } as const
+      const { size, tried } = yield* shrink(
+        { name: "flood", workload: "broadcast", options, control: layer, broken: [] },
+        { bug: "tells others once", finds: "lost", layer },
+        Duration.minutes(1),
+        { isRepeatable: false }
+      )
+      assert.deepStrictEqual(size, { nodes: 2, operations: 1, faults: 1 })
+      // Each takes seconds where nodes are processes.
+      assert.isAtMost(tried, 10)
+    })
+  )
+
+  it.effect("looks under other seeds for what happens now and then", () =>
+    Effect.gen(function* () {
+      const { size } = yield* shrink(
+        ...planted("broadcast", "now and then acknowledges a value and drops it"),
+        Duration.minutes(1)
+      )
+      assert.deepStrictEqual(size, { nodes: 1, operations: 1, faults: 0 })
+    })
+  )
+
+  it.effect("leaves two transactions that read what the other one writes", () =>
+    Effect.gen(function* () {
+      const { run, size } = yield* shrink(
+        ...planted("txn-rw-register under read-committed", "lets two transactions read what the other one writes"),
+        Duration.minutes(1)
+      )
+      assert.deepStrictEqual(size, { nodes: 1, operations: 2, faults: 0 })
+      assert.deepStrictEqual(
+        run.options.operations!.map(({ value }) => (value as ReadonlyArray<readonly [string]>).map(([f]) => f)),
+        [
+          ["w", "r"],
+          ["w", "r"]
+        ]
+      )
+    })
+  )
+
+  it.effect("reads no further tests once the time is up", () =>
+    Effect.gen(function* () {
+      let read = 0
+      const toJSON = () => {
+        read += 1
+        return {}
+      }
+      const options = Object.defineProperty({ ...defaults }, "toJSON", { value: toJSON })
+      const record = { history: [], journal: [], originNanos: 0, logs: {} }
+      const search = yield* startSearch(
+        { options, record, anomalies: [] },
+        { name: "lost", isRepeatable: true, atMost: Duration.zero, run: () => Effect.die("the time is up") }
+      )
+      assert.isFalse(yield* search.attempt(options))
+      assert.isTrue(search.isOver())
+      assert.strictEqual(read, 0)
+    })
+  )
+})

@@ -1,0 +1,270 @@
+import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
+
+it.live("src/protocol/OneWay.ts", () =>
+  inNodes((node) => Effect.gen(function* () {
+const peer = node.peers[0]!
+const News = OneWay.make("news", { value: Schema.Json })
+yield* node.receive(News, ({ value }) => learn(value))
+yield* node.send(News, peer, { value: 7 })
+return { News }
+  }))
+)
+
+it.live("src/protocol/Rpc.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const Echo = Rpc.make("echo", { request: { echo: Schema.Json }, reply: { echo: Schema.Json } })
+return { Echo }
+  }))
+)
+
+it.live("src/protocol/Rpcs.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const layer = Counter.toLayer(
+  Effect.gen(function* () {
+    const sum = yield* Ref.make(0)
+    return {
+      add: ({ delta }) => Effect.as(Ref.update(sum, (n) => n + delta), {}),
+      read: () => Effect.map(Ref.get(sum), (value) => ({ value }))
+    }
+  })
+)
+return { layer }
+  }))
+)
+
+it.live("src/services/GroupCommit.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
+const id = yield* rows.submit(row)
+return { rows, id }
+  }))
+)
+
+it.live("src/services/Kv.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
+yield* logs.update("k", Option.match({ onNone: () => [1], onSome: (log) => [...log, 1] }))
+return { logs }
+  }))
+)
+
+it.live("src/services/Kv.ts, 2", () =>
+  inNodes((node) => Effect.gen(function* () {
+const peer = node.peers[0]!
+const totals = (yield* SeqKv).collection({ key: NodeId, value: Schema.Int })
+yield* totals.write(node.id, 42)
+const theirs = yield* totals.readOption(peer)
+return { totals, theirs }
+  }))
+)
+
+it.live("src/services/Kv.ts, 3", () =>
+  inNodes(() => Effect.gen(function* () {
+const startOfTransaction = yield* (yield* LinTso).next
+return { startOfTransaction }
+  }))
+)
+
+it.live("src/services/Node.ts", () =>
+  inNodes((node) => Effect.gen(function* () {
+const Total = Rpc.make("total", { reply: { total: Schema.Int } })
+
+const node = yield* Node
+yield* node.handle(Total, () => Effect.sync(() => ({ total: own })))
+const totals = yield* Effect.forEach(node.peers, (peer) => node.call(Total, peer, {}))
+return { Total, node, totals }
+  }))
+)
+
+it.live("src/services/Node.ts, 2", () =>
+  inNodes(() => Effect.gen(function* () {
+const layer = Node.serve(Ping, () => Effect.succeed({}))
+return { layer }
+  }))
+)
+
+it.live("src/services/Policy.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
+  }))
+)
+
+it.live("src/services/Storage.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)
+log.append(7)
+yield* log.sync.pipe(Effect.mapError(StorageError.toCrash)) // now it may be acknowledged
+return { log, recovered }
+  }))
+)
+
+it.live("src/services/Storage.ts, 2", () =>
+  inNodes(() => Effect.gen(function* () {
+Layer.succeed(Durability, "synced")
+  }))
+)
+
+it.effect("knows what it was told", () =>
+  Effect.gen(function* () {
+    const node = yield* TestNode.start(layer)
+    yield* node.call(Broadcast.broadcast, { message: 7 })
+    assert.deepStrictEqual(yield* node.call(Broadcast.read, {}), { messages: [7] })
+  })
+)
+
+it.live("src/services/Timers.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const timers = yield* Timers
+yield* timers.recur("gossip", Schedule.jittered(Schedule.spaced("1 second")), gossip)
+return { timers }
+  }))
+)
+
+it.live("src/services/Transport.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Effect.provide(NodeProgram.run(layer), Layer.provide(Transport.layerStdio, NodeStdio.layer))
+  }))
+)
+
+it.live("src/services/Transport.ts, 2", () =>
+  inNodes(() => Effect.gen(function* () {
+const program = Effect.gen(function* () {
+  const test = yield* TestTransport
+  yield* Effect.forkScoped(NodeProgram.run(layer))
+  yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
+  yield* test.request("c1", "n0", { type: "broadcast", message: 7 })
+  assert.deepStrictEqual((yield* test.request("c1", "n0", { type: "read" })).messages, [7])
+})
+yield* program.pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+return { program }
+  }))
+)
+
+it.live("src/services/raft/Raft.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+let sum = 0
+const counter = yield* Raft.make({
+  name: "counter",
+  command: Schema.Int,
+  apply: (delta) => (sum += delta),
+  element: Schema.Int,
+  take: () => [sum],
+  restore: ([taken = 0]) => {
+    sum = taken
+  }
+})
+
+const total = yield* counter.submit(7)
+yield* counter.upToDate // from here on `sum` has all that was submitted before
+return { counter, total }
+  }))
+)
+
+it.live("src/services/replication/Replication.ts", () =>
+  inNodes((node) => Effect.gen(function* () {
+let sum = 0
+const additions = yield* Replication.make({
+  name: "additions",
+  item: Schema.Int,
+  topology: Topology.ring,
+  flush: Flush.after("1 second"),
+  deliver: (delta) => {
+    sum += delta
+  }
+})
+
+sum += 7 // a node's own items are not delivered to it
+yield* additions.append(7)
+yield* additions.durable
+return { additions }
+  }))
+)
+
+it.live("workbench/engine/linearizability/SequentialObject.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const counter: SequentialObject<number, "increment", number> = {
+  initial: 0,
+  step: (count, _input, output) => (output === undefined || output === count + 1 ? count + 1 : undefined)
+}
+return { counter }
+  }))
+)
+
+it.live("workbench/engine/run/Simulation.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+yield* Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], partition }) =>
+  Effect.gen(function* () {
+    yield* partition([one], [two, three])
+    yield* one.call(Broadcast.broadcast, { message: 7 })
+    yield* heal
+    yield* Effect.sleep("10 seconds")
+    assert.deepStrictEqual((yield* three.call(Broadcast.read, {})).messages, [7])
+  })
+)
+  }))
+)
+
+it.live("workbench/engine/simulation/VirtualTime.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const time = VirtualTime.make()
+const program = Effect.sleep("30 days").pipe(Effect.provide(time.layer({ random: Seeds.random("7", "test") })))
+yield* time.run(program) // takes no time
+return { time, program }
+  }))
+)
+
+it.live("workbench/engine/workloads/CustomWorkload.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const Tickets = Rpcs.make(Rpc.make("draw", { reply: { ticket: Schema.Int } }))
+const workload = CustomWorkload.make({
+  name: "tickets",
+  rpcs: Tickets,
+  functions: ["draw"],
+  generator: () => ({ next: () => ({ f: "draw", value: null }) }),
+  invoke: (_operation, { call }) => Effect.map(call(Tickets.draw, {}), ({ ticket }) => ticket),
+  check: (operations) =>
+    Array.from(Map.groupBy(operations, ({ ended }) => ended?.output))
+      .filter(([ticket, drawn]) => ticket !== undefined && drawn.length > 1)
+      .map(([ticket, drawn]) => ({
+        name: "drawn-twice",
+        message: `Ticket ${ticket} was drawn ${drawn.length} times.`,
+        operations: drawn.flatMap(({ entries }) => entries)
+      }))
+})
+return { Tickets, workload }
+  }))
+)
+
+it.live("workbench/exports/NodeRuntime.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) }))
+  }))
+)
+
+it.live("workbench/exports/protocol.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
+return { layer }
+  }))
+)
+
+it.cluster("has what a crashed node told", layer, { size: 3 }, ({ nodes: [one, two] }) =>
+  Effect.gen(function* () {
+    yield* one.call(Broadcast.broadcast, { message: 7 })
+    yield* Effect.sleep("1 second")
+    yield* one.crash
+    assert.deepStrictEqual((yield* two.call(Broadcast.read, {})).messages, [7])
+  })
+)
+
+it.simulate("converges under partitions", layer, {
+  workload: "broadcast",
+  nemesis: ["partition", "loss"],
+  seeds: 2
+})
+
+it.simulated("waits for the slower of two", Effect.gen(function* () {
+  const sleeps = Effect.all([Effect.sleep("1 day"), Effect.sleep("2 days")], { concurrency: 2 })
+  const [waited] = yield* Effect.timed(sleeps)
+  assert.strictEqual(Duration.toDays(waited), 2)
+}))

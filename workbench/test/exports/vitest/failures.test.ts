@@ -1,0 +1,129 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it, vi } from "@effect/vitest"
+import { Cause, Effect, Exit, FileSystem, Layer, Schema, type Scope } from "effect"
+import manifest from "../../../../package.json" with { type: "json" }
+import { Counter, Echo } from "../../../../src/protocol/WorkloadCalls.ts"
+import * as cluster from "../../../exports/vitest/cluster.ts"
+import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
+import * as simulate from "../../../exports/vitest/simulate.ts"
+import * as TestReport from "../../../runner/TestReport.ts"
+
+/** A counter that says nothing to other nodes. */
+const lonely = Counter.toLayer(
+  Effect.sync(() => {
+    let sum = 0
+    return {
+      add: ({ delta }) =>
+        Effect.sync(() => {
+          sum += delta
+          return {}
+        }),
+      read: () => Effect.sync(() => ({ value: sum }))
+    }
+  })
+)
+
+const context = { task: { name: "isn't (right)", file: { filepath: `${process.cwd()}/test/counter.test.ts` } } }
+
+const again = String.raw`GLOMERS_SEED=3 npx vitest run test/counter.test.ts -t 'isn'\''t \(right\)'`
+
+/** What a test fails with, and the files that it has left behind. */
+const failureOf = Effect.fnUntraced(function* <E>(test: Effect.Effect<unknown, E, Scope.Scope>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const directory = yield* fileSystem.makeTempDirectoryScoped()
+  const exit = yield* Effect.exit(Effect.provideService(test, FailedTest.Directory, directory))
+  assert.isTrue(Exit.isFailure(exit))
+  const { message } = Cause.squash((exit as Exit.Failure<unknown, E>).cause) as Error
+  // In a clone that was built, it has a page.
+  const folder = /^All of it: (.*?)(\/report\.html)?$/m.exec(message)?.[1]
+  const results = folder === undefined ? "" : yield* fileSystem.readFileString(`${folder}/results.json`)
+  const messages = folder === undefined ? "" : yield* fileSystem.readFileString(`${folder}/messages.jsonl`)
+  return { message, results, messages }
+}, Effect.provide(NodeServices.layer))
+
+describe("it.simulate", () => {
+  it.live("fails with the proof, the command that runs the seed again, and the folder with all of it", () =>
+    Effect.gen(function* () {
+      const test = simulate.run(lonely, { workload: "g-counter", nodeCount: 2, seed: "3" }, context)
+      const { message, messages, results } = yield* failureOf(test)
+      assert.match(message, /^g-counter, seed 3 is not valid\n {2}final-read-unacceptable: The final read of n\d is/)
+      assert.include(message, `\nTo run it again: ${again}\n`)
+      assert.deepInclude(JSON.parse(results), {
+        format: { name: "run", version: 1, since: "0.2.0" },
+        version: manifest.version,
+        workload: "g-counter",
+        seed: 3,
+        valid: false
+      })
+      assert.isAbove(messages.split("\n").length, 100)
+      // So `glomers check` and `glomers open` have its options.
+      const report = yield* Schema.decodeEffect(TestReport.Line)(results)
+      assert.strictEqual(report.options?.nodeCount, 2)
+    })
+  )
+
+  it.live("refuses wrong settings, and says what it expects", () =>
+    Effect.gen(function* () {
+      // Vitest does not check types.
+      const refusal = Effect.fnUntraced(function* (settings: object) {
+        return (yield* failureOf(simulate.run(lonely, { workload: "echo", seed: "3", ...settings }, context))).message
+      })
+      const expected = 'expected a duration with its unit, such as "10 seconds"'
+      assert.strictEqual(yield* refusal({ timeLimit: 10 }), `timeLimit is 10, ${expected}`)
+      assert.strictEqual(yield* refusal({ timeLimit: "soon" }), `timeLimit is soon, ${expected}`)
+      assert.match(yield* refusal({ workload: "ecco" }), /^workload is ecco, expected one of echo, unique-ids, /)
+      assert.match(yield* refusal({ nemesis: ["partitions"] }), /^nemesis is partitions, expected one of partition, /)
+    })
+  )
+
+  it.live("fails with the seed and the log where a node ends", () =>
+    Effect.gen(function* () {
+      const broken = Layer.effectDiscard(Effect.andThen(Effect.logInfo("so far"), Effect.die("no more")))
+      const { message } = yield* failureOf(simulate.run(broken, { workload: "echo", seed: "3" }, context))
+      assert.match(message, /^With seed 3 n0 ended: .*no more[^]*so far/)
+      assert.include(message, again)
+    })
+  )
+
+  it.live("says nothing of what is valid", () =>
+    simulate.run(lonely, { workload: "g-counter", nodeCount: 1, seed: "3" }, context)
+  )
+})
+
+describe("it.cluster", () => {
+  it.live("adds to what the program fails with how to run it again, and where all messages are", () =>
+    Effect.gen(function* () {
+      const test = cluster.run(
+        lonely,
+        { size: 1, seed: "3" },
+        ({ nodes: [node] }) => node.call(Echo.echo, { echo: 7 }),
+        context
+      )
+      const { message, messages } = yield* failureOf(test)
+      assert.match(message, /^no handler for echo\n\nTo run it again: /)
+      assert.include(message, again)
+      assert.include(messages, "no handler for echo")
+    })
+  )
+})
+
+describe("the timeout", () => {
+  it("is the testTimeout of Vitest, or a minute if that has its default", ({ onTestFinished }) => {
+    onTestFinished(() => vi.resetConfig())
+    for (const [testTimeout, expected] of [
+      [90_000, 90_000],
+      [1000, 1000],
+      [5000, 60_000]
+    ] as const) {
+      vi.setConfig({ testTimeout })
+      assert.strictEqual(FailedTest.usualTimeout(), expected)
+    }
+  })
+})
+
+describe("seeds", () => {
+  it("count from 1, unless they are given", () => {
+    assert.deepStrictEqual(FailedTest.seeds(3), ["1", "2", "3"])
+    assert.deepStrictEqual(FailedTest.seeds([7, "x"]), ["7", "x"])
+  })
+})

@@ -1,0 +1,59 @@
+import { assert, describe, it } from "@effect/vitest"
+import { JetStreamApiError } from "@nats-io/jetstream"
+import { Duration, Effect, Option, Schedule, Schema } from "effect"
+import * as Bucket from "../../nats/Bucket.ts"
+import { fromClient, Nats } from "../../nats/Nats.ts"
+import * as NatsServer from "./NatsServer.ts"
+
+describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
+  it.live("sets a key only if it is at the expected revision", () =>
+    Effect.gen(function* () {
+      const bucket = yield* Bucket.open("numbers", Schema.Int)
+      assert.isTrue(Option.isNone(yield* bucket.read("a")))
+      const first = yield* bucket.update("a", 1, 0)
+      assert.strictEqual((yield* Effect.flip(bucket.update("a", 2, 0)))._tag, "Conflict")
+      const second = yield* bucket.update("a", 2, first)
+      assert.strictEqual((yield* Effect.flip(bucket.update("a", 3, first)))._tag, "Conflict")
+      assert.deepStrictEqual(yield* bucket.read("a"), Option.some({ key: "a", value: 2, revision: second }))
+
+      assert.strictEqual((yield* Effect.flip(bucket.remove("a", first)))._tag, "Conflict")
+      yield* bucket.remove("a", second)
+      assert.isTrue(Option.isNone(yield* bucket.read("a")))
+      yield* bucket.update("a", 4, 0)
+      yield* bucket.write("b", 5)
+      assert.sameMembers([...(yield* bucket.keys)], ["a", "b"])
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+
+  // From errors.json of nats-server: the answers of one server, and of several while another write is in flight.
+  it.live.each([
+    { code: 400, err_code: 10071, description: "wrong last sequence: 7" },
+    { code: 400, err_code: 10164, description: "wrong last sequence" }
+  ])("reports a lost race when the server answers $err_code", (answer) =>
+    Effect.gen(function* () {
+      const nats = yield* Nats
+      let isLate = false
+      const request: typeof nats.request = (ask) =>
+        isLate ? Effect.fail(fromClient(new JetStreamApiError(answer))) : nats.request(ask)
+      const bucket = yield* Effect.provideService(Bucket.open("numbers", Schema.Int), Nats, { ...nats, request })
+      isLate = true
+      assert.strictEqual((yield* Effect.flip(bucket.update("a", 1, 0)))._tag, "Conflict")
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("survives a crash of the server, and removes expired values", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const kept = yield* Bucket.open("kept", Schema.Int)
+      const lent = yield* Bucket.open("lent", Schema.Int, { timeToLive: Duration.seconds(1) })
+      yield* kept.write("a", 1)
+      yield* lent.write("a", 1)
+      yield* server.kill
+      yield* server.start
+      const read = Effect.retry(kept.read("a"), Schedule.spaced("50 millis"))
+      assert.strictEqual(Option.getOrThrow(yield* read).value, 1)
+      yield* Effect.repeat(lent.read("a"), { until: Option.isNone, schedule: Schedule.spaced("50 millis") })
+      yield* lent.update("a", 2, 0)
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+})

@@ -1,0 +1,352 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Duration, Effect, Fiber, Queue, References, Schedule, Schema } from "effect"
+import { defaultStrategy, findStrategy } from "../../../src/challenges/Challenge.ts"
+import { find } from "../../../src/challenges/registry.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import { ClusterName, everything, subject } from "../../nats/Cluster.ts"
+import { LeaseTime } from "../../nats/Lease.ts"
+import { Nats } from "../../nats/Nats.ts"
+import * as NatsNode from "../../nats/NatsNode.ts"
+import { Echo, Kafka } from "../../../src/protocol/WorkloadCalls.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { echo } from "../../../test/services/testChallenges.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import type { Transport } from "../../../src/services/Transport.ts"
+import * as LogRecorder from "../../../test/services/LogRecorder.ts"
+import * as NatsServer from "./NatsServer.ts"
+
+const cluster = ClusterName.make("test")
+const [n0, n1, n2] = ["n0", "n1", "n2"].map((name) => NodeId.make(name)) as [NodeId, NodeId, NodeId]
+const candidate = { challenge: "5b", strategy: "sharded", build: "1", size: 3 }
+
+/** The default strategy of a challenge. */
+const layerOf = (id: string) => {
+  const challenge = find(id)!
+  return findStrategy(challenge, defaultStrategy(challenge))!.layer
+}
+
+/** Repeats an idempotent call until the node is up and answers. */
+const answered = <A, E, R>(call: Effect.Effect<A, E, R>) =>
+  Effect.retry(call, Schedule.spaced("20 millis")).pipe(Effect.provideService(Policy.RpcTimeout, Duration.millis(200)))
+
+describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
+  it.live("runs an unchanged challenge, and shows all messages to observers", () =>
+    Effect.gen(function* () {
+      const layer = layerOf("5b")
+      const messages = yield* (yield* Nats).subscribe(everything(cluster))
+      for (const _ of [n0, n1, n2]) {
+        yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate }))
+      }
+      const client = yield* NatsNode.makeClient(cluster)
+      yield* Effect.forEach([n0, n1, n2], (node) => answered(client.call(Kafka.poll, node, { offsets: {} })))
+      const offsets = yield* Effect.forEach([n0, n1, n2, n0, n1, n2], (node, msg) =>
+        client.call(Kafka.send, node, { key: "k", msg })
+      )
+      assert.strictEqual(new Set(offsets.map(({ offset }) => offset)).size, 6)
+      for (const node of [n0, n1, n2]) {
+        const { msgs } = yield* client.call(Kafka.poll, node, { offsets: { k: 0 } })
+        assert.sameMembers(
+          msgs["k"]!.map(([, msg]) => msg as number),
+          [0, 1, 2, 3, 4, 5]
+        )
+      }
+      const seen = (yield* Queue.takeAll(messages)).map((message) => message.json<{ readonly src: string }>().src)
+      assert.includeMembers(seen, ["n0", "n1", "n2", client.id])
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("refuses nodes of another build, challenge or size, and unknown names", () =>
+    Effect.gen(function* () {
+      const refusal = (other: object, node?: NodeId) =>
+        Effect.map(
+          Effect.flip(NatsNode.join({ cluster, candidate: { ...candidate, ...other }, node })),
+          ({ text }) => text
+        )
+      assert.match(yield* refusal({ size: undefined }), /no cluster test yet/)
+      yield* NatsNode.join({ cluster, candidate, node: n0 })
+      assert.match(
+        yield* refusal({ build: "2" }),
+        /^n0 of test runs the build 1, and this node is 2: end all nodes, then start them with the new build$/
+      )
+      assert.match(yield* refusal({ challenge: "3c" }), /runs 5b sharded, and this node is 3c sharded/)
+      assert.match(yield* refusal({ size: 4 }), /has 3 nodes, not 4/)
+      assert.match(yield* refusal({ replicas: 3 }), /is on 1 of the servers, not 3/)
+      assert.match(yield* refusal({}, NodeId.make("n7")), /no node n7, only n0, n1, n2/)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("continues with another build once all nodes have ended", () =>
+    Effect.gen(function* () {
+      yield* Effect.scoped(NatsNode.join({ cluster, candidate }))
+      yield* NatsNode.join({ cluster, candidate: { ...candidate, build: "2" } })
+      assert.match(
+        (yield* Effect.flip(NatsNode.join({ cluster, candidate }))).text,
+        /n0 of test runs the build 2, and this node is 1/
+      )
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("lets all nodes start together with another build", () =>
+    Effect.gen(function* () {
+      for (const build of ["1", "2", "3", "4"]) {
+        const nodes = yield* Effect.scoped(
+          Effect.forEach(
+            [n0, n1, n2],
+            (node) =>
+              Effect.map(NatsNode.join({ cluster, node, candidate: { ...candidate, build } }), ({ node }) => node),
+            { concurrency: "unbounded" }
+          )
+        )
+        assert.deepStrictEqual(nodes, [n0, n1, n2])
+      }
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("gives each process a name of its own, and reuses those of processes that have ended", () =>
+    Effect.gen(function* () {
+      const joined = NatsNode.join({ cluster, candidate })
+      const first = yield* joined
+      const left = yield* Effect.scoped(Effect.map(joined, ({ node }) => node))
+      const others = [yield* joined, yield* joined]
+      assert.strictEqual(left, n1)
+      assert.sameMembers(
+        [first, ...others].map(({ node }) => node),
+        [n0, n1, n2]
+      )
+
+      // A process that asks for a name gets it, and the last holder is notified.
+      yield* NatsNode.join({ cluster, candidate, node: n0 })
+      assert.match((yield* Effect.flip(first.lost)).text, /another process is n0/)
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(LeaseTime, Duration.seconds(1))
+    )
+  )
+
+  it.live("ends a node whose last writes its store has lost, and loses nothing that is acknowledged later", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const layer = layerOf("5b")
+      const start = Effect.forkScoped(
+        Effect.flip(NatsNode.run(layer, { cluster, candidate: { ...candidate, size: 1 } }))
+      )
+      const first = yield* start
+      const client = yield* NatsNode.makeClient(cluster)
+      const send = (msg: number) => client.call(Kafka.send, n0, { key: "k", msg })
+      yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
+      yield* send(1)
+      const restore = yield* server.backUp
+      yield* server.start
+      yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
+      yield* Effect.retry(send(2), Schedule.spaced("50 millis"))
+      yield* server.kill
+      yield* restore
+      yield* server.start
+
+      const reason = yield* Fiber.join(first)
+      assert.match(
+        String(reason),
+        /the server has lost what n0 wrote last \(glomers_test_lin-kv\): it has an older state/
+      )
+      const second = yield* start
+      yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
+      yield* send(3)
+      yield* Fiber.interrupt(second)
+      yield* start
+      const { msgs } = yield* answered(client.call(Kafka.poll, n0, { offsets: { k: 0 } }))
+      assert.deepStrictEqual(
+        msgs["k"]!.map(([, msg]) => msg),
+        [1, 3]
+      )
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(LeaseTime, Duration.seconds(1)),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
+  it.live("stores records that are too long for one value of the store together, and refuses one that never fits", () =>
+    Effect.gen(function* () {
+      const layer = layerOf("5b")
+      yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate: { ...candidate, size: 1 } }))
+      const client = yield* NatsNode.makeClient(cluster)
+      yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
+      const send = (length: number) => client.call(Kafka.send, n0, { key: "k", msg: "m".repeat(length) })
+      const sent = yield* Effect.all(
+        Array.makeBy(40, (index) => (index === 20 ? Effect.flip(send(1_200_000)) : send(50_000))),
+        { concurrency: "unbounded" }
+      )
+      const refusals = sent.filter((result) => "code" in result)
+      assert.deepStrictEqual(
+        refusals.map(({ code }) => code),
+        [12]
+      )
+      assert.match(refusals[0]!.text, /longer than the server accepts/)
+      const offsets = sent.flatMap((result) => ("offset" in result ? [result.offset] : []))
+      assert.strictEqual(new Set(offsets).size, 39)
+      assert.strictEqual((yield* send(1)).offset, Math.max(...offsets) + 1)
+    }).pipe(
+      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
+  it.live("keeps committed offsets that are too long for one value together, and refuses a key that never fits", () =>
+    Effect.gen(function* () {
+      const layer = layerOf("5b")
+      yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate: { ...candidate, size: 1 } }))
+      const client = yield* NatsNode.makeClient(cluster)
+      yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
+      const keys = Array.makeBy(30, (index) => `${index}`.padEnd(50_000, "k"))
+      const offsets = Object.fromEntries(keys.map((key, index) => [key, index]))
+      const never = "k".repeat(1_200_000)
+      const [, refusal] = yield* Effect.all(
+        [
+          client.call(Kafka.commit_offsets, n0, { offsets }),
+          Effect.flip(client.call(Kafka.commit_offsets, n0, { offsets: { [never]: 1 } }))
+        ],
+        { concurrency: "unbounded" }
+      )
+      assert.strictEqual(refusal.code, 12)
+      assert.deepStrictEqual((yield* client.call(Kafka.list_committed_offsets, n0, { keys })).offsets, offsets)
+    }).pipe(
+      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
+  it.live("brings 20 MB to a node that was away", () =>
+    Effect.gen(function* () {
+      const layer = layerOf("5c")
+      const start = (node: NodeId) =>
+        Effect.forkScoped(NatsNode.run(layer, { cluster, node, candidate: { ...candidate, size: 2 } }))
+      yield* start(n0)
+      const second = yield* start(n1)
+      const client = yield* NatsNode.makeClient(cluster)
+      const poll = (node: NodeId, key: string) => client.call(Kafka.poll, node, { offsets: { [key]: 0 } })
+      yield* Effect.forEach([n0, n1], (node) => answered(poll(node, "k")))
+      yield* Fiber.interrupt(second)
+      const keys = Array.makeBy(20, (index) => `k${index}`)
+      yield* Effect.forEach(keys, (key) => client.call(Kafka.send, n0, { key, msg: "m".repeat(1_000_000) }))
+      yield* start(n1)
+      for (const key of keys) {
+        const { msgs } = yield* Effect.repeat(answered(poll(n1, key)), {
+          until: ({ msgs }) => (msgs[key] ?? []).length > 0,
+          schedule: Schedule.spaced("100 millis")
+        })
+        assert.strictEqual(String(msgs[key]![0]![1]).length, 1_000_000)
+      }
+    }).pipe(
+      Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
+  it.live("sends replies that are longer than the server accepts, and none to a name that is too long", () =>
+    Effect.gen(function* () {
+      const { connection } = yield* Nats
+      yield* Effect.forkScoped(NatsNode.run(echo, { cluster, candidate: { ...candidate, size: 1 } }))
+      const client = yield* NatsNode.makeClient(cluster)
+      yield* answered(client.call(Echo.echo, n0, { echo: 1 }))
+      const body = { type: "echo", msg_id: 1, echo: 1 }
+      connection.publish(subject(cluster, n0), JSON.stringify({ src: "c".repeat(5000), dest: n0, body }))
+      const long = "ä€".repeat(1 << 20)
+      assert.isTrue((yield* client.call(Echo.echo, n0, { echo: long })).echo === long)
+      assert.strictEqual((yield* Nats).reconnections(), 0)
+    }).pipe(
+      Effect.scoped,
+      Effect.provideService(References.MinimumLogLevel, "None"),
+      Effect.provide(NatsServer.layerConnected)
+    )
+  )
+
+  it.live("has no process that handles messages without a lease", () =>
+    Effect.gen(function* () {
+      const nats = yield* Nats
+      let isCutOff = false
+      // Messages arrive, but requests to JetStream get no answer, so the lease expires.
+      const cutOff = Nats.of({ ...nats, request: (ask) => (isCutOff ? Effect.never : nats.request(ask)) })
+      const one = { cluster, candidate: { ...candidate, size: 1 }, node: n0 }
+      const handled: Array<string> = []
+      const handle =
+        (process: string) =>
+        ({ transport }: { readonly transport: Transport["Service"] }) =>
+          Effect.forkScoped(
+            transport.run(({ body }) => Effect.sync(() => void handled.push(`${process} ${body.type}`)))
+          )
+      yield* Effect.flatMap(Effect.provideService(NatsNode.join(one), Nats, cutOff), handle("former"))
+      isCutOff = true
+      yield* Effect.flatMap(NatsNode.join(one), handle("next"))
+      nats.connection.publish(subject(cluster, n0), JSON.stringify({ src: "c1", dest: n0, body: { type: "add" } }))
+      yield* Effect.repeat(
+        Effect.sync(() => handled.length),
+        { until: (count) => count > 2, schedule: Schedule.spaced("20 millis") }
+      )
+      // The former process would have it by now too.
+      yield* Effect.sleep("100 millis")
+      assert.deepStrictEqual(handled, ["former init", "next init", "next add"])
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(LeaseTime, Duration.seconds(1))
+    )
+  )
+
+  it.live("logs that the store is full, and that there is space again", () =>
+    Effect.gen(function* () {
+      const { entries, layer } = LogRecorder.make()
+      const logged = (text: string) =>
+        Effect.repeat(
+          Effect.sync(() => entries.some((entry) => entry.text.includes(text))),
+          { until: (isLogged) => isLogged, schedule: Schedule.spaced("20 millis") }
+        )
+      yield* NatsNode.join({ cluster, candidate: { ...candidate, size: 1 } }).pipe(Effect.provide(layer))
+      const bucket = yield* Bucket.open("other", Schema.String)
+      const fill = Effect.forEach(Array.range(1, 100), (key) => bucket.write(`${key}`, "x".repeat(100_000)))
+      assert.match((yield* Effect.flip(fill)).text, /storage may be full/)
+      yield* logged("n0 handles no messages until it can renew its lease: JetStream has insufficient resources")
+      yield* Bucket.destroy("other")
+      yield* logged("n0 handles messages again")
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerSmall), Effect.provideService(LeaseTime, Duration.seconds(1)))
+  )
+
+  it.live("continues after a restart of the server", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const node = yield* Effect.forkScoped(NatsNode.run(echo, { cluster, candidate: { ...candidate, size: 1 } }))
+      const client = yield* NatsNode.makeClient(cluster)
+      const ask = answered(client.call(Echo.echo, n0, { echo: 1 }))
+      yield* ask
+      yield* server.kill
+      yield* server.start
+      yield* ask
+      assert.isUndefined(node.pollUnsafe())
+      yield* Fiber.interrupt(node)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("starts even if the server restarts meanwhile", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const node = yield* Effect.forkScoped(NatsNode.run(echo, { cluster, candidate: { ...candidate, size: 1 } }))
+      const client = yield* NatsNode.makeClient(cluster)
+      yield* server.kill
+      yield* Effect.sleep("300 millis")
+      yield* server.start
+      yield* answered(client.call(Echo.echo, n0, { echo: 1 }))
+      assert.isUndefined(node.pollUnsafe())
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(LeaseTime, Duration.seconds(1))
+    )
+  )
+})

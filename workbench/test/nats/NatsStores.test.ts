@@ -1,0 +1,106 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Option } from "effect"
+import * as Cluster from "../../nats/Cluster.ts"
+import { ClusterName } from "../../nats/Cluster.ts"
+import { Disconnected, Nats } from "../../nats/Nats.ts"
+import * as NatsNode from "../../nats/NatsNode.ts"
+import * as NatsStores from "../../nats/NatsStores.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import { Json } from "../../../src/protocol/Json.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Timestamp } from "../../../src/protocol/Services.ts"
+import { fromStore } from "../../../src/services/Kv.ts"
+import * as NatsServer from "./NatsServer.ts"
+
+const cluster = ClusterName.make("test")
+
+describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
+  it.live("give increasing timestamps as lin-tso", () =>
+    Effect.gen(function* () {
+      yield* Effect.forkScoped(NatsStores.serve(cluster))
+      const client = yield* NatsNode.makeClient(cluster)
+      const next = Effect.map(client.call(Timestamp, NodeId.make("lin-tso"), {}), ({ ts }) => ts)
+      // Repeated until the services are up.
+      let last = yield* Effect.retry(Effect.timeout(next, "100 millis"), { times: 50 })
+      for (const _ of Array.range(1, 5)) {
+        const together = yield* Effect.all(Array.replicate(next, 20), { concurrency: "unbounded" })
+        assert.strictEqual(new Set(together).size, 20)
+        assert.isAbove(Math.min(...together), last)
+        last = Math.max(...together)
+      }
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each([
+    { when: "while they were made", away: 4, hasRecord: false },
+    { when: "while the cluster's record was read", away: 1, hasRecord: true }
+  ])("are served once a server is back that went away $when", ({ away, hasRecord }) =>
+    Effect.gen(function* () {
+      if (hasRecord) {
+        yield* Cluster.join(cluster, { challenge: "1", strategy: "echo", build: "1", size: 1 })
+      }
+      const nats = yield* Nats
+      let requests = 0
+      const lossy = Nats.of({
+        ...nats,
+        isConnected: () => requests !== away,
+        request: (ask) => {
+          requests += 1
+          return requests === away ? Effect.fail(new Disconnected({ text: "away" })) : nats.request(ask)
+        }
+      })
+      yield* Effect.forkScoped(Effect.provideService(NatsStores.serve(cluster), Nats, lossy))
+      const client = yield* NatsNode.makeClient(cluster)
+      const timestamp = Effect.timeout(client.call(Timestamp, NodeId.make("lin-tso"), {}), "100 millis")
+      yield* Effect.retry(timestamp, { times: 50 })
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("refuse a cluster of a newer release, and name that release", () =>
+    Effect.gen(function* () {
+      const records = yield* Bucket.open(Cluster.bucket(cluster, "record"), Json)
+      yield* records.write("cluster", { format: { name: "cluster", version: 2, since: "0.7.0" } })
+      const error = yield* Effect.flip(Cluster.join(cluster, { challenge: "1", strategy: "echo", build: "1" }))
+      assert.match(error.text, /^[^\n]+: its format, cluster 2, needs glomers 0\.7\.0 or newer$/)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("take any JSON as key and value, and are shared by all clients", () =>
+    Effect.gen(function* () {
+      for (const name of NatsStores.storeNames) {
+        const open = Effect.map(NatsStores.store(cluster, name), (store) =>
+          fromStore(name, store).collection({ key: Json, value: Json })
+        )
+        const [one, other] = [yield* open, yield* open]
+        const keys = ["a b", 1, "1", null, { b: [1], a: "ä.*>" }, "long".repeat(2000)]
+        for (const [at, key] of keys.entries()) {
+          assert.strictEqual((yield* Effect.flip(one.read(key)))._tag, "KeyDoesNotExist")
+          assert.strictEqual((yield* Effect.flip(one.cas(key, 0, 1)))._tag, "KeyDoesNotExist")
+          yield* one.createIfNotExists(key, { x: 1, y: at })
+          assert.strictEqual((yield* Effect.flip(other.createIfNotExists(key, at)))._tag, "KeyAlreadyExists")
+          assert.strictEqual((yield* Effect.flip(other.cas(key, 7, 8)))._tag, "PreconditionFailed")
+          yield* other.cas(key, { y: at, x: 1 }, at)
+        }
+        assert.deepStrictEqual(yield* Effect.forEach(keys, one.read), [0, 1, 2, 3, 4, 5])
+        assert.strictEqual((yield* one.read({ a: "ä.*>", b: [1] })) as number, 4)
+
+        const increment = one.update("n", (n) => (Option.getOrElse(n, () => 0) as number) + 1)
+        yield* Effect.all(Array.replicate(increment, 30), { concurrency: "unbounded" })
+        assert.strictEqual((yield* other.read("n")) as number, 30)
+      }
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("can be emptied, which creates none", () =>
+    Effect.gen(function* () {
+      yield* NatsStores.clear(cluster)
+      assert.deepStrictEqual(yield* Bucket.names, [])
+      const { cas, read, write } = yield* NatsStores.store(cluster, "lin-kv")
+      yield* write("a", 1)
+      yield* NatsStores.clear(cluster)
+      assert.strictEqual((yield* Effect.flip(read("a")))._tag, "KeyDoesNotExist")
+      yield* cas("a", { from: 0, to: 2, create: true })
+      assert.strictEqual(yield* read("a"), 2)
+    }).pipe(Effect.provide(NatsServer.layerConnected))
+  )
+})

@@ -1,0 +1,80 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { RunFailed, type TestReport } from "../../runner/TestReport.ts"
+import * as Outcome from "../../runner/Outcome.ts"
+
+const failed = (problem: string, node = "n0") =>
+  new RunFailed({ challenge: "1", workload: "echo", strategy: null, seed: 1, node, problem, log: [] })
+
+const judged = (valid: boolean): TestReport => ({
+  challenge: "1",
+  workload: "echo",
+  strategy: null,
+  seed: 1,
+  valid,
+  wallMillis: 5,
+  results: { validity: valid },
+  limits: [],
+  strict: false,
+  warnings: [],
+  anomalies: [],
+  version: "0.0.0",
+  commit: "0123456789abcdef0123456789abcdef01234567"
+})
+
+const times = <A>(count: number, outcome: (index: number) => A) => Array.from({ length: count }, (_, i) => outcome(i))
+
+/** A run in simulated time that lost a value, and for which a smallest run with as many faults was found. */
+const lost = (faults: number): TestReport => {
+  const smallest = { name: "lost", nodes: 2, operations: 1, faults, tried: 9, isMinimal: true, steps: [] }
+  const anomalies = [{ name: "lost", message: "The value 1 is gone.", operations: [], messages: [], faults: [] }]
+  const nodes = { kind: "guest" }
+  return { ...judged(false), anomalies, nodes, smallest, stored: "my runs/echo" } as unknown as TestReport
+}
+
+describe("the outcome of a run", () => {
+  it("names its smallest by the command that was started, in a folder of any name", () => {
+    assert.include(
+      Outcome.details(lost(1), ["node", "dist/glomers.mjs"]),
+      "\n    node dist/glomers.mjs replay 'my runs/echo/smallest'\n"
+    )
+  })
+
+  it("offers to find the moment at which it went wrong, unless one operation without faults goes wrong", () => {
+    assert.include(Outcome.details(lost(1)), "When it went wrong: ")
+    assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")
+  })
+})
+
+describe("the outcomes of several runs", () => {
+  it("are hopeless once five have failed alike, whichever node it was and whatever it said", () => {
+    const alike = times(5, (i) => failed(`printed a line that is not JSON: ${i}`, `n${i}`))
+    assert.isFalse(Outcome.isHopeless(alike.slice(1)))
+    assert.isTrue(Outcome.isHopeless(alike))
+  })
+
+  it("are not hopeless where runs fail in several ways, or where one came to a verdict", () => {
+    assert.isFalse(Outcome.isHopeless([...times(9, () => failed("exited with code 1")), failed("exited with code 2")]))
+    assert.isFalse(Outcome.isHopeless([judged(false), ...times(9, () => failed("exited with code 1"))]))
+  })
+
+  it.effect.each([
+    { what: "all valid", outcomes: [judged(true), judged(true)], end: "" },
+    { what: "one invalid", outcomes: [judged(true), judged(false)], end: "Invalid" },
+    { what: "one failed", outcomes: [failed("ended"), judged(true)], end: "Invalid" },
+    {
+      what: "all failed",
+      outcomes: [failed("ended"), failed("ended", "n1")],
+      end: "CannotRun no run came to a verdict: n0 ended"
+    }
+  ])("end a command as they deserve: $what", ({ end, outcomes }) =>
+    Outcome.requireValid(outcomes).pipe(
+      Effect.as(""),
+      Effect.catchTags({
+        Invalid: ({ _tag }) => Effect.succeed<string>(_tag),
+        CannotRun: ({ _tag, text }) => Effect.succeed(`${_tag} ${text}`)
+      }),
+      Effect.map((ended) => assert.strictEqual(ended, end))
+    )
+  )
+})

@@ -1,0 +1,179 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import type { Body } from "../../../src/protocol/Message.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { pinpoint } from "../../runner/pinpoint.ts"
+import * as TurningPoint from "../../runner/TurningPoint.ts"
+import { pair } from "../../engine/evidence/Transfers.ts"
+import type { JournalEntry, NumberedMessage } from "../../engine/network/Journal.ts"
+import * as InProcessTest from "../../engine/run/InProcessTest.ts"
+import * as TestOptions from "../../engine/run/TestOptions.ts"
+import * as Draw from "../../engine/simulation/Draw.ts"
+import * as Seeds from "../../engine/simulation/Seeds.ts"
+import { workloads } from "../../engine/workloads/Workloads.ts"
+import { sweep } from "../sweep.ts"
+import { bugs, causesOf } from "../engine/pinpoint/bugs.ts"
+import { firstFailure } from "../engine/pinpoint/firstFailure.ts"
+
+const times = Array.from({ length: 3000 }, (_, index) => index * 1e7)
+
+/** Searches a run whose futures fail with the probability `before` up to a moment, and with `after` from there on. */
+const searched = (seed: string, [before, after]: readonly [number, number], turn: number) => {
+  const fails = ({ fromNanos, seed: luck }: Seeds.Future) =>
+    Effect.sync(() => Draw.chance(Seeds.random(seed, `${fromNanos} ${luck}`), fromNanos <= turn ? before : after))
+  return (concurrency: number) => pinpoint(times, fails, { concurrency, onFound: () => Effect.void })
+}
+
+describe("the search for the moment at which a run went wrong", () => {
+  it.effect.each(sweep(50))("finds it to the millisecond with seed %s, whatever the number of cores", (seed) =>
+    Effect.gen(function* () {
+      const turn = times[1 + Draw.integerBelow(Seeds.random(seed, "turn"), 2998)]!
+      const search = searched(seed, [0.1, 0.95], turn)
+      const found = yield* search(1)
+      assert.strictEqual(found.verdict, "stretch")
+      assert.isAtMost(found.low.atNanos, turn)
+      assert.isAbove(found.high.atNanos, turn)
+      assert.isAtMost(found.high.atNanos - found.low.atNanos, 1e7)
+      assert.deepStrictEqual(yield* search(7), found)
+      const tried = found.shares.reduce((sum, { of }) => sum + of, 0)
+      assert.isAtMost(tried, 150)
+    })
+  )
+
+  it.effect.each([
+    { share: 1, most: 12 },
+    { share: 14 / 16, most: 48 }
+  ])("says at once that a program always fails, where $share of the futures do", ({ most, share }) =>
+    Effect.gen(function* () {
+      const { shares, verdict } = yield* searched("0", [share, share], 0)(2)
+      assert.strictEqual(verdict, "always")
+      assert.isAtMost(shares[0]!.of, most)
+      // Nothing but the start was tried.
+      assert.strictEqual(shares.length, 2)
+    })
+  )
+
+  it.effect("says where no moment stands out", () =>
+    Effect.gen(function* () {
+      const fails = ({ fromNanos, seed }: Seeds.Future) =>
+        Effect.sync(() => Draw.chance(Seeds.random(seed, String(fromNanos)), fromNanos / times.at(-1)!))
+      const found = yield* pinpoint(times, fails, { concurrency: 4, onFound: () => Effect.void })
+      assert.strictEqual(found.verdict, "nowhere")
+    })
+  )
+})
+
+describe("a broadcast that loses one of two hundred messages for good", () => {
+  const bug = bugs.find(({ name }) => name === "broadcast-loss")!
+
+  it.effect("went wrong when that message was sent", () =>
+    Effect.gen(function* () {
+      const options = { ...bug.options, timeLimit: "5 seconds", recovery: "1 second" } as const
+      const { point, record } = yield* firstFailure({ ...bug, options })
+      const { failure, from, text, to } = point
+      const [cause] = causesOf(bug, record, failure.about)
+      const at = cause!.from - record.originNanos
+      assert.isTrue(at >= from && at <= to, `${from} ${at} ${to}`)
+      assert.match(
+        text[0]!,
+        /^It went wrong between \S+ s and \S+ s: before, \d+ of \d+ futures fail in the same way \(lost, \d+\)/
+      )
+      assert.match(text[1]!, /^n\d never received share from n\d\.$/)
+      assert.deepStrictEqual(TurningPoint.decode(TurningPoint.encode(point)), Option.some(point))
+    })
+  )
+})
+
+describe("a run that may have gone wrong before its first request", () => {
+  it("names the setup, and no time before 0", () => {
+    const [low, high] = [
+      { atNanos: -37e6, fails: 3, of: 16 },
+      { atNanos: 4e6, fails: 48, of: 48 }
+    ] as const
+    const run = { ...TestOptions.make({}), history: [], journal: [], originNanos: 0 }
+    const { text } = TurningPoint.make(
+      { name: "lost", about: ["7"] },
+      { verdict: "stretch", low, high, shares: [low, high] },
+      run
+    )
+    assert.match(text[0]!, /^It went wrong between the setup and 0\.0040 s: before, 3 of 16 futures/)
+  })
+})
+
+/** A message to `n0`. */
+const message = (id: number, src: string, body: Body): NumberedMessage => ({
+  id,
+  src: NodeId.make(src),
+  dest: NodeId.make("n0"),
+  body
+})
+
+const entry = (millis: number, event: JournalEntry["event"], sent: NumberedMessage): JournalEntry => ({
+  timeNanos: millis * 1e6,
+  event,
+  message: sent,
+  size: 9
+})
+
+describe("a run that went wrong with a request", () => {
+  it("names a message that was under way meanwhile, but none that was lost", () => {
+    const [low, high] = [
+      { atNanos: 4e6, fails: 0, of: 16 },
+      { atNanos: 6e6, fails: 16, of: 16 }
+    ] as const
+    const gossip = message(0, "n1", { type: "gossip" })
+    const broadcast = message(1, "c1", { type: "broadcast", message: 7 })
+    const sent = [entry(1, "send", gossip), entry(5, "send", broadcast), entry(5, "recv", broadcast)]
+    const causeIn = (journal: TurningPoint.Run["journal"]) =>
+      TurningPoint.make(
+        { name: "lost", about: ["7"] },
+        { verdict: "stretch", low, high, shares: [low, high] },
+        { ...TestOptions.make({}), history: [], journal, originNanos: 0 }
+      ).text[1]
+    assert.strictEqual(
+      causeIn([...sent, entry(9, "recv", gossip)]),
+      "n0 was asked to broadcast 7 while gossip from n1 to n0 was under way."
+    )
+    assert.strictEqual(causeIn(sent), "n0 was asked to broadcast 7.")
+  })
+})
+
+describe("a run that always fails", () => {
+  it("is blamed on the program alone only if all else was left to chance", () => {
+    const start = { atNanos: 0, fails: 16, of: 16 }
+    const found = { verdict: "always", low: start, high: start, shares: [start] } as const
+    const run = { ...TestOptions.make({}), history: [], journal: [], originNanos: 0 }
+    const said = (options: Partial<TurningPoint.Run>) =>
+      TurningPoint.make({ name: "lost", about: ["7"] }, found, { ...run, ...options }).text[0]!.split(":")[0]
+    assert.strictEqual(said({}), "This program always does this")
+    assert.strictEqual(said({ operations: [] }), "With these operations and faults, this program always does this")
+    assert.strictEqual(said({ schedule: [] }), "With its messages in this order, this program always does this")
+  })
+})
+
+describe("a broadcast that takes an overtaken message for a copy", () => {
+  const bug = bugs.find(({ name }) => name === "broadcast-overtaken")!
+
+  it.effect("went wrong, with random priorities, while that message was held back", () =>
+    Effect.gen(function* () {
+      const options = TestOptions.make({ ...bug.options, timeLimit: "5 seconds", changePoints: 3, seed: "0" })
+      const record = yield* InProcessTest.run(bug.nodes(), workloads[bug.workload], options)
+      const held = pair(record.journal, record.originNanos)
+        .filter(({ message: { body }, received }) => body.type === "news" && received !== undefined)
+        .reduce((longest, each) => (each.received! - each.sent > longest.received! - longest.sent ? each : longest))
+      const { body, dest, src } = held.message
+      const at = (part: number) => held.sent + record.originNanos + part * (held.received! - held.sent)
+      const low = { atNanos: at(0.4), fails: 0, of: 48 }
+      const high = { atNanos: at(0.6), fails: 48, of: 48 }
+      const failure = { name: "lost", about: (body["values"] as ReadonlyArray<number>).map(String) }
+      const found = { verdict: "stretch", low, high, shares: [low, high] } as const
+      const { events, from, text, to } = TurningPoint.make(failure, found, { ...options, ...record })
+      assert.deepStrictEqual(
+        [from, to],
+        [low, high].map(({ atNanos }) => atNanos - record.originNanos)
+      )
+      assert.match(text[1]!, new RegExp(`^news from ${src} to ${dest} was held back for \\d+ ms\\.$`))
+      assert.isTrue(events.some((event) => event.includes(`${src} → ${dest}`)))
+    })
+  )
+})

@@ -1,0 +1,99 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Option, Schema } from "effect"
+import * as Rpc from "../../../src/protocol/Rpc.ts"
+import { LinKv, LinTso } from "../../../src/services/Kv.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as NodeProgram from "../../../src/services/NodeProgram.ts"
+import { TestTransport } from "../../../src/services/Transport.ts"
+import { Transport } from "../../../src/services/Transport.ts"
+import * as Simulation from "../../engine/run/Simulation.ts"
+import { increment } from "../../../test/services/counters.ts"
+
+const Count = Rpc.make("count", { reply: { count: Schema.Int } })
+
+/** Counts its requests in the linearizable store, however that is implemented. */
+const counting = Layer.effectDiscard(
+  Effect.gen(function* () {
+    const counters = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
+    yield* (yield* Node).handle(Count, () => Effect.map(counters.update("all", increment), (count) => ({ count })))
+  })
+)
+
+/** The count of a second node after that of a first. */
+const countTwice = (store: Layer.Layer<LinKv>) =>
+  Simulation.run(Layer.provide(counting, store), { size: 2 }, ({ journal, nodes: [one, other] }) =>
+    Effect.gen(function* () {
+      yield* one.call(Count, {})
+      const { count } = yield* other.call(Count, {})
+      assert.isFalse(journal.some(({ message }) => message.dest === "lin-kv"))
+      return count
+    })
+  )
+
+describe("a store in memory", () => {
+  it.effect("reads, writes, creates, and compares by what values contain", () =>
+    Effect.gen(function* () {
+      const store = (yield* LinKv).collection({
+        key: Schema.Struct({ shard: Schema.Int }),
+        value: Schema.Array(Schema.Int)
+      })
+      const [one, two] = [{ shard: 1 }, { shard: 2 }]
+      assert.strictEqual((yield* Effect.flip(store.read(one)))._tag, "KeyDoesNotExist")
+      assert.strictEqual((yield* Effect.flip(store.cas(one, [], [1])))._tag, "KeyDoesNotExist")
+      yield* store.createIfNotExists(one, [1])
+      yield* store.createIfNotExists(one, [1])
+      assert.strictEqual((yield* Effect.flip(store.createIfNotExists(one, [2])))._tag, "KeyAlreadyExists")
+      assert.strictEqual((yield* Effect.flip(store.cas(one, [2], [3])))._tag, "PreconditionFailed")
+      yield* store.cas(one, [1], [1, 2])
+      yield* store.write(two, [7])
+      assert.deepStrictEqual(yield* Effect.forEach([one, two], store.read), [[1, 2], [7]])
+      assert.deepStrictEqual(yield* store.readOption({ shard: 3 }), Option.none())
+    }).pipe(Effect.provide(LinKv.layerMemory))
+  )
+
+  it.effect("keeps what was written and returned, whatever becomes of those objects", () =>
+    Effect.gen(function* () {
+      const store = (yield* LinKv).collection({ key: Schema.Json, value: Schema.Json })
+      const written = { list: [1] }
+      yield* store.write("a", written)
+      written.list.push(2)
+      assert.deepStrictEqual(yield* store.read("a"), { list: [1] })
+      ;((yield* store.read("a")) as typeof written).list.push(3)
+      assert.deepStrictEqual(yield* store.read("a"), { list: [1] })
+      yield* store.cas("a", { list: [1] }, written)
+      written.list.push(4)
+      assert.deepStrictEqual(yield* store.read("a"), { list: [1, 2] })
+    }).pipe(Effect.provide(LinKv.layerMemory))
+  )
+
+  it.effect("is one for all nodes that are given the same, and else each node's own", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(yield* countTwice(LinKv.layerMemory), 1)
+      const shared = yield* Layer.build(LinKv.layerMemory)
+      assert.strictEqual(yield* countTwice(Layer.succeedContext(shared)), 2)
+    })
+  )
+})
+
+describe("NodeProgram", () => {
+  it.effect("gives a behaviour the stores that it is run with, on a transport that is a test", () =>
+    Effect.gen(function* () {
+      const test = yield* TestTransport
+      yield* Effect.forkScoped(NodeProgram.run(counting, NodeProgram.layerMemory))
+      yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
+      yield* test.request("c1", "n0", { type: "count" })
+      assert.deepInclude(yield* test.request("c1", "n0", { type: "count" }), { type: "count_ok", count: 2 })
+      assert.deepStrictEqual(
+        test.sent.map(({ dest }) => dest),
+        ["c1", "c1", "c1"]
+      )
+    }).pipe(Effect.provide(Transport.layerTest()))
+  )
+
+  it.effect("counts timestamps from 0 in memory", () =>
+    Effect.gen(function* () {
+      const oracle = Context.get(yield* Layer.build(NodeProgram.layerMemory), LinTso)
+      assert.deepStrictEqual(yield* Effect.all([oracle.next, oracle.next]), [0, 1])
+    })
+  )
+})

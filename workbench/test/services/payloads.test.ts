@@ -1,0 +1,64 @@
+import { assert, describe, it } from "@effect/vitest"
+import { DateTime, Duration, Effect, Layer, Option, Schema } from "effect"
+import * as OneWay from "../../../src/protocol/OneWay.ts"
+import * as Rpc from "../../../src/protocol/Rpc.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as Simulation from "../../engine/run/Simulation.ts"
+
+/** Values that JSON does not have. */
+const fields = {
+  at: Schema.DateTimeUtc,
+  date: Schema.Date,
+  wait: Schema.Duration,
+  option: Schema.Option(Schema.BigInt),
+  missing: Schema.UndefinedOr(Schema.Int),
+  number: Schema.Number,
+  big: Schema.BigInt,
+  map: Schema.ReadonlyMap(Schema.String, Schema.BigInt)
+}
+const payload: Schema.Struct.Type<typeof fields> = {
+  at: DateTime.makeUnsafe(0),
+  date: new Date(1),
+  wait: Duration.seconds(2),
+  option: Option.some(3n),
+  missing: undefined,
+  number: Number.NaN,
+  big: 2n ** 80n,
+  map: new Map([["a", 4n]])
+}
+const Reflect = Rpc.make("reflect", { request: fields, reply: fields })
+const Pass = Rpc.make("pass", { request: fields, reply: fields })
+const News = OneWay.make("news", fields)
+const Received = Rpc.make("received", { reply: fields })
+
+/** Answers with what it was told, by the last node, which also has it as news. */
+const passing = Layer.effectDiscard(
+  Effect.gen(function* () {
+    const node = yield* Node
+    const last = node.nodeIds.at(-1)!
+    let received = payload
+    yield* node.receive(News, (news) =>
+      Effect.sync(() => {
+        received = news
+      })
+    )
+    yield* node.handle(Received, () => Effect.sync(() => received))
+    yield* node.handle(Reflect, Effect.succeed)
+    yield* node.handle(Pass, (request) =>
+      Effect.andThen(node.send(News, last, request), node.call(Reflect, last, request))
+    )
+  })
+)
+
+describe("payloads", () => {
+  it.effect("may contain whatever a schema can describe, between clients and nodes and from node to node", () =>
+    Simulation.run(passing, { size: 2 }, ({ nodes: [one, other] }) =>
+      Effect.gen(function* () {
+        const sent = { ...payload, big: 7n }
+        assert.deepStrictEqual(yield* one.call(Pass, sent), sent)
+        yield* Effect.sleep("1 second")
+        assert.deepStrictEqual(yield* other.call(Received, {}), sent)
+      })
+    )
+  )
+})
