@@ -510,10 +510,9 @@ describe("Nemesis", () => {
     Effect.gen(function* () {
       const run = Effect.gen(function* () {
         const { entries, nemesis } = yield* cluster(kinds, { seed })
-        const began = yield* Clock.currentTimeMillis
         yield* runFor(nemesis, 60)
-        return entries.map(({ f, seconds, value }) => [Math.round(seconds * 1000) - began, f, value])
-      })
+        return entries.map(({ f, seconds, value }) => [seconds, f, value])
+      }).pipe(Effect.provide(TestClock.layer(), { local: true }))
       assert.deepStrictEqual(yield* run, yield* run)
     })
   )
