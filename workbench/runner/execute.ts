@@ -3,6 +3,7 @@ import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/6-transactions/AbortRate.ts"
 import { Durability } from "../../src/services/Storage.ts"
 import { idleFaults } from "../engine/nemesis/FaultsInForce.ts"
+import type { Watch } from "../engine/nodes/guest/Watch.ts"
 import type { NodeFailed } from "../engine/nodes/NodeHost.ts"
 import * as SimulatedTest from "../engine/run/SimulatedTest.ts"
 import type { TestRecord } from "../engine/run/TestProgram.ts"
@@ -33,6 +34,22 @@ export const execute = Effect.fn("execute")(function* <E = never>(
   )
   return yield* SimulatedTest.run(behaviour, workloads[plan.workload], plan.options, setting)
 })
+
+/**
+ * Runs the plan of a guest again, and returns its record with what the nodes held. Returns the record as it is for other
+ * nodes, for a long run, and if the program behaves differently under watch.
+ */
+export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: TestRecord) {
+  if (plan.nodes.kind !== "guest" || record.journal.length > maxWatchedEntries) {
+    return record
+  }
+  const watch: Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
+  const again = yield* Effect.orElseSucceed(execute(plan, { watch }), () => undefined)
+  return again?.journal.length === record.journal.length ? { ...record, watch } : record
+})
+
+/** Every turn copies all variables of its node, so the cost grows with the square of the length. */
+const maxWatchedEntries = 6000
 
 /**
  * Runs plans whose nodes are not our own. The command line starts programs from files, and the workshop that of its

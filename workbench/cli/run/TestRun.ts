@@ -4,7 +4,7 @@ import * as Drawings from "../../pages/report/Drawings.ts"
 import * as PageFile from "../../pages/report/PageFile.ts"
 import * as ReportPage from "../../pages/report/ReportPage.ts"
 import { CannotRun } from "../../runner/CannotRun.ts"
-import { execute, reportOf } from "../../runner/execute.ts"
+import { execute, reportOf, watched } from "../../runner/execute.ts"
 import { findSmallest, type Smallest } from "../../runner/findSmallest.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
 import type { TestPlan } from "../../runner/TestPlan.ts"
@@ -98,7 +98,8 @@ const storeWhole = Effect.fnUntraced(function* (
   smallest: Smallest | undefined
 ) {
   if (smallest !== undefined) {
-    const { options, record } = smallest
+    const { options } = smallest
+    const record = yield* watched({ ...plan, options }, smallest.record).pipe(withPrograms({}))
     const folder = (yield* Path.Path).join(stored, TestReport.smallestFolder)
     const judged = yield* Computation.run(() => reportOf({ ...plan, options, limits: null }, record))
     yield* store(folder, judged, record, RunFolder.writeFiles)

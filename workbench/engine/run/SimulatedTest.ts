@@ -6,6 +6,7 @@ import { endless } from "../evidence/Reason.ts"
 import { calls, entries, type History } from "../history/History.ts"
 import type { Journal } from "../network/Journal.ts"
 import { isClient } from "../network/Network.ts"
+import * as Watch from "../nodes/guest/Watch.ts"
 import type { Behaviour } from "../nodes/InProcess.ts"
 import { NodeFailed } from "../nodes/NodeHost.ts"
 import * as DeliveryOrder from "../search/DeliveryOrder.ts"
@@ -28,6 +29,8 @@ export interface Controls<E = never> {
   readonly order?: DeliveryOrder.DeliveryOrder | undefined
   /** Runs another future of the test. */
   readonly future?: Seeds.Future | undefined
+  /** Is filled with what guests hold and log. */
+  readonly watch?: Watch.Watch
 }
 
 /** The same options and clocks give the same history and the same journal, to the byte. */
@@ -35,7 +38,7 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
   behaviour: Behaviour,
   workload: AnyWorkload,
   options: TestOptions,
-  { future, guard = () => Effect.void, order: chosen, progress, skewMillis }: Controls<E> = {}
+  { future, guard = () => Effect.void, order: chosen, progress, skewMillis, watch }: Controls<E> = {}
 ) {
   const isOrdered = (chosen ?? options.changePoints ?? options.schedule) !== undefined
   let timeline: Timeline | undefined
@@ -44,7 +47,10 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
       ? (name) => Seeds.random(options.seed, name)
       : Seeds.sourcesOf(options.seed, future, () => timeline?.nowNanos() ?? 0, isOrdered)
   const order = chosen ?? orderOf(options, random)
-  const { host, network, run, time } = World.make(behaviour, {
+  const clock = (): Watch.Now => ({ journal: network.journal, timeNanos: time.nowNanos() })
+  const watched =
+    watch !== undefined && typeof behaviour === "function" ? Watch.around(behaviour, watch, clock) : behaviour
+  const { host, network, run, time } = World.make(watched, {
     seed: options.seed,
     skewMillis,
     startupMillis,

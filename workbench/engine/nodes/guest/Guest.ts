@@ -48,6 +48,14 @@ export interface Machine {
   busy(): void
   idle(): void
   allocated(bytes: number): void
+  /** Present if the run is watched, see `Watch`. */
+  readonly watcher?: Watcher
+}
+
+export interface Watcher {
+  /** Makes the code of a module report its variables through `globals`. It must have the same lines as its source. */
+  readonly instrument: (path: string, source: string, code: string) => string
+  readonly globals: { readonly __watch: (getters: Readonly<Record<string, () => unknown>>) => void }
 }
 
 export interface Place {

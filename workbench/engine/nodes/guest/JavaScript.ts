@@ -15,7 +15,7 @@ import * as Util from "node:util"
 import * as Vm from "node:vm"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import * as EventLoop from "./EventLoop.ts"
-import type { Guest, Machine, Program } from "./Guest.ts"
+import type { Guest, Machine, Program, Watcher } from "./Guest.ts"
 import * as NodeModules from "./NodeModules.ts"
 
 /** The flags of Node that guests in JavaScript need. */
@@ -60,13 +60,13 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   )
   const run = (work: () => unknown) => current.run(loop, () => loop.run(work))
   const modules: NodeModules.NodeModules = NodeModules.make(machine, loop, file, args)
-  const context = Vm.createContext(modules.globals)
+  const context = Vm.createContext(Object.assign(modules.globals, machine.watcher?.globals))
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With an await at its top, the main module may not be done before the test is.
   run(() =>
     loop
-      .during(() => makeLoader(file, context, modules, loop).load(file))
+      .during(() => makeLoader(file, context, modules, loop, machine.watcher).load(file))
       .then(({ done }) => done)
       .catch(loop.fail)
   )
@@ -88,8 +88,10 @@ const makeLoader = (
   mainFile: string,
   context: Vm.Context,
   { builtin }: NodeModules.NodeModules,
-  loop: EventLoop.EventLoop
+  loop: EventLoop.EventLoop,
+  watcher: Watcher | undefined
 ) => {
+  const codeOf = (path: string) => (watcher === undefined ? sourceOf(path) : watchedSourceOf(path, watcher))
   const modules = new Map<string, Promise<Vm.Module>>()
   const required = new Map<string, Required>()
 
@@ -109,7 +111,7 @@ const makeLoader = (
       if (path.endsWith(".json")) {
         module.exports = JSON.parse(sourceOf(path))
       } else {
-        const run = Vm.compileFunction(sourceOf(path), commonJsParameters, { parsingContext: context, filename: path })
+        const run = Vm.compileFunction(codeOf(path), commonJsParameters, { parsingContext: context, filename: path })
         Reflect.apply(run, module.exports, [module.exports, makeRequire(path), module, path, dirname(path)])
       }
       return module.exports
@@ -145,7 +147,7 @@ const makeLoader = (
         path.endsWith(".json") ? {} : { ...(exported as object), "module.exports": exported }
       )
     }
-    return parse(path, {
+    return parse(path, codeOf(path), {
       context,
       identifier: url,
       initializeImportMeta: (meta: ImportMeta) =>
@@ -200,9 +202,9 @@ const resolveFrom = (specifier: string, from: string): string => {
 }
 
 /** Parses an ES module. `node:vm` does not tell where a syntax error is, so this asks Node. */
-const parse = (path: string, options: Vm.SourceTextModuleOptions): Vm.Module => {
+const parse = (path: string, code: string, options: Vm.SourceTextModuleOptions): Vm.Module => {
   try {
-    return new Vm.SourceTextModule(sourceOf(path), options)
+    return new Vm.SourceTextModule(code, options)
   } catch (error) {
     if (Util.types.isNativeError(error)) {
       const { stderr } = spawnSync(process.execPath, ["--check", path], { encoding: "utf8" })
@@ -223,6 +225,15 @@ const sourceOf = (path: string): string =>
     const source = readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
     return /\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(source, { mode: "transform" }) : source
   })
+
+/** TypeScript keeps its lines only if its types can be erased. Other modules, such as those with enums, are not watched. */
+const watchedSourceOf = (path: string, { instrument }: Watcher): string => {
+  const source = readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
+  return Result.try(() => (/\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(source) : source)).pipe(
+    Result.map((code) => instrument(path, source, code)),
+    Result.getOrElse(() => sourceOf(path))
+  )
+}
 
 /** Whether Node would take a file for CommonJS: by its ending, by its package, or since it has no import or export. */
 const isCommonJs = (path: string): boolean => {

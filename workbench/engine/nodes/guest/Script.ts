@@ -44,8 +44,9 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
     }
     const module = { exports: {} }
     loaded.set(file, module)
+    const code = machine.watcher?.instrument(file, source, toBody(source)) ?? toBody(source)
     // Only the main module may have an await at its top.
-    const body = file === mainFile ? `return (async () => {${toBody(source)}\n})()` : toBody(source)
+    const body = file === mainFile ? `return (async () => {${code}\n})()` : code
     const parameters = ["module", "exports", "require", ...Object.keys(globals)]
     // `new Function` would put two lines before the file, and errors name lines. Called like this, `eval` sees only
     // globals, as that does.
@@ -109,6 +110,7 @@ const environmentOf = (machine: Machine, { exit, now, performance, print, timers
   }
   const globals: Readonly<Record<string, unknown>> = {
     ...timers,
+    ...machine.watcher?.globals,
     AbortSignal: abortSignalOf(timers),
     Date: dateOf(Date, now),
     Math: Object.create(Math, { random: { value: machine.random } }) as typeof Math,
