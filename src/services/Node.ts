@@ -1,5 +1,18 @@
 /** The service {@link Node}: the identity of the current node, its peers, and messages between them. */
-import { Array, Context, Deferred, Duration, Effect, Layer, Order, Result, Schema } from "effect"
+import {
+  Array,
+  Clock,
+  Context,
+  Deferred,
+  Duration,
+  Effect,
+  Layer,
+  Option,
+  Order,
+  Result,
+  Schedule,
+  Schema
+} from "effect"
 import { MessageId, type Body, type Init, type Message } from "../protocol/Message.ts"
 import type { NodeId } from "../protocol/NodeId.ts"
 import type { AnyOneWay, Payload, Receiver } from "../protocol/OneWay.ts"
@@ -50,9 +63,14 @@ export class Node extends Context.Service<
 
     /**
      * Sends a request to a node or a service and waits for the reply. Fails with the error in the reply, with `Timeout`
-     * after `Policy.RpcTimeout`, and with `Crash` if the reply does not fit the RPC.
+     * when the call's schedule ends, and with `Crash` if the reply does not fit the RPC.
      */
-    call<R extends AnyRpc>(rpc: R, dest: NodeId, request: Request<R>): Effect.Effect<Reply<R>, RpcError>
+    call<R extends AnyRpc>(
+      rpc: R,
+      dest: NodeId,
+      request: Request<R>,
+      options?: CallOptions
+    ): Effect.Effect<Reply<R>, RpcError>
 
     /**
      * Registers the handler of an RPC between nodes. For the requests of clients, use the `toLayer` of their group.
@@ -75,6 +93,22 @@ export class Node extends Context.Service<
   }
 }
 
+/** Options of a single call. */
+export interface CallOptions {
+  /**
+   * Retries and timeout in one. Each step sends the request, and waits for the reply as long as the step's delay. When
+   * the schedule ends, the call fails with `Timeout`. The default is `Policy.callSchedule`: one attempt of 4 s.
+   *
+   * - `Schedule.duration("1 second")` sends once, and times out after a second.
+   * - `Schedule.spaced("500 millis")` sends every 500 ms until there is a reply.
+   * - `Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))` sends at 0, 100 and 300 ms, and times out
+   *   at 700 ms.
+   *
+   * The receiver may execute every copy of the request, so send again only if that does no harm.
+   */
+  readonly schedule?: Schedule.Schedule<unknown>
+}
+
 /** Makes the node that `init` describes. */
 export const make = (
   { node_id, node_ids }: Request<typeof Init>,
@@ -95,11 +129,16 @@ export const make = (
 
     receive: handlers.receive,
 
-    call: Effect.fnUntraced(function* <R extends AnyRpc>(rpc: R, dest: NodeId, request: Request<R>) {
+    call: Effect.fnUntraced(function* <R extends AnyRpc>(
+      rpc: R,
+      dest: NodeId,
+      request: Request<R>,
+      options?: CallOptions
+    ) {
       const payload = encoder(rpc.request)(request)
-      const body = yield* calls.call(`${rpc.type} from ${dest}`, (msg_id) =>
+      const send = (msg_id: MessageId) =>
         transport.send({ src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } })
-      )
+      const body = yield* calls.call(`${rpc.type} from ${dest}`, send, options)
       return yield* replyOf(rpc, dest, body)
     }, spanOfCall(node_id)),
 
@@ -148,28 +187,22 @@ export const makePendingCalls = (firstId = 1) => {
 
   return {
     /**
-     * Sends a request with a new id by `send`, and waits for the body of its reply. Fails with the error in the reply,
-     * or with `Timeout` after {@link Policy.RpcTimeout}. In {@link Policy.idempotent} effects, `send` is repeated with
-     * the same id until there is a reply, as if the network had duplicated the message.
+     * Sends a request with a new id by `send`, as the schedule decides, and waits for the body of its reply. Fails with
+     * the error in the reply, or with `Timeout`. All copies of a request have the same id, as if the network had
+     * duplicated the message, so a late reply to an earlier copy completes the call too.
      */
-    call: Effect.fnUntraced(function* (name: string, send: (id: MessageId) => Effect.Effect<void>) {
+    call: Effect.fnUntraced(function* (
+      name: string,
+      send: (id: MessageId) => Effect.Effect<void>,
+      options?: CallOptions
+    ) {
       const id = MessageId.make(nextId++)
-      const duration = yield* Policy.RpcTimeout
+      const schedule = options?.schedule ?? (yield* Policy.callSchedule)
       const reply = yield* Deferred.make<Body, RpcError>()
       waiting.set(id, reply)
-
-      const answered = (yield* Policy.Idempotent)
-        ? Effect.raceFirst(
-            Deferred.await(reply),
-            Effect.andThen(Effect.schedule(send(id), yield* Policy.Resend), Effect.never)
-          )
-        : Deferred.await(reply)
-      return yield* Effect.andThen(send(id), answered).pipe(
-        Effect.timeoutOrElse({
-          duration,
-          orElse: () => Effect.fail(new Timeout({ text: `no reply to ${name} within ${Duration.format(duration)}` }))
-        }),
-        Effect.ensuring(Effect.sync(() => waiting.delete(id)))
+      return yield* Effect.ensuring(
+        untilAnswered(name, Effect.andThen(send(id), Deferred.await(reply)), schedule),
+        Effect.sync(() => waiting.delete(id))
       )
     }),
 
@@ -186,6 +219,29 @@ export const makePendingCalls = (firstId = 1) => {
     }
   }
 }
+
+/** Runs one attempt for each step of the schedule. The schedule follows the monotonic clock, which is never set. */
+const untilAnswered = Effect.fnUntraced(function* (
+  name: string,
+  attempt: Effect.Effect<Body, RpcError>,
+  schedule: Schedule.Schedule<unknown>
+): Effect.fn.Return<Body, RpcError> {
+  const step = yield* Schedule.toStep(schedule)
+  let waitedMillis = 0
+  while (true) {
+    const next = yield* Effect.option(step(Number(yield* Clock.monotonicTimeNanos) / 1e6, undefined))
+    if (Option.isNone(next)) {
+      const waited = Duration.format(Duration.millis(Math.round(waitedMillis)))
+      return yield* new Timeout({ text: `no reply to ${name} within ${waited}` })
+    }
+    const [, delay] = next.value
+    const reply = yield* Effect.timeoutOption(attempt, delay)
+    if (Option.isSome(reply)) {
+      return reply.value
+    }
+    waitedMillis += Duration.toMillis(delay)
+  }
+})
 
 /**
  * The error of an error reply. A malformed reply is not quoted, since it may contain a value that is not JSON, such as

@@ -1,11 +1,12 @@
 /**
- * Timeouts and retries. Each default can be replaced by a Layer:
+ * The defaults for timeouts and retries. A single call can be given a schedule instead, see `Node.call`. A Layer
+ * replaces a default for the whole node:
  *
  * ```ts
  * Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
  * ```
  */
-import { Clock, Context, Duration, Effect, Schedule } from "effect"
+import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
 import { type RpcError, Timeout } from "../protocol/RpcError.ts"
 import type { DurabilityLevel } from "./Storage.ts"
 import { StorageError } from "./storage/StorageError.ts"
@@ -13,7 +14,7 @@ import { StorageError } from "./storage/StorageError.ts"
 /**
  * How long a call waits for its reply before it fails with `Timeout`. Two round trips with a second per hop, the
  * slowest network that nodes must support. Shorter than the 5 s after which Maelstrom's clients give up, so a client
- * still learns what became of its request.
+ * still receives an error.
  */
 export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/RpcTimeout", {
   defaultValue: () => Duration.seconds(4)
@@ -42,6 +43,33 @@ export const Idempotent = Context.Reference<boolean>("glomers/services/Policy/Id
  */
 export const idempotent = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.provideService(effect, Idempotent, true)
+
+/**
+ * The schedule of a call that is given none. It ends after {@link RpcTimeout}. It has a single step, or in
+ * {@link idempotent} effects the steps of {@link Resend}.
+ */
+export const callSchedule: Effect.Effect<Schedule.Schedule<unknown>> = Effect.gen(function* () {
+  const timeout = yield* RpcTimeout
+  return (yield* Idempotent) ? endingAfter(yield* Resend, timeout) : Schedule.duration(timeout)
+})
+
+/** The steps of a schedule that begin before a timeout. The last step lasts exactly until the timeout. */
+const endingAfter = (schedule: Schedule.Schedule<unknown>, timeout: Duration.Duration): Schedule.Schedule<unknown> =>
+  Schedule.fromStep(
+    Effect.map(Schedule.toStep(Schedule.concat(schedule, Schedule.duration(timeout))), (step) => {
+      let end: number | undefined
+      let isLast = false
+      return Effect.fnUntraced(function* (now: number, input: unknown) {
+        const left = (end ??= now + Duration.toMillis(timeout)) - now
+        if (isLast || left < 0) {
+          return yield* Cause.done()
+        }
+        const [, delay] = yield* step(now, input)
+        isLast = Duration.toMillis(delay) >= left
+        return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
+      })
+    })
+  )
 
 /** When to repeat a call without side effects, such as a read, that was refused temporarily. */
 export const ReadRetry = Context.Reference<Schedule.Schedule<unknown, RpcError>>("glomers/services/Policy/ReadRetry", {

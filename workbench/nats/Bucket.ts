@@ -1,5 +1,5 @@
 /** A bucket of JetStream: a key-value store on the server, whose revisions allow compare-and-set. */
-import { Context, Duration, Effect, Option, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Option, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import { fromClient, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
@@ -138,18 +138,20 @@ export const destroy = Effect.fn("Bucket.destroy")(function* (name: string) {
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
  * Until then they report that there is no responder, or do not respond at all.
  */
-const untilAnswered = <A>(ask: Effect.Effect<A, NatsError>, millis = 200): Effect.Effect<A, NatsError, Nats> =>
-  Effect.gen(function* () {
-    const { isConnected } = yield* Nats
-    const longest = Duration.toMillis(yield* Policy.RpcTimeout)
-    return yield* ask.pipe(
-      Effect.timeoutOrElse({ duration: millis, orElse: () => new NoAnswer({ text: "timeout" }) }),
-      Effect.catchIf(
-        ({ _tag }) => _tag !== "Refused" && isConnected() && millis < longest,
-        () => Effect.delay(untilAnswered(ask, 2 * millis), millis / 4)
-      )
-    )
-  })
+const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError>) {
+  const { isConnected } = yield* Nats
+  const longest = Duration.toMillis(yield* Policy.RpcTimeout)
+  /** How long an attempt waits after so many retries: twice as long each time. */
+  const patience = (retries: number): number => 200 * 2 ** retries
+  const attempt = Schedule.CurrentMetadata.use(({ attempt }) =>
+    Effect.timeoutOrElse(ask, { duration: patience(attempt), orElse: () => new NoAnswer({ text: "timeout" }) })
+  )
+  const retries = Schedule.exponential("50 millis").pipe(
+    Schedule.setInputType<NatsError>(),
+    Schedule.while(({ attempt, input }) => input._tag !== "Refused" && isConnected() && patience(attempt - 1) < longest)
+  )
+  return yield* Effect.retry(attempt, retries)
+})
 
 const client = Effect.gen(function* () {
   const { connection } = yield* Nats

@@ -1,0 +1,69 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Context, Effect, Fiber, Result, Schedule } from "effect"
+import { TestClock } from "effect/testing"
+import { NodeId } from "../../src/protocol/NodeId.ts"
+import * as Rpc from "../../src/protocol/Rpc.ts"
+import { type CallOptions, Node } from "../../src/services/Node.ts"
+import * as Policy from "../../src/services/Policy.ts"
+import { settle } from "./settle.ts"
+import * as TestNode from "./TestNode.ts"
+
+const Ping = Rpc.make("ping", {})
+
+/** Calls a peer that answers each copy after `latency`. Returns when the copies were sent, and how the call ended. */
+const call = Effect.fnUntraced(function* (options: CallOptions, latency = 60_000) {
+  const sent: Array<number> = []
+  const n0 = Effect.fnUntraced(function* () {
+    sent.push(yield* Clock.currentTimeMillis)
+    return yield* Effect.delay(Effect.succeed({ type: "ping_ok" }), latency)
+  })
+  const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
+  const fiber = yield* Context.get(context, Node)
+    .call(Ping, NodeId.make("n0"), {}, options)
+    .pipe(Effect.result, Effect.zip(Clock.currentTimeMillis), Effect.forkChild)
+  for (let elapsed = 0; elapsed < 5_000; elapsed += 100) {
+    yield* settle
+    yield* TestClock.adjust(100)
+  }
+  const [result, ended] = yield* Fiber.join(fiber)
+  return { sent, ended, error: Result.isFailure(result) ? result.failure.text : undefined }
+})
+
+describe("the schedule of a call", () => {
+  it.effect("sends at each step, and times out when it ends", () =>
+    Effect.gen(function* () {
+      const schedule = Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))
+      assert.deepStrictEqual(yield* call({ schedule }), {
+        sent: [0, 100, 300],
+        ended: 700,
+        error: "no reply to ping from n0 within 700ms"
+      })
+    })
+  )
+
+  it.effect("accepts a late reply to the first copy, even after the default timeout", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* call({ schedule: Schedule.spaced("2 seconds") }, 4_500), {
+        sent: [0, 2_000, 4_000],
+        ended: 4_500,
+        error: undefined
+      })
+    })
+  )
+
+  it.effect("is a single attempt of 4 s by default", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* call({}), { sent: [0], ended: 4_000, error: "no reply to ping from n0 within 4s" })
+    })
+  )
+
+  it.effect.each([
+    { resend: Schedule.spaced("1500 millis"), sent: [0, 1_500, 3_000] },
+    { resend: Schedule.duration("1 second"), sent: [0, 1_000] }
+  ])("follows Policy.Resend until Policy.RpcTimeout in an idempotent effect: $sent", ({ resend, sent }) =>
+    Effect.gen(function* () {
+      const seen = yield* Effect.provideService(Policy.idempotent(call({})), Policy.Resend, resend)
+      assert.deepStrictEqual(seen, { sent, ended: 4_000, error: "no reply to ping from n0 within 4s" })
+    })
+  )
+})
