@@ -6,6 +6,7 @@
  *
  * `seq-kv` may answer a read with old data for as long as the reader writes nothing. After a write it answers with data
  * that is at least as new. So each round begins with a write, and `round` makes sure that the write changes something.
+ * A request that the store does not answer is sent again every 500 ms.
  *
  * The default, `per-node`, acknowledges an addition only when it is in the store, so a crash loses nothing.
  */
@@ -14,6 +15,7 @@ import { Counter } from "../../protocol/WorkloadCalls.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { SeqKv } from "../../services/Kv.ts"
 import { Node } from "../../services/Node.ts"
+import * as Policy from "../../services/Policy.ts"
 import { Timers } from "../../services/Timers.ts"
 import type { NodeLayer } from "../../services/NodeProgram.ts"
 import * as Delta from "./Delta.ts"
@@ -37,7 +39,7 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
           const stored = yield* store.readOption(peer)
           others.set(peer, Option.match(stored, { onNone: () => 0, onSome: ({ total }) => total }))
         }
-      })
+      }).pipe(Policy.retryForever, Effect.provideService(Policy.Resend, Schedule.spaced("500 millis")))
       yield* timers.recur("synchronize totals", Schedule.spaced("1 second"), synchronize)
 
       return {

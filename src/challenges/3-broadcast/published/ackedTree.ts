@@ -6,9 +6,8 @@
  * up to five hops among 25 nodes. Nothing is lost. But while a node cannot be reached, its neighbours keep a fiber for
  * each value that it lacks, and all nodes behind it wait for these values too.
  */
-import { Duration, Effect, Schedule } from "effect"
+import { Effect, Schedule } from "effect"
 import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
 import * as Topology from "../../../services/replication/Topology.ts"
 import * as Dissemination from "./Dissemination.ts"
 
@@ -30,20 +29,15 @@ export const relay = Effect.fnUntraced(function* (learn: Dissemination.LocalStat
 
   const pass = Dissemination.passing(Effect.succeed(targets), (id, values) =>
     node
-      .call(Dissemination.AcknowledgedTell, id, { values })
-      .pipe(
-        Effect.provideService(Policy.RpcTimeout, patience),
-        Effect.retry(again),
-        Effect.ignore,
-        Effect.forkIn(scope)
-      )
+      .call(Dissemination.AcknowledgedTell, id, { values }, { schedule: patience })
+      .pipe(Effect.retry(again), Effect.ignore, Effect.forkIn(scope))
   )
   yield* node.handle(Dissemination.AcknowledgedTell, ({ values }, { src }) => Effect.as(pass(learn(values), src), {}))
   return pass
 })
 
 /** How long a node waits for an acknowledgement. */
-const patience = Duration.seconds(1)
+const patience = Schedule.duration("1 second")
 
 /** Delays between two attempts, in addition to {@link patience}. */
 const again = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("1 second")]).pipe(Schedule.jittered)

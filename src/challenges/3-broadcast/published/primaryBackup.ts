@@ -39,7 +39,9 @@ export const layer = ({
       yield* node.handle(Missing, ({ values }) => Effect.sync(() => ({ values: local.missing(values) })))
       const toSomeThatLack = Effect.fnUntraced(function* (values: ReadonlyArray<Schema.Json>) {
         for (const id of (yield* Random.shuffle(peers)).slice(0, 3)) {
-          const missing = yield* Effect.orElseSucceed(node.call(Missing, id, { values }), () => ({ values: [] }))
+          const missing = yield* node
+            .call(Missing, id, { values }, { schedule: patience })
+            .pipe(Effect.orElseSucceed(() => ({ values: [] })))
           yield* missing.values.length === 0 ? Effect.void : node.send(Dissemination.Tell, id, missing)
         }
       })
@@ -65,6 +67,9 @@ export const layer = ({
       })
     })
   )
+
+/** How long a backup waits for each of its three questions, so lost messages delay its next round by 3 s at most. */
+const patience = Schedule.duration("1 second")
 
 /** Sends a value and makes the receiver its backup. */
 const Entrust = OneWay.make("entrust", { value: Json })

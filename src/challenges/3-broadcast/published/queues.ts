@@ -10,11 +10,10 @@
  * `limit` adds a second reason to send: the queue holds that many values. Under load this costs messages and saves
  * time.
  */
-import { Duration, Effect, Schedule, type Schema } from "effect"
+import { Effect, Schedule, type Schema } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import type { NodeLayer } from "../../../services/NodeProgram.ts"
 import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
 import { Timers } from "../../../services/Timers.ts"
 import * as Dissemination from "./Dissemination.ts"
 
@@ -31,8 +30,7 @@ export const layer = (limit = Number.POSITIVE_INFINITY): NodeLayer =>
         const values = queue.splice(0)
         return values.length === 0
           ? Effect.void
-          : node.call(Dissemination.AcknowledgedTell, id, { values }).pipe(
-              Effect.provideService(Policy.RpcTimeout, patience),
+          : node.call(Dissemination.AcknowledgedTell, id, { values }, { schedule: patience }).pipe(
               Effect.catch(() => Effect.sync(() => void queue.push(...values))),
               Effect.forkIn(scope)
             )
@@ -55,4 +53,4 @@ export const layer = (limit = Number.POSITIVE_INFINITY): NodeLayer =>
   )
 
 /** How long a node waits for an acknowledgement. */
-const patience = Duration.millis(250)
+const patience = Schedule.duration("250 millis")

@@ -49,8 +49,9 @@ export const layer = (choice: "random" | "silent"): NodeLayer =>
         return runs
       }
 
-      yield* node.receive(Heartbeat, ({ have }, { src }) =>
-        Effect.gen(function* () {
+      yield* node.receive(
+        Heartbeat,
+        Effect.fnUntraced(function* ({ have }, { src }) {
           noteSign(src)
           const peer = node.peers.find((id) => id === src)
           const runs = peer === undefined || have.length !== size ? [] : beyond(have)

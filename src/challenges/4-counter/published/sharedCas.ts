@@ -12,7 +12,7 @@
  *
  * An addition costs 4n − 2 messages, and a read two.
  */
-import { Duration, Effect, Schema, Semaphore } from "effect"
+import { Effect, Schedule, Schema, Semaphore } from "effect"
 import * as Rpc from "../../../protocol/Rpc.ts"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { SeqKv } from "../../../services/Kv.ts"
@@ -49,13 +49,8 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
           yield* Delta.add(kind, sum, delta)
           for (const peer of node.peers) {
             yield* node
-              .call(Add, peer, { delta })
-              .pipe(
-                Effect.provideService(Policy.RpcTimeout, patience),
-                Effect.retry({ while: ({ _tag }) => _tag === "Timeout" }),
-                Effect.ignore,
-                Effect.forkIn(scope)
-              )
+              .call(Add, peer, { delta }, { schedule: patience })
+              .pipe(Effect.retry({ while: ({ _tag }) => _tag === "Timeout" }), Effect.ignore, Effect.forkIn(scope))
           }
           yield* count(delta)
           return {}
@@ -71,4 +66,4 @@ const key = "counter"
 const Add = Rpc.make("count", { request: { delta: Schema.Int } })
 
 /** How long a node waits for an acknowledgement before it sends the addition again. */
-const patience = Duration.seconds(2)
+const patience = Schedule.duration("2 seconds")

@@ -24,6 +24,9 @@ const Fetch = Rpc.make("fetch", {
 /** The maximum number of records in a reply. */
 const batch = 1_000
 
+/** When a replica fetches: after the last reply, and again while there is no reply. */
+const schedule = Schedule.spaced("100 millis")
+
 export const layer = Kafka.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
@@ -35,11 +38,11 @@ export const layer = Kafka.toLayer(
 
     if (node.id !== leader) {
       const fetch = Effect.gen(function* () {
-        const { records: next } = yield* node.call(Fetch, leader, { count: records.length })
+        const { records: next } = yield* node.call(Fetch, leader, { count: records.length }, { schedule })
         records.push(...next)
         next.forEach((record) => logs.put(...record))
       })
-      yield* timers.recur("fetch records", Schedule.spaced("100 millis"), fetch)
+      yield* timers.recur("fetch records", schedule, fetch)
       return {
         poll,
         send: (request) => node.call(Kafka.send, leader, request),

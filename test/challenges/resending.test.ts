@@ -1,0 +1,80 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Effect } from "effect"
+import { TestClock } from "effect/testing"
+import * as Broadcast from "../../src/challenges/3-broadcast/simple.ts"
+import * as Counter from "../../src/challenges/4-counter/simple.ts"
+import * as ReadReplicas from "../../src/challenges/5-log/further/readReplicas.ts"
+import * as Log from "../../src/challenges/5-log/simple.ts"
+import * as Transactions from "../../src/challenges/6-transactions/simple.ts"
+import type { NodeLayer } from "../../src/services/NodeProgram.ts"
+import type { TestBody, TestPeer } from "../../src/services/Transport.ts"
+import * as LogRecorder from "../services/LogRecorder.ts"
+import { settle } from "../services/settle.ts"
+import * as TestNode from "../services/TestNode.ts"
+
+/**
+ * Sends `request` to node `n1`, and runs it for `millis`. Its peer `n0` and the store are silent until `silentUntil`.
+ * Returns when the node sent them a message, and its logs above the level of debugging.
+ */
+const observe = Effect.fnUntraced(function* (layer: NodeLayer, request: TestBody, millis: number, silentUntil = 1e9) {
+  const times: Array<number> = []
+  const peer: TestPeer = Effect.fnUntraced(function* ({ body }) {
+    const now = yield* Clock.currentTimeMillis
+    times.push(now)
+    return now < silentUntil ? undefined : { type: `${body.type}_ok` }
+  })
+  const logs = LogRecorder.make()
+  const peers = { n0: peer, "seq-kv": peer }
+  const node = yield* TestNode.start(layer, { nodeIds: ["n0", "n1"], peers, settings: logs.layer })
+  yield* Effect.forkChild(node.ask(request))
+  for (let elapsed = 0; elapsed < millis; elapsed += 100) {
+    yield* settle
+    yield* TestClock.adjust(100)
+  }
+  yield* settle
+  return { times, logs: logs.entries.filter(({ level }) => level !== "Debug" && level !== "Trace") }
+})
+
+const every = (period: number, from: number, to: number): Array<number> =>
+  Array.from({ length: (to - from) / period + 1 }, (_, index) => from + index * period)
+
+describe.each([
+  { name: "broadcast", layer: Broadcast.layer, request: { type: "broadcast", message: 7 } },
+  { name: "transactions", layer: Transactions.layer, request: { type: "txn", txn: [["w", 1, 2]] } }
+])("the simple strategy for $name", ({ layer, request }) => {
+  it.effect("sends to a silent peer every 500 ms, and logs nothing", () =>
+    Effect.map(observe(layer, request, 10_000), (seen) =>
+      assert.deepStrictEqual(seen, { times: every(500, 500, 10_000), logs: [] })
+    )
+  )
+
+  it.effect("stops sending once the peer acknowledges", () =>
+    Effect.map(observe(layer, request, 5_000, 1_500), (seen) =>
+      assert.deepStrictEqual(seen, { times: [500, 1_000, 1_500], logs: [] })
+    )
+  )
+})
+
+describe("the simple counter", () => {
+  it.effect("writes to a silent store after a second and then every 500 ms, and logs nothing", () =>
+    Effect.map(observe(Counter.layer("grow-only"), { type: "add", delta: 1 }, 10_000), (seen) =>
+      assert.deepStrictEqual(seen, { times: every(500, 1_000, 10_000), logs: [] })
+    )
+  )
+})
+
+describe("the simple log", () => {
+  it.effect("forwards a record to a silent leader only once, and logs nothing", () =>
+    Effect.map(observe(Log.layer, { type: "send", key: "k", msg: 1 }, 10_000), (seen) =>
+      assert.deepStrictEqual(seen, { times: [0], logs: [] })
+    )
+  )
+})
+
+describe("a read replica", () => {
+  it.effect("asks a silent leader every 100 ms, and logs nothing", () =>
+    Effect.map(observe(ReadReplicas.layer, { type: "poll", offsets: {} }, 5_000), (seen) =>
+      assert.deepStrictEqual(seen, { times: every(100, 100, 5_000), logs: [] })
+    )
+  )
+})
