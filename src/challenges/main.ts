@@ -1,0 +1,21 @@
+#!/usr/bin/env node
+/**
+ * Runs a solution as a node of Maelstrom, on stdin and stdout: `src/challenges/main.ts <challenge> [<strategy>]`.
+ *
+ * Node 22.18 and later run this file as it is. `glomers node` starts the same nodes from a build, also on Node 20.
+ */
+import * as NodeProcess from "../services/NodeProcess.ts"
+import { findStrategy } from "./Challenge.ts"
+import { find, ids } from "./registry.ts"
+
+const [id = "", name] = process.argv.slice(2)
+const challenge = find(id)
+const strategy = challenge && findStrategy(challenge, name)
+
+if (strategy === undefined) {
+  const [missing, known] = challenge ? ["strategy", Object.keys(challenge.strategies)] : ["challenge", ids]
+  console.error(`usage: main.ts <challenge> [<strategy>], where the ${missing} is one of: ${known.join(", ")}`)
+  process.exitCode = 2
+} else {
+  NodeProcess.runMain(strategy.layer)
+}
