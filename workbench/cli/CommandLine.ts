@@ -26,6 +26,7 @@ import { pinpoint } from "./pinpoint/command.ts"
 import { play } from "./play/command.ts"
 import { type Arguments, parsable } from "./process/Arguments.ts"
 import { asItIs } from "./process/runMain.ts"
+import { warnIfStale } from "./process/warnIfStale.ts"
 import * as WorkbenchHost from "./process/WorkbenchHost.ts"
 import { version } from "../runner/Version.ts"
 import { replay } from "./replay/command.ts"
@@ -48,7 +49,10 @@ export const run = (args: Arguments) =>
 const runs = <Name extends string, Input, E, R>(
   command: Command.Command<Name, Input>,
   load: () => Promise<(input: Input) => Effect.Effect<unknown, E, R>>
-) => Command.withHandler(command, (input) => Effect.flatMap(Effect.promise(load), (run) => Effect.asVoid(run(input))))
+) =>
+  Command.withHandler(command, (input) =>
+    Effect.flatMap(Effect.promise(load), (run) => Effect.asVoid(run(input)))
+  ).pipe(Command.provideEffectDiscard(warnIfStale))
 
 /** The same for a command that uses the workbench, and so needs a recent Node. */
 const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof runs<Name, Input, E, R>>) =>
@@ -72,7 +76,7 @@ const glomers = Command.make("glomers").pipe(
     tests(compare, async () => (await import("./compare/compareStrategies.ts")).compareStrategies),
     tests(grade, async () => (await import("./grade/gradePrograms.ts")).gradePrograms),
     tests(check, async () => (await import("./check/checkHistory.ts")).checkHistory),
-    list,
+    Command.provideEffectDiscard(list, warnIfStale),
     runs(doc, async () => (await import("./doc/printTopics.ts")).printTopics),
     node,
     Command.withSubcommands(cluster, [
