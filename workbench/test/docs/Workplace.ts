@@ -48,7 +48,7 @@ export class Workplace extends Context.Service<
         join(root, "node_modules", ".bin"),
         ...(go === undefined ? [] : [dirname(go)]),
         process.env["PATH"],
-        join(root, "test", "maelstrom")
+        join(root, "workbench/test/maelstrom")
       ]
       const env = { ...process.env, PATH: path.join(delimiter) }
 
