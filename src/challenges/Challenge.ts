@@ -18,6 +18,12 @@ export interface Strategy {
   readonly isPublished?: true
   /** The flags that have replaced it, if it is one of {@link Challenge.formerStrategies}. */
   readonly replacement?: string
+  /** For a strategy whose name ends with a number, such as `hub-300`. Any other positive integer may replace it. */
+  readonly parameter?: {
+    readonly set: (value: number) => Strategy
+    /** The other values that comparisons and forms offer. */
+    readonly samples: ReadonlyArray<number>
+  }
 }
 
 /** Whether `Durability` decides when the strategy acknowledges. A strategy over a store relies on the store instead. */
@@ -48,5 +54,23 @@ export const promisedModels = (
 export const defaultStrategy = (challenge: Challenge): string => Object.keys(challenge.strategies)[0]!
 
 /** The strategy of this name, or the default. Undefined if the challenge has none of that name. */
-export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined =>
-  [challenge.strategies, challenge.formerStrategies ?? {}].find((named) => Object.hasOwn(named, name))?.[name]
+export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined => {
+  const listed = Object.entries({ ...challenge.strategies, ...challenge.formerStrategies })
+  const exact = listed.find(([other]) => other === name)
+  const tuned = listed.find(([other]) => withNumber(other, 1) === withNumber(name, 1))
+  return exact?.[1] ?? tuned?.[1].parameter?.set(Number(number.exec(name)?.[0]))
+}
+
+/** The listed strategies by name, each followed by the samples of its parameter. */
+export const withSamples = ({ strategies }: Challenge): ReadonlyArray<readonly [name: string, Strategy]> =>
+  Object.entries(strategies).flatMap(([name, strategy]) => [
+    [name, strategy] as const,
+    ...(strategy.parameter?.samples ?? []).map(
+      (value) => [withNumber(name, value), strategy.parameter!.set(value)] as const
+    )
+  ])
+
+/** The number at the end of a strategy's name. */
+const number = /(?<=-)[1-9]\d*$/
+
+const withNumber = (name: string, value: number): string => name.replace(number, String(value))

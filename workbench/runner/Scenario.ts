@@ -1,7 +1,7 @@
 /**
  * Scenario: a challenge with flags of `glomers test`. Forms, links and command lines all describe a run in this way.
  */
-import type { Challenge } from "../../src/challenges/Challenge.ts"
+import { type Challenge, withSamples } from "../../src/challenges/Challenge.ts"
 import { flagArguments } from "../../src/challenges/Official.ts"
 import { quoted } from "./Text.ts"
 
@@ -69,9 +69,9 @@ export interface Entry {
   readonly flags: Flags
 }
 
-export const entryOf = ({ flags, id, strategies, title }: Challenge): Entry => ({
-  id,
-  title,
-  strategies: Object.entries(strategies).map(([name, { summary }]) => ({ name, summary })),
-  flags: fromArguments(flagArguments(flags)).flags
+export const entryOf = (challenge: Challenge): Entry => ({
+  id: challenge.id,
+  title: challenge.title,
+  strategies: withSamples(challenge).map(([name, { summary }]) => ({ name, summary })),
+  flags: fromArguments(flagArguments(challenge.flags)).flags
 })

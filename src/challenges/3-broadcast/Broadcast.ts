@@ -3,7 +3,7 @@
  *
  * `challenge.ts` makes the strategies from `layer`, such as `direct` and `hub-300`, each with a topology and a flush.
  */
-import { Effect, MutableHashSet, Ref, type Schema } from "effect"
+import { Effect, MutableHashSet, type Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import type { Request } from "../../protocol/Rpc.ts"
 import type { RpcError } from "../../protocol/RpcError.ts"
@@ -33,18 +33,22 @@ export const layer = ({ flush, topology }: Options): NodeLayer =>
     Effect.gen(function* () {
       const node = yield* Node
       const known = makeKnown()
-      const given = yield* Ref.make(Topology.neighbourhood({}, node.id))
+      let given = Topology.neighbourhood({}, node.id)
       const replication = yield* Replication.make({
         name: "broadcast",
         item: Json,
-        topology: topology === "given" ? Topology.neighbours(() => Ref.getUnsafe(given)) : topology,
+        topology: topology === "given" ? Topology.neighbours(() => given) : topology,
         flush,
         deliver: known.add,
         snapshots: { element: Json, take: () => known.values, merge: (values) => values.forEach(known.add) }
       })
 
       return {
-        topology: ({ topology }) => Effect.as(Ref.set(given, Topology.neighbourhood(topology, node.id)), {}),
+        topology: ({ topology }) =>
+          Effect.sync(() => {
+            given = Topology.neighbourhood(topology, node.id)
+            return {}
+          }),
         ...handlers(known, replication)
       }
     })

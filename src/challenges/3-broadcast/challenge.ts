@@ -125,10 +125,12 @@ export const challenge3d: Challenge = {
   }
 }
 
-// The periods of the hub, after which the strategies are named. The first is the default: it has fewer messages than
-// every published result, and a lower median latency than all that send batches. Shorter periods cost more messages,
-// and longer ones more time.
-const periodsMillis = [300, 100, 200, 240, 350, 450, 500, 700, 850, 1000, 1200, 1400, 1600]
+/** `hub-<ms>`: a shorter period costs more messages, a longer period more time. */
+const hub = (millis: number): Strategy => ({
+  summary: `through a hub, on a time grid of ${millis} ms`,
+  layer: Broadcast.layer({ topology: Topology.star, flush: Flush.onGrid(millis) }),
+  parameter: { set: hub, samples: [100, 200, 240, 350, 450, 500, 700, 850, 1000, 1200, 1400, 1600] }
+})
 
 /** 3e: the same network. Below 20 messages per operation and 1 s in the median. */
 export const challenge3e: Challenge = {
@@ -136,15 +138,8 @@ export const challenge3e: Challenge = {
   title: "Efficient broadcast, part 2",
   ...official["3e"],
   strategies: {
-    ...Object.fromEntries(
-      periodsMillis.map((millis) => [
-        `hub-${millis}`,
-        {
-          summary: `through a hub, on a time grid of ${millis} ms`,
-          layer: Broadcast.layer({ topology: Topology.star, flush: Flush.onGrid(millis) })
-        }
-      ])
-    ),
+    // Fewer messages than every published result, and a lower median latency than all that send batches.
+    "hub-300": hub(300),
     "hub-jittered": {
       summary: "through a hub, each node about twice a second by its own timer",
       layer: Broadcast.layer({ topology: Topology.star, flush: Flush.jittered("500 millis") })

@@ -1,6 +1,6 @@
 /** `glomers compare`: runs all strategies of a challenge at the same setting, and prints or draws the comparison. */
 import { Array, Console, Effect, Equal, FileSystem, Option, Path, Record } from "effect"
-import { type Challenge, promisedModels, type Strategy } from "../../../src/challenges/Challenge.ts"
+import { type Challenge, promisedModels, type Strategy, withSamples } from "../../../src/challenges/Challenge.ts"
 import { publishedResults } from "../../runner/PublishedResults.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import type { Nodes, ProgramNodes, TestPlan } from "../../runner/TestPlan.ts"
@@ -199,7 +199,7 @@ const choose = (id: string): ReadonlyArray<Challenge> => {
 /** All strategies of these challenges, those that they share only once. */
 const distinct = (challenges: ReadonlyArray<Challenge>): ReadonlyArray<ChallengeLookup.Chosen> => {
   const all = challenges.flatMap((challenge) =>
-    Record.toEntries(challenge.strategies).map(([name, strategy]) => ({ challenge, strategy: { ...strategy, name } }))
+    withSamples(challenge).map(([name, strategy]) => ({ challenge, strategy: { ...strategy, name } }))
   )
   return Array.dedupeWith(all, (one, other) => one.strategy.layer === other.strategy.layer)
 }

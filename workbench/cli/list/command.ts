@@ -9,7 +9,8 @@ export const list = Command.make("list", {}, () => Console.log([...challenges.ma
   Command.withDescription("List the challenges, their strategies and how they are run officially")
 )
 
-const legend = "\n* What it has acknowledged survives a crash of all nodes."
+const legend =
+  "\n* Acknowledged writes survive a crash of all nodes.\nhub-300 also runs with any other period in ms, such as hub-450."
 
 /** A challenge with its strategies and flags below it, in lines that fit a terminal of 80 columns. */
 const block = ({ flags, id, strategies, title, workload }: Challenge): string => {

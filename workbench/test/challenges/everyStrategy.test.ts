@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
-import { usesDurability } from "../../../src/challenges/Challenge.ts"
+import { usesDurability, withSamples } from "../../../src/challenges/Challenge.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability } from "../../../src/services/Storage.ts"
@@ -11,7 +11,7 @@ import * as TestStore from "../../../test/services/TestStore.ts"
 import { official, run } from "./runs.ts"
 
 describe.each(challenges)("a small test of $id", (challenge) => {
-  it.effect.each(Object.entries(challenge.strategies))("is valid with the strategy %s", ([, { layer }]) =>
+  it.effect.each(withSamples(challenge))("is valid with the strategy %s", ([, { layer }]) =>
     Effect.gen(function* () {
       const { history, problems } = yield* run(layer, challenge.workload, {
         ...official(challenge),
@@ -27,7 +27,7 @@ describe.each(challenges)("a small test of $id", (challenge) => {
 })
 
 describe.each(challenges)("the strategies of $id", (challenge) => {
-  it.effect.each(Object.entries(challenge.strategies))(
+  it.effect.each(withSamples(challenge))(
     "keep what is to be synced on their disk if they heed --durability: %s",
     ([, strategy]) =>
       Effect.gen(function* () {

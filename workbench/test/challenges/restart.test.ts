@@ -5,6 +5,7 @@ import { challenge4, pnCounter } from "../../../src/challenges/4-counter/challen
 import { challenge5c } from "../../../src/challenges/5-log/challenge.ts"
 import * as Logs from "../../../src/challenges/5-log/Logs.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
+import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import * as Simulation from "../../engine/run/Simulation.ts"
 
@@ -25,7 +26,7 @@ describe("a node that starts anew after all was quiet", () => {
     replicated: challenge3c.strategies["replicated"]!,
     direct: challenge3d.strategies["direct"]!,
     tree: challenge3d.strategies["tree"]!,
-    "hub-450": challenge3e.strategies["hub-450"]!
+    "hub-450": findStrategy(challenge3e, "hub-450")!
   })) {
     it.effect(`shows all values within a second, also where it was the hub: ${name}`, () =>
       Simulation.run(strategy.layer, { size: 5 }, (cluster) =>

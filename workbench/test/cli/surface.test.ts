@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Option, Record, Redacted } from "effect"
 import { Command } from "effect/cli"
 import * as NodeServices from "@effect/platform-node/NodeServices"
+import { withSamples } from "../../../src/challenges/Challenge.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import * as NatsFlags from "../../cli/flags/NatsFlags.ts"
 import { invoke } from "./Invocation.ts"
@@ -38,7 +39,12 @@ const linesOf = Effect.fnUntraced(function* (
   return [["glomers", ...command].join(" "), ...flagsIn(help, command.length === 0), ...below.flat()]
 })
 
-const strategies = challenges.map(({ id, strategies }) => `${id} --strategy: ${Object.keys(strategies).join(", ")}`)
+const strategies = challenges.map(
+  (challenge) =>
+    `${challenge.id} --strategy: ${withSamples(challenge)
+      .map(([name]) => name)
+      .join(", ")}`
+)
 
 /** Each choice of each flag as a text of its own, with its command. */
 const single = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {

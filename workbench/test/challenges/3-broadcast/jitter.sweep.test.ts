@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { challenge3e } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { sweep } from "../../sweep.ts"
 import { figures } from "../../../engine/run/RunResults.ts"
@@ -38,7 +39,7 @@ describe("3e", () => {
     "shows every value within $period + 250 ms when nodes are not run for $stalls: seed $seed",
     ({ jitter, period, seed }) =>
       Effect.gen(function* () {
-        const { layer } = challenge3e.strategies[`hub-${period}`]!
+        const { layer } = findStrategy(challenge3e, `hub-${period}`)!
         const { problems, results } = yield* run(layer, "broadcast", { ...options, jitter, seed })
         assert.deepStrictEqual(problems, [])
         // In the first period, nodes that have started at different times do not know all others yet.

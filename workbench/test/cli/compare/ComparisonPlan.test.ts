@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { withSamples } from "../../../../src/challenges/Challenge.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import { TestConsole } from "effect/testing"
 import * as ComparisonPlan from "../../../cli/compare/compareStrategies.ts"
@@ -8,7 +9,8 @@ import { parseFlags } from "../../runner/parseFlags.ts"
 const plan = (id: string, ...args: ReadonlyArray<string>) =>
   Effect.flatMap(parseFlags(args), (flags) => ComparisonPlan.makePlan({ id, flags, seed: 7 }))
 
-const strategiesOf = (id: string) => Object.keys(challenges.find((challenge) => challenge.id === id)!.strategies)
+const strategiesOf = (id: string) =>
+  withSamples(challenges.find((challenge) => challenge.id === id)!).map(([name]) => name)
 
 /** The consistency models by which each strategy of 6c is judged. */
 const modelsOf = (args: ReadonlyArray<string>) =>
