@@ -63,12 +63,11 @@ export const findStrategy = (challenge: Challenge, name: string = defaultStrateg
 
 /** The listed strategies by name, each followed by the samples of its parameter. */
 export const withSamples = ({ strategies }: Challenge): ReadonlyArray<readonly [name: string, Strategy]> =>
-  Object.entries(strategies).flatMap(([name, strategy]) => [
-    [name, strategy] as const,
-    ...(strategy.parameter?.samples ?? []).map(
-      (value) => [withNumber(name, value), strategy.parameter!.set(value)] as const
-    )
-  ])
+  Object.entries(strategies).flatMap(([name, strategy]) => {
+    const { parameter } = strategy
+    const samples = parameter?.samples.map((value) => [withNumber(name, value), parameter.set(value)] as const)
+    return [[name, strategy] as const].concat(samples ?? [])
+  })
 
 /** The number at the end of a strategy's name. */
 const number = /(?<=-)[1-9]\d*$/

@@ -141,8 +141,6 @@ export const destroy = Effect.fn("Bucket.destroy")(function* (name: string) {
 const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError>) {
   const { isConnected } = yield* Nats
   const longest = Duration.toMillis(yield* Policy.RpcTimeout)
-  /** How long an attempt waits after so many retries: twice as long each time. */
-  const patience = (retries: number): number => 200 * 2 ** retries
   const attempt = Schedule.CurrentMetadata.use(({ attempt }) =>
     Effect.timeoutOrElse(ask, { duration: patience(attempt), orElse: () => new NoAnswer({ text: "timeout" }) })
   )
@@ -152,6 +150,9 @@ const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, Nats
   )
   return yield* Effect.retry(attempt, retries)
 })
+
+/** The milliseconds that an attempt waits for its answer. They double with each retry. */
+const patience = (retries: number): number => 200 * 2 ** retries
 
 const client = Effect.gen(function* () {
   const { connection } = yield* Nats
