@@ -27,7 +27,6 @@ import type { Timeline } from "../simulation/Timeline.ts"
 import type { AnyWorkload, Generator } from "../workloads/Workload.ts"
 import * as Interpreter from "./Interpreter.ts"
 import { Size } from "./RunResults.ts"
-import type { Watch } from "../nodes/guest/Watch.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
 
 /** Everything that a test leaves behind. */
@@ -37,8 +36,6 @@ export interface TestRecord {
   /** The journal's time at the beginning of the history. */
   readonly originNanos: number
   readonly logs: { readonly [node: string]: ReadonlyArray<string> }
-  /** What guests held and logged at each moment, if the run was watched. */
-  readonly watch?: Watch
   /** Odd output of nodes, as the end of a sentence about the node. */
   readonly complaints?: { readonly [node: string]: string }
   /** Everything that the nemesis did to nodes and links, as interventions that repeat it. */
