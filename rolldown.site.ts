@@ -69,7 +69,17 @@ const files = readdirSync(join(root, "docs"), { recursive: true, withFileTypes: 
   .map((entry) => relative(root, join(entry.parentPath, entry.name)))
   .toSorted()
 const isPage = (file: string) => file.endsWith(".md")
-const pages = ["README.md", ...files.filter(isPage), "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"]
+
+/** The chapters of the manual with their pages, in the order of its table of contents. */
+const chapters = source("docs/README.md")
+  .split("\n## ")
+  .slice(1)
+  .map((chapter) => {
+    const own = Array.from(chapter.matchAll(/\]\(([^)]+)\)/g), ([, file]) => posix.join("docs", file!))
+    return [chapter.split("\n")[0]!, own] as const
+  })
+/** Pages that have moved are in no chapter, but keep their address. */
+const pages = [...new Set([...chapters.flatMap(([, own]) => own), ...files.filter(isPage)])]
 
 const titleOf = (page: string): string => /^# (.*)$/m.exec(source(page))![1]!
 
@@ -311,26 +321,6 @@ const markdown = (page: string) => {
   })
 }
 
-/** Pages in reading order. All others are for looking things up, or about the project. */
-const chapters: ReadonlyArray<readonly [name: string, pages: ReadonlyArray<string>]> = [
-  ["Learn", ["learn/README", "learn/ids", "learn/broadcast", "learn/counter", "learn/log", "learn/rare-bug", "teach"]],
-  ["Challenges", ["1-echo", "2-unique-ids", "3-broadcast", "4-counter", "5-log", "6-transactions"]],
-  ["Maelstrom’s other workloads", ["lin-kv", "append", "g-set"]],
-  [
-    "Your own node",
-    ["your-node", "read-a-failure", "learn/anomalies", "find-failures", "service", "package", "workflow"]
-  ],
-  ["The workbench", ["simulated", "nemesis", "network", "disks", "playground", "serve", "cluster"]]
-]
-const read = chapters.map(([name, names]) => [name, names.map((each) => `docs/${each}.md`)] as const)
-const others = pages.filter((page) => !read.some(([, own]) => own.includes(page)))
-const isReference = (page: string) => page.startsWith("docs/") && page !== "docs/README.md"
-const groups = [
-  ...read,
-  ["Look up", others.filter(isReference)] as const,
-  ["The project", others.filter((page) => !isReference(page))] as const
-]
-
 /** Writes a page of the guide. `player` is the script that plays its runs. */
 const document = async (page: string, player: string) => {
   const html = page.replace(".md", ".html")
@@ -338,7 +328,7 @@ const document = async (page: string, player: string) => {
     const href = posix.relative(posix.dirname(html), other.replace(".md", ".html"))
     return `<a href="${href}"${other === page ? ' aria-current="page"' : ""}>${titleOf(other)}</a>`
   }
-  const contents = groups.map(([name, group]) => `<h2>${name}</h2>${group.map(link).join("")}`).join("")
+  const contents = chapters.map(([name, group]) => `<h2>${name}</h2>${group.map(link).join("")}`).join("")
   const text = await markdown(page).parse(source(page))
   write(
     html,

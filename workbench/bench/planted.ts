@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- planted`: how many of the bugs in workbench/test/engine/planted each kind of test finds. The table is in
- * docs/figures.md.
+ * README.md.
  *
  * A test has found a bug if it is invalid with the wrong node, and valid with the right one.
  */

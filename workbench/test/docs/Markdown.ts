@@ -67,13 +67,15 @@ export const links = (page: string): ReadonlyArray<{ readonly file: string; read
     anchor
   }))
 
-/** The anchors of a page's headings. */
-export const anchors = (page: string): ReadonlyArray<string> =>
-  Array.from(prose(page).matchAll(/^#+ (.*)$/gm), ([, heading]) =>
+/** The anchors of a page: those of its headings, and those that keep the address of an earlier heading. */
+export const anchors = (page: string): ReadonlyArray<string> => [
+  ...Array.from(prose(page).matchAll(/^#+ (.*)$/gm), ([, heading]) =>
     heading!
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
       .replaceAll(" ", "-")
-  )
+  ),
+  ...Array.from(prose(page).matchAll(/<a id="([^"]+)">/g), ([, id]) => id!)
+]
 
 const prose = (page: string): string => page.replaceAll(/^```.*?^```$/gms, "")

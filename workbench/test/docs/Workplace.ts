@@ -25,7 +25,7 @@ export class Workplace extends Context.Service<
     /** Makes a folder with these programs in it, except for those in a folder that a command has yet to make. */
     folder(programs: ReadonlyMap<string, string>): Effect.Effect<string, unknown, Scope.Scope>
 
-    /** Writes those programs of a page whose folder has been made since. */
+    /** Writes the programs of a page again, including those whose folder has been made since. */
     replace(folder: string, programs: ReadonlyMap<string, string>): Effect.Effect<void, unknown>
 
     /** Runs a command line in a folder. */
@@ -70,7 +70,7 @@ export class Workplace extends Context.Service<
 
         replace: Effect.fnUntraced(function* (folder, programs) {
           for (const [name, code] of programs) {
-            if (name.includes("/") && (yield* fs.exists(dirname(join(folder, name))))) {
+            if (yield* fs.exists(dirname(join(folder, name)))) {
               yield* writeProgram(join(folder, name), code)
             }
           }

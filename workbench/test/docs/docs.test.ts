@@ -10,10 +10,18 @@ import { type Ending, root, Workplace } from "./Workplace.ts"
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 
 const pages = new Map(
-  ["README.md", ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((name) => `docs/${name}`)]
+  [
+    "README.md",
+    "workbench/README.md",
+    "workbench/bench/README.md",
+    ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((name) => `docs/${name}`)
+  ]
     .filter((name) => name.endsWith(".md"))
     .map((name) => [name, read(name)] as const)
 )
+
+/** Whether a page is a stub that only keeps an old address working. */
+const hasMoved = (page: string) => page.includes("\nThis page has moved")
 
 /** All that is written for readers: the pages, and what stands beside the README for those who work on it. */
 const documents = new Map([
@@ -70,14 +78,14 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
     return yield* ending
   })
 
-  for (const [name, page] of pages) {
+  for (const [name, page] of [...pages].filter(([, text]) => !hasMoved(text))) {
     it.effect.skipIf(missing(page) !== undefined)(
       `commands in ${name} end as it says, and print what it shows${missing(page) ?? ""}`,
       () =>
         Effect.gen(function* () {
           const { folder, replace, run } = yield* Workplace
           const programs = Markdown.programs(page)
-          const cwd = yield* folder(new Map([...programs, ...assumed]))
+          let cwd = yield* folder(new Map([...programs, ...assumed]))
           const problems: Array<string> = []
           let printed = ""
           for (const command of distinct(Markdown.commands(page))) {
@@ -90,6 +98,8 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
             })
             const { code, stderr, stdout } = yield* once(line, isRealTime(line) ? ending : cores.withPermit(ending))
             printed += stdout + stderr
+            // Each line has a shell of its own, which forgets `cd`.
+            cwd = join(cwd, /&& cd (\S+)$/.exec(line)?.[1] ?? "")
             // Readers replace a file of the template by one of the page.
             if (line.startsWith("npx glomers init ")) {
               yield* replace(cwd, programs)
@@ -137,15 +147,22 @@ describe("the documentation's links", () => {
     assert.deepStrictEqual(broken, [])
   })
 
-  it("lead from the README to every page, to some by way of the page that their subject begins with", () => {
-    const first = /README\.md$|^docs\/your-node\.md$/
-    const linked = [...pages]
-      .filter(([name]) => first.test(name))
-      .flatMap(([name, page]) => Markdown.links(page).map(({ file }) => join(dirname(name), file)))
-    assert.includeMembers(
-      linked,
-      [...pages.keys()].filter((name) => name !== "README.md")
-    )
+  it("lead from the table of contents to every page that has not moved", () => {
+    const linked = Markdown.links(read("docs/README.md")).map(({ file }) => join("docs", file))
+    const current = [...documents].filter(([, page]) => !hasMoved(page)).map(([name]) => name)
+    assert.sameMembers(["docs/README.md", ...linked], current)
+  })
+
+  it("to the pages and headings of earlier releases still work", () => {
+    const missing = read("workbench/test/docs/addresses.txt")
+      .trimEnd()
+      .split("\n")
+      .flatMap((line) => {
+        const [name = "", ...anchors] = line.split(" ")
+        const present = Markdown.anchors(read(name))
+        return anchors.filter((anchor) => !present.includes(anchor)).map((anchor) => `${name}#${anchor}`)
+      })
+    assert.deepStrictEqual(missing, [], 'keep each of these as <a id="…"></a>')
   })
 })
 

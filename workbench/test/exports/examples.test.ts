@@ -33,4 +33,10 @@ describe("the code that pages show", () => {
     assert.lengthOf(shown, 1)
     assert.include(read(`src/challenges/${file}`), shown[0]!)
   })
+
+  it("is part of the protocol, for the schema of transactions", () => {
+    const [shown = ""] = codeOf("docs/6-transactions.md")
+    assert.include(shown, "Schema.Tuple")
+    assert.includeMembers(read("src/protocol/WorkloadCalls.ts").split("\n"), shown.split("\n"))
+  })
 })

@@ -6,23 +6,25 @@ import { names as services } from "../../../engine/services/Services.ts"
 import { workloadNames } from "../../../engine/workloads/Workloads.ts"
 import { flagNames } from "./flagNames.ts"
 
-const page = readFileSync(`${import.meta.dirname}/../../../../docs/maelstrom.md`, "utf8")
+const read = (name: string) => readFileSync(`${import.meta.dirname}/../../../../${name}`, "utf8")
 
-/** The rows of the table under a heading: the names in the first column, and the second column. */
-const table = (heading: string): ReadonlyArray<readonly [names: ReadonlyArray<string>, status: string]> => {
-  const [, section = ""] = page.split(`\n## ${heading}\n`)
-  return section
-    .split("\n## ")[0]!
-    .split("\n")
-    .filter((line) => line.startsWith("| `"))
-    .map((line) => {
-      const [, first = "", second = ""] = line.split("|")
-      return [Array.from(first.matchAll(/`([^`]+)`/g), ([, name]) => name!), second.trim()]
-    })
+/** A list item of a page: the names that it begins with, and the text after them. */
+interface Item {
+  readonly names: ReadonlyArray<string>
+  readonly text: string
 }
 
-const namesOf = (rows: ReturnType<typeof table>, ...statuses: ReadonlyArray<string>) =>
-  rows.filter(([, status]) => statuses.includes(status)).flatMap(([names]) => names)
+/** The list items under a heading, up to the next heading. */
+const list = (page: string, heading: string): ReadonlyArray<Item> => {
+  const [, section = ""] = read(`docs/${page}.md`).split(`# ${heading}\n`)
+  const items = section.split("\n## ")[0]!.replaceAll("\n  ", " ")
+  return Array.from(items.matchAll(/^- ((?:`[^`]+`(?:, )?)+):? (.*)$/gm), ([, names = "", text = ""]) => ({
+    names: names.replaceAll("`", "").split(", "),
+    text
+  }))
+}
+
+const namesOf = (items: ReadonlyArray<Item>) => items.flatMap(({ names }) => names)
 
 /** The flags of `test` in maelstrom/core.clj and jepsen/cli.clj, of Maelstrom 0.2.4 and of its main branch alike. */
 const maelstroms = [
@@ -37,43 +39,40 @@ const assertSame = (listed: ReadonlyArray<string>, expected: ReadonlyArray<strin
   assert.deepStrictEqual(listed.toSorted(), expected.toSorted())
 
 describe("the page about Maelstrom", () => {
-  const flags = table("Flags")
-  const besides = table("Additional flags").flatMap(([names]) => names)
-  const ours = flagNames(parameters)
-  // effect/cli's own.
-  const ofEveryCommand = ["--help", "-h"]
+  const flags = list("maelstrom", "Flags")
 
-  it("says of every flag of Maelstrom what it is here", () => {
-    assertSame(
-      flags.flatMap(([names]) => names),
-      maelstroms
-    )
-    assertSame(
-      [...namesOf(flags, "same", "other"), ...namesOf(flags, "no effect"), ...namesOf(flags, "not yet")],
-      maelstroms
-    )
+  it("lists every flag of Maelstrom", () => {
+    assertSame(namesOf(flags), maelstroms)
   })
 
-  it("says rightly which flags there are, and which have no effect", () => {
-    assertSame(namesOf(flags, "no effect"), [...flagNames(ignoredFlags)])
-    assertSame([...namesOf(flags, "same", "other", "no effect"), ...besides], [...ours, ...ofEveryCommand])
-    assert.deepStrictEqual(
-      namesOf(flags, "not yet").filter((flag) => ours.includes(flag)),
-      []
-    )
+  it("marks the flags that are ignored", () => {
+    assertSame(namesOf(flags.filter(({ text }) => text.startsWith("ignored"))), [...flagNames(ignoredFlags)])
   })
 
-  it("says rightly between what numbers are", () => {
+  it("lists every workload and service", () => {
+    assertSame(namesOf(list("maelstrom", "Workloads")), [...workloadNames])
+    assertSame(namesOf(list("maelstrom", "Services")), [...services])
+  })
+})
+
+describe("the page of commands", () => {
+  it("lists every command", () => {
+    const commands = Array.from(
+      read("workbench/test/cli/surface.txt").matchAll(/^glomers (\S+)$/gm),
+      ([, name]) => name!
+    )
+    assertSame(namesOf(list("commands", "Commands")), commands)
+  })
+
+  it("lists every flag of glomers test that Maelstrom lacks", () => {
+    // effect/cli adds `--help` to every command.
+    assertSame([...maelstroms, ...namesOf(list("commands", "Flags"))], [...flagNames(parameters), "--help", "-h"])
+  })
+
+  it("states the bounds of numeric flags", () => {
     assertSame(
-      table("Bounds").flatMap(([flags, range]) => flags.map((flag) => `${flag} ${range}`)),
+      list("commands", "Bounds").flatMap(({ names, text }) => names.map((flag) => `${flag} ${text}`)),
       Object.entries(bounds).map(([flag, { min, max }]) => `--${flag} ${min} to ${max}`)
     )
-  })
-
-  it("says rightly which workloads and services there are", () => {
-    const workloads = table("Workloads")
-    assertSame(namesOf(workloads, "same", "other"), [...workloadNames])
-    assert.deepStrictEqual(namesOf(workloads, "not yet"), [])
-    assertSame(namesOf(table("Services"), "same", "other"), [...services])
   })
 })
