@@ -1,20 +1,29 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
 import type { NodeLayer } from "../services/NodeProgram.ts"
-import type { ConsistencyModelName } from "../../workbench/engine/elle/ConsistencyModel.ts"
 import type { Official } from "./Official.ts"
+
+/** Elle's names of the consistency models that a strategy can promise. */
+export type ConsistencyModel =
+  | "read-committed"
+  | "read-atomic"
+  | "causal"
+  | "causal-cerone"
+  | "snapshot-isolation"
+  | "serializable"
+  | "strict-serializable"
 
 /** One way to solve a challenge. */
 export interface Strategy {
-  /** One sentence: what it does, and what that costs. */
+  /** One line that describes the design, for `glomers doc` and the workshop. */
   readonly summary: string
   readonly layer: NodeLayer
-  /** Whether everything that it has acknowledged survives a crash that clears the memory of its nodes. */
+  /** Whether all acknowledged writes survive a crash that clears the memory of the nodes. */
   readonly survivesCrash?: true
-  /** Whether its nodes keep nothing, or acknowledge as the original author's do: see {@link usesDurability}. */
+  /** Whether the nodes acknowledge from memory, whatever `--durability` says. See {@link usesDurability}. */
   readonly ignoresDurability?: true
   /** The consistency models that it promises, if they are stronger than those of the challenge. */
-  readonly consistencyModels?: ReadonlyArray<ConsistencyModelName>
-  /** Whether it is the design of another author, which is shown beside ours, whatever becomes of it. */
+  readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
+  /** Whether another author designed it. A comparison does not fail if such a strategy is invalid. */
   readonly isPublished?: true
   /** The flags that have replaced it, if it is one of {@link Challenge.formerStrategies}. */
   readonly replacement?: string
@@ -47,7 +56,7 @@ export const promisedModels = (
   { workload }: Pick<Official, "workload">,
   nodeCount: number,
   strategy: Strategy | undefined
-): ReadonlyArray<ConsistencyModelName> | undefined =>
+): ReadonlyArray<ConsistencyModel> | undefined =>
   workload === "txn-rw-register" && nodeCount === 1 ? ["strict-serializable"] : strategy?.consistencyModels
 
 /** The name of the default strategy. */

@@ -2,8 +2,6 @@
  * The official flags and limits of all fourteen challenges, from the pages of Fly.io's Gossip Glomers:
  * https://fly.io/dist-sys/.
  */
-import type { Limits } from "../../workbench/engine/run/RunResults.ts"
-import type { WorkloadName } from "../../workbench/engine/workloads/Workloads.ts"
 
 /** Maelstrom's flags for one test, in camel case. Missing ones have Maelstrom's defaults. */
 export interface Flags {
@@ -21,6 +19,26 @@ export interface Flags {
   readonly nemesisInterval?: number
   readonly availability?: "total"
   readonly consistencyModels?: "read-uncommitted" | "read-committed"
+}
+
+/** Maelstrom's names of its workloads. */
+export type WorkloadName =
+  | "echo"
+  | "unique-ids"
+  | "broadcast"
+  | "g-counter"
+  | "pn-counter"
+  | "g-set"
+  | "kafka"
+  | "lin-kv"
+  | "txn-list-append"
+  | "txn-rw-register"
+
+/** The figures of a run must be below these limits. */
+export interface Limits {
+  readonly serverMessagesPerOperation: number
+  readonly medianLatencyMillis: number
+  readonly maximumLatencyMillis: number
 }
 
 /** How one challenge is run and judged. */

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs"
+import { globSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import type { AnyWorkload } from "../engine/workloads/Workload.ts"
@@ -10,19 +10,19 @@ const short = (path: string): string => path.replace(/^(src|workbench)\//, "")
 
 const files = sourceFiles.map((path) => ({ path, file: short(path), text: readFileSync(join(root, path), "utf8") }))
 
-/** The layers that each layer imports. `types` are erased, so they load no code. */
-const layers: { readonly [layer: string]: { readonly values: ReadonlyArray<string>; readonly types?: string } } = {
-  protocol: { values: [] },
-  services: { values: ["protocol"] },
-  "services/replication": { values: ["protocol", "services"] },
-  "services/raft": { values: ["protocol", "services"] },
-  nats: { values: ["protocol", "services"] },
-  challenges: { values: ["protocol", "services", "services/replication", "services/raft"], types: "engine" },
-  engine: { values: ["protocol", "services"] },
-  runner: { values: ["protocol", "services", "engine", "challenges"] },
-  pages: { values: ["protocol", "engine", "challenges", "runner"] },
-  cli: { values: ["protocol", "services", "nats", "engine", "challenges", "runner", "pages"] },
-  exports: { values: ["protocol", "services", "services/replication", "services/raft", "engine", "runner", "pages"] }
+/** The layers that each layer imports. */
+const layers: { readonly [layer: string]: ReadonlyArray<string> } = {
+  protocol: [],
+  services: ["protocol"],
+  "services/replication": ["protocol", "services"],
+  "services/raft": ["protocol", "services"],
+  nats: ["protocol", "services"],
+  challenges: ["protocol", "services", "services/replication", "services/raft"],
+  engine: ["protocol", "services"],
+  runner: ["protocol", "services", "engine", "challenges"],
+  pages: ["protocol", "engine", "challenges", "runner"],
+  cli: ["protocol", "services", "nats", "engine", "challenges", "runner", "pages"],
+  exports: ["protocol", "services", "services/replication", "services/raft", "engine", "runner", "pages"]
 }
 
 /** The layer of a file: the longest of their names that its path begins with. */
@@ -50,12 +50,22 @@ describe("the sources", () => {
   })
 
   it("import downwards only", () => {
-    const upward = imports.filter(({ file, isType, target }) => {
+    const upward = imports.filter(({ file, target }) => {
       const [from, to] = [layerOf(file), layerOf(target)]
-      const { types, values } = layers[from]!
-      return from !== to && target !== "package.json" && !values.includes(to) && !(isType && types === to)
+      return from !== to && target !== "package.json" && !layers[from]!.includes(to)
     })
     assert.deepStrictEqual(upward, [])
+  })
+
+  it("of the solutions and their tests import nothing from the workbench", () => {
+    const solutions = globSync("{src,test}/**/*.ts", { cwd: root })
+    assert.isAbove(solutions.length, 100)
+    assert.deepStrictEqual(
+      solutions.filter((file) =>
+        /(from |import\()"([./]*workbench\/|glomers)/.test(readFileSync(join(root, file), "utf8"))
+      ),
+      []
+    )
   })
 
   it("of pages load nothing of the command line, and no module of Node", () => {
