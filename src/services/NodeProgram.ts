@@ -147,14 +147,14 @@ export const run = Effect.fnUntraced(function* <E>(
   }
 
   const settled = Effect.andThen(FiberHandle.awaitEmpty(starting), handlers.awaitIdle).pipe(Effect.timeoutOption(grace))
-  const finish = Effect.forkDetach(settled).pipe(
-    // In a fiber of its own, since this one may be interrupted and would not wait.
-    Effect.flatMap(Fiber.await),
-    Effect.andThen(FiberHandle.clear(starting)),
-    // Not waited for without limit: a reply that waits for stdout is already in its queue.
-    Effect.andThen(Effect.forkDetach(handlers.interruptAll)),
-    Effect.flatMap((interrupted) => Effect.timeoutOption(Fiber.await(interrupted), grace))
-  )
+  const finish = Effect.gen(function* () {
+    // In a fiber of its own, since this fiber may be interrupted and would not wait.
+    yield* Fiber.await(yield* Effect.forkDetach(settled))
+    yield* FiberHandle.clear(starting)
+    // The wait is limited: a reply that waits for stdout is already in its queue.
+    const interrupted = yield* Effect.forkDetach(handlers.interruptAll)
+    yield* Effect.timeoutOption(Fiber.await(interrupted), grace)
+  })
 
   yield* transport.run(onMessage).pipe(Effect.raceFirst(Deferred.await(failed)), Effect.ensuring(finish))
   // The input may have ended before the layer failed.

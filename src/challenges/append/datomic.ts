@@ -116,25 +116,26 @@ interface Nodes {
 }
 
 /** The lists of these keys, as far as they exist, in the tree with this root. `null` is the empty tree. */
-const readLists = (
+const readLists = Effect.fnUntraced(function* (
   nodes: Nodes,
   name: string | null,
   keys: ReadonlyArray<Schema.Json>,
-  depth = 0
-): Effect.Effect<Lists.Entries, RpcError> =>
-  name === null || keys.length === 0
-    ? Effect.succeed([])
-    : Effect.flatMap(nodes.read(name), (node) => {
-        if ("lists" in node) {
-          const wanted = new Set(keys.map(textOf))
-          return Effect.succeed(node.lists.filter(([key]) => wanted.has(textOf(key))))
-        }
-        const below = node.children.map((child, index) => {
-          const keysBelow = keys.filter((key) => slotOf(key, depth) === index)
-          return readLists(nodes, child, keysBelow, depth + 1)
-        })
-        return Effect.map(Effect.all(below, { concurrency: "unbounded" }), (found) => found.flat())
-      })
+  depth: number = 0
+): Effect.fn.Return<Lists.Entries, RpcError> {
+  if (name === null || keys.length === 0) {
+    return []
+  }
+  const node = yield* nodes.read(name)
+  if ("lists" in node) {
+    const wanted = new Set(keys.map(textOf))
+    return node.lists.filter(([key]) => wanted.has(textOf(key)))
+  }
+  const below = node.children.map((child, index) => {
+    const keysBelow = keys.filter((key) => slotOf(key, depth) === index)
+    return readLists(nodes, child, keysBelow, depth + 1)
+  })
+  return (yield* Effect.all(below, { concurrency: "unbounded" })).flat()
+})
 
 /** Replaces these lists in the tree with this root. Returns the root of the new tree. */
 const writeLists = (

@@ -35,12 +35,12 @@ export const open = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   /** When the state may be written again. On the monotonic clock, as the wall clock may be set back for hours. */
   let nextNanos = 0n
-  const renewSeldom = Effect.flatMap(Clock.monotonicTimeNanos, (now) => {
-    if (now < nextNanos) {
-      return Effect.void
+  const renewSeldom = Effect.gen(function* () {
+    const now = yield* Clock.monotonicTimeNanos
+    if (now >= nextNanos) {
+      nextNanos = now + renewalNanos
+      yield* renew
     }
-    nextNanos = now + renewalNanos
-    return renew
   })
   const { journal, recovered } = yield* openCheckpointed(
     name,

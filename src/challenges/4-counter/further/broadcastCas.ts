@@ -81,11 +81,10 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
           yield* stored
           return {}
         }),
-        read: () =>
-          Effect.map(
-            Effect.flatMap(copies.read(key), ({ total }) => Delta.exact(total)),
-            (value) => ({ value })
-          )
+        read: Effect.fnUntraced(function* () {
+          const { total } = yield* copies.read(key)
+          return { value: yield* Delta.exact(total) }
+        })
       }
     })
   )

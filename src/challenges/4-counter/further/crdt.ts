@@ -55,11 +55,12 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
           yield* durable
           return {}
         }),
-        read: () =>
-          Effect.andThen(replication.restored, () => Delta.exact(totals.sum() + BigInt(pending))).pipe(
-            Effect.tap(durable),
-            Effect.map((value) => ({ value }))
-          )
+        read: Effect.fnUntraced(function* () {
+          yield* replication.restored
+          const value = yield* Delta.exact(totals.sum() + BigInt(pending))
+          yield* durable
+          return { value }
+        })
       }
     })
   )

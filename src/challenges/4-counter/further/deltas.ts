@@ -38,11 +38,12 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
           yield* replication.durable
           return {}
         }),
-        read: () =>
-          Effect.andThen(replication.restored, () => Delta.exact(totals.sum())).pipe(
-            Effect.tap(replication.durable),
-            Effect.map((value) => ({ value }))
-          )
+        read: Effect.fnUntraced(function* () {
+          yield* replication.restored
+          const value = yield* Delta.exact(totals.sum())
+          yield* replication.durable
+          return { value }
+        })
       }
     })
   )
