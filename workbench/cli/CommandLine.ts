@@ -34,7 +34,7 @@ import { serve } from "./serve/command.ts"
 import { services } from "./services/command.ts"
 import { shrink } from "./shrink/command.ts"
 import { sweep } from "./sweep/command.ts"
-import { test } from "./test/command.ts"
+import { mainFlags, test } from "./test/command.ts"
 import { thread } from "./thread/command.ts"
 import { worker } from "./worker/command.ts"
 
@@ -59,34 +59,56 @@ const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof r
   runs(...command).pipe(Command.provideEffectDiscard(WorkbenchHost.require))
 
 const glomers = Command.make("glomers").pipe(
-  Command.withDescription("The Gossip Glomers distributed-systems challenges on Effect"),
+  Command.withDescription(
+    "Test distributed-systems nodes in any language, as Maelstrom does. Start with: glomers init, glomers test"
+  ),
   Command.withSubcommands([
-    runs(learn, async () => (await import("./learn/openSite.ts")).openSite),
-    runs(init, async () => (await import("./init/writeNode.ts")).writeNode),
-    tests(test, async () => (await import("./test/testCluster.ts")).testHereOrOnCluster),
-    tests(sweep, async () => (await import("./sweep/runSweep.ts")).runSweep),
-    tests(play, async () => (await import("./play/playCluster.ts")).playCluster),
-    tests(replay, async () => (await import("./replay/replayRun.ts")).replayRun),
-    tests(shrink, async () => (await import("./shrink/shrinkRun.ts")).shrinkRun),
-    tests(pinpoint, async () => (await import("./pinpoint/pinpointRun.ts")).pinpointRun),
-    tests(explore, async () => (await import("./explore/exploreChallenge.ts")).exploreChallenge),
-    tests(open, async () => (await import("./open/openReport.ts")).openReport),
-    tests(serve, async () => (await import("./serve/serveStore.ts")).serveStore),
-    tests(maelstrom, async () => (await import("./maelstrom/runMaelstrom.ts")).runMaelstrom),
-    tests(compare, async () => (await import("./compare/compareStrategies.ts")).compareStrategies),
-    tests(grade, async () => (await import("./grade/gradePrograms.ts")).gradePrograms),
-    tests(check, async () => (await import("./check/checkHistory.ts")).checkHistory),
-    Command.provideEffectDiscard(list, warnIfStale),
-    runs(doc, async () => (await import("./doc/printTopics.ts")).printTopics),
-    node,
-    Command.withSubcommands(cluster, [
-      runs(up, async () => (await import("./cluster/startCluster.ts")).startCluster),
-      remove
-    ]),
-    runs(call, async () => (await import("./call/callNode.ts")).callNode),
-    runs(bridge, async () => (await import("./bridge/bridgeProgram.ts")).bridgeProgram),
-    services,
-    tests(worker, async () => (await import("./worker/runWorker.ts")).runWorker),
+    {
+      group: "Start",
+      commands: [
+        runs(learn, async () => (await import("./learn/openSite.ts")).openSite),
+        runs(init, async () => (await import("./init/writeNode.ts")).writeNode),
+        Command.provideEffectDiscard(list, warnIfStale),
+        runs(doc, async () => (await import("./doc/printTopics.ts")).printTopics)
+      ]
+    },
+    {
+      group: "Test",
+      commands: [
+        tests(test, async () => (await import("./test/testCluster.ts")).testHereOrOnCluster),
+        tests(play, async () => (await import("./play/playCluster.ts")).playCluster),
+        tests(compare, async () => (await import("./compare/compareStrategies.ts")).compareStrategies),
+        tests(grade, async () => (await import("./grade/gradePrograms.ts")).gradePrograms),
+        tests(explore, async () => (await import("./explore/exploreChallenge.ts")).exploreChallenge),
+        tests(sweep, async () => (await import("./sweep/runSweep.ts")).runSweep),
+        tests(maelstrom, async () => (await import("./maelstrom/runMaelstrom.ts")).runMaelstrom)
+      ]
+    },
+    {
+      group: "Inspect a run",
+      commands: [
+        tests(open, async () => (await import("./open/openReport.ts")).openReport),
+        tests(serve, async () => (await import("./serve/serveStore.ts")).serveStore),
+        tests(replay, async () => (await import("./replay/replayRun.ts")).replayRun),
+        tests(check, async () => (await import("./check/checkHistory.ts")).checkHistory),
+        tests(shrink, async () => (await import("./shrink/shrinkRun.ts")).shrinkRun),
+        tests(pinpoint, async () => (await import("./pinpoint/pinpointRun.ts")).pinpointRun)
+      ]
+    },
+    {
+      group: "Clusters",
+      commands: [
+        node,
+        Command.withSubcommands(cluster, [
+          runs(up, async () => (await import("./cluster/startCluster.ts")).startCluster),
+          remove
+        ]),
+        runs(call, async () => (await import("./call/callNode.ts")).callNode),
+        runs(bridge, async () => (await import("./bridge/bridgeProgram.ts")).bridgeProgram),
+        services,
+        tests(worker, async () => (await import("./worker/runWorker.ts")).runWorker)
+      ]
+    },
     runs(thread, async () => (await import("./thread/runThread.ts")).runThread)
   ])
 )
@@ -100,8 +122,17 @@ const presenterOf = (args: Arguments) =>
             (problem) => Console.error(`${event.commandPath.join(" ")}: ${problem} (see --help)`),
             { discard: true }
           )
-        : asItIs(CliOutput.defaultPresenter.present(event))
+        : asItIs(CliOutput.defaultPresenter.present(args.includes("--all") ? event : abridged(event)))
   })
+
+/** Limits the help of `glomers test` to its main flags. Its first example shows how to list the others. */
+const abridged = (event: CliOutput.Presenter.Event): CliOutput.Presenter.Event => {
+  if (event._tag !== "Help" || event.commandPath.at(-1) !== test.name) {
+    return event
+  }
+  const flags = mainFlags.flatMap((name) => event.helpDoc.flags.filter((flag) => flag.name === name))
+  return { ...event, helpDoc: { ...event.helpDoc, flags, globalFlags: [] } }
+}
 
 /** Describes the error, and suggests the name that was probably meant. */
 const problemOf = (

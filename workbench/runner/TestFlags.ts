@@ -207,21 +207,21 @@ const runRows = {
   operations: parsed(
     Script.parse,
     Script.expected,
-    "Operations of the clients with their times, as JSON, instead of random ones",
+    "Client operations and their times as JSON, instead of random operations",
     { print: (operations) => operations && Script.print(operations) }
   ),
   kv: choice(
     Services.staleness,
-    "Which state seq-kv shows: a random recent one, as in Maelstrom, or the stalest that it may"
+    "Reads from seq-kv: a random recent state (maelstrom), or the oldest state that is allowed (stale)"
   ),
   topology: choice(Record.keys(topologies), "Topology whose neighbours are sent to the nodes"),
   keyCount: within(count(100_000), "Number of keys in use at the same time"),
-  maxTxnLength: within(count(1000), "Maximum operations of a transaction"),
-  maxWritesPerKey: within(count(1_000_000_000), "Maximum writes to a key"),
+  maxTxnLength: within(count(1000), "Maximum operations per transaction"),
+  maxWritesPerKey: within(count(1_000_000_000), "Maximum writes per key"),
   loss: probability("Probability that a message between servers is lost", fault("loss")),
   duplicate: probability("Probability that a message between servers arrives twice", fault("duplicate")),
   reorder: probability("Probability that later messages overtake a message between servers", fault("reorder")),
-  jitter: within(range(0, 1_000_000), "Mean length of the stalls of a node's process, in milliseconds", {
+  jitter: within(range(0, 1_000_000), "Stall nodes now and then, for this many milliseconds on average", {
     set: (mean, { jitter }) => ({ ...jitter, mean: Duration.millis(mean) }),
     print: ({ mean }) => millis.print(mean)
   }),
@@ -253,9 +253,9 @@ export const checkFlags = { ...flagsOf(historyRows), strict: Flag.withDefault(st
 export const { abortRate, durability } = flagsOf({
   durability: choice(
     durabilityLevels,
-    "When our nodes acknowledge a write: once it is in their memory, on their disk, or on a second node (default: memory)"
+    "When built-in nodes acknowledge a write: once it is in memory, on disk, or on a second node (default: memory)"
   ),
-  abortRate: probability("Share of writing transactions that our nodes abort, such as 0.01")
+  abortRate: probability("Share of writing transactions that built-in nodes abort, such as 0.01")
 })
 
 /** All flags that determine how a test runs, but for `--abort-rate`. */

@@ -16,11 +16,11 @@ export const parameters = {
 }
 
 export const bridge = Command.make("bridge", parameters).pipe(
-  Command.withDescription("Put a program that speaks Maelstrom's protocol on stdin and stdout on a NATS server"),
+  Command.withDescription("Run a Maelstrom program as a node of a NATS cluster"),
   Command.withExamples([
     {
       command: "glomers bridge 3b --bin ./node --cluster mine --nodes 3",
-      description: "One of three nodes, each on any machine; glomers services has the stores for them"
+      description: "Run one of three nodes; glomers services provides their stores"
     }
   ])
 )

@@ -9,7 +9,7 @@ export const parameters = {
   ),
   type: Argument.String("type").pipe(Argument.withDescription("The type of the request, such as send")),
   request: Argument.String("request").pipe(
-    Argument.withDescription('Its fields as JSON, such as \'{"key":"k","msg":1}\''),
+    Argument.withDescription('The fields of the request as JSON, such as \'{"key":"k","msg":1}\''),
     Argument.withDefault("{}")
   ),
   transport: NatsFlags.server,
@@ -18,7 +18,7 @@ export const parameters = {
 }
 
 export const call = Command.make("call", parameters).pipe(
-  Command.withDescription("Ask a node of a cluster on NATS, and print its reply"),
+  Command.withDescription("Send a request to a node of a NATS cluster, and print the reply"),
   Command.withExamples([
     { command: `glomers call n0 send '{"key":"k","msg":1}' --cluster demo`, description: "Append to a log of 5b" }
   ])

@@ -5,9 +5,9 @@ import { checkFlags, strict } from "../../runner/TestFlags.ts"
 
 export const parameters = {
   run: Argument.String("run").pipe(
-    Argument.withDescription("The folder of a run, of ours or of Maelstrom, or its history.jsonl or history.edn")
+    Argument.withDescription("The folder of a glomers or Maelstrom run, or a history.jsonl or history.edn")
   ),
-  workload: CommonFlags.workload("The workload that the history is of, if the run does not say it").pipe(Flag.optional),
+  workload: CommonFlags.workload("The history's workload, if the run does not name it").pipe(Flag.optional),
   ...checkFlags,
   strict: strict.pipe(Flag.optional),
   ...nodeFlags,
@@ -15,13 +15,13 @@ export const parameters = {
 }
 
 export const check = Command.make("check", parameters).pipe(
-  Command.withDescription("Judge a stored run, of ours or of Maelstrom, as a test would"),
+  Command.withDescription("Check the history of a stored glomers or Maelstrom run"),
   Command.withExamples([
-    { command: "glomers check store/latest", description: "Judge the last run again, as it was judged" },
+    { command: "glomers check store/latest", description: "Check the last run again, with the same flags" },
     {
       command: "glomers check store/latest --consistency-models serializable",
-      description: "Judge it by another standard"
+      description: "Check it against another model"
     },
-    { command: "glomers check maelstrom/store/broadcast/latest", description: "Judge and explain a run of Maelstrom" }
+    { command: "glomers check maelstrom/store/broadcast/latest", description: "Check and explain a Maelstrom run" }
   ])
 )

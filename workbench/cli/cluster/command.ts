@@ -13,18 +13,16 @@ export const parameters = {
   cluster: NatsFlags.cluster,
   nodes: NatsFlags.nodes,
   replicas: NatsFlags.replicas,
-  http: http.pipe(
-    Flag.withDescription("Also answer over HTTP: the first node at this port, the second at the next one, …")
-  ),
+  http: http.pipe(Flag.withDescription("Also serve HTTP, on consecutive ports that start at this one")),
   login: NatsFlags.login
 }
 
 export const up = Command.make("up", parameters).pipe(
-  Command.withDescription("Start all nodes here, and print the commands that move them to other machines"),
+  Command.withDescription("Start all nodes on this machine, and print the commands that move them elsewhere"),
   Command.withExamples([
     {
       command: "glomers cluster up 5b --nodes 3 --transport nats://127.0.0.1:4222",
-      description: "Three nodes, which glomers call can ask"
+      description: "Start three nodes; send them requests with glomers call"
     }
   ])
 )
@@ -44,11 +42,11 @@ export const remove = Command.make(
     yield* Console.log(`${cluster} is removed, with all that was in its stores`)
   })
 ).pipe(
-  Command.withDescription("Delete a stopped cluster from the server: its record, and all data in its stores"),
+  Command.withDescription("Delete a stopped cluster and its stores from the server"),
   Command.withExamples([
-    { command: "glomers cluster remove demo", description: "The next cluster of this name may run something else" }
+    { command: "glomers cluster remove demo", description: "Free the name demo for another challenge" }
   ])
 )
 
 /** Clusters on NATS, without its subcommands. */
-export const cluster = Command.make("cluster").pipe(Command.withDescription("Clusters on NATS"))
+export const cluster = Command.make("cluster").pipe(Command.withDescription("Start or remove a NATS cluster"))

@@ -10,16 +10,16 @@ export const parameters = {
   seed: CommonFlags.seed("Seed of all random choices").pipe(Flag.withDefault(0)),
   ...severalProgramFlags,
   ...testFlags,
-  json: CommonFlags.json("a strategy"),
-  out: CommonFlags.out("An SVG file to draw messages against latency into").pipe(Flag.optional)
+  json: CommonFlags.json("strategy"),
+  out: CommonFlags.out("An SVG file for a chart of messages against latency").pipe(Flag.optional)
 }
 
 export const compare = Command.make("compare", parameters).pipe(
-  Command.withDescription("Run all strategies of a challenge at one setting and rank them by messages and latency"),
+  Command.withDescription("Rank the strategies of a challenge by messages and latency"),
   Command.withExamples([
-    { command: "glomers compare 3", description: "Compare all ways to broadcast at the setting of 3d" },
-    { command: "glomers compare 3d --bin ./node.wasm", description: "See where a program of your own stands" },
-    { command: "glomers compare 3 --out plane.svg", description: "Draw them as well" },
+    { command: "glomers compare 3", description: "Compare all broadcast strategies with the flags of 3d" },
+    { command: "glomers compare 3d --bin ./node.wasm", description: "Add your program to the ranking" },
+    { command: "glomers compare 3 --out plane.svg", description: "Also draw a chart" },
     { command: "glomers compare 3c --nemesis-interval 2", description: "Compare under another load or other faults" }
   ])
 )

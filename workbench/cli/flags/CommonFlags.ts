@@ -8,9 +8,9 @@ export * from "../../runner/Flags.ts"
 /** The values of a command's parameters. */
 export type Input<Parameters extends Command.Command.Config> = Command.Command.Config.Infer<Parameters>
 
-/** `--json`. `subject` is what each line of JSON describes, such as `a run`; absent if there is only one line. */
+/** `--json`. `subject` is what each line of JSON describes, such as `run`; absent if there is only one line. */
 export const json = (subject?: string): Flag.Flag<boolean> =>
-  toggle("json", `Print one line of JSON${subject === undefined ? "" : ` ${subject}`}, and nothing else`)
+  toggle("json", `Print only JSON, as one line${subject === undefined ? "" : ` per ${subject}`}`)
 
 /** A path, which is not empty. */
 export const path = (name: string, expected: string): Flag.Flag<string> =>
@@ -35,7 +35,7 @@ export const otlp: Flag.Flag<Option.Option<string>> = Flag.String("otlp").pipe(
     },
     () => "the address of a collector, such as http://localhost:4318"
   ),
-  Flag.withDescription("Send every message as a span to this collector of OpenTelemetry, such as Jaeger"),
+  Flag.withDescription("Send every message as a span to this OpenTelemetry collector, such as Jaeger"),
   Flag.optional
 )
 
@@ -64,6 +64,6 @@ export const httpOfNode = ({ host, port }: HttpAddress, index: number): string =
 
 export const http = Flag.String("http").pipe(
   Flag.filterMap(parseHttp, () => "a port, such as 8080, or an address and a port, such as 0.0.0.0:8080"),
-  Flag.withDescription("Also answer over HTTP at this port, for example 8080 for this machine only, or 0.0.0.0:8080"),
+  Flag.withDescription("Also serve HTTP on this port: 8080 for this machine only, 0.0.0.0:8080 for others too"),
   Flag.optional
 )

@@ -9,19 +9,18 @@ const bin = CommonFlags.path("bin", "a program")
 
 export const programFlags = {
   bin: bin.pipe(
-    Flag.withDescription("A program to test instead: WebAssembly in simulated time, any other as one process a node"),
+    Flag.withDescription(
+      "Your program (default: a built-in node). WebAssembly runs in simulated time, anything else as one process per node"
+    ),
     Flag.optional
   ),
-  simulated: CommonFlags.toggle(
-    "simulated",
-    "Run a --bin in JavaScript or TypeScript in simulated time, as WebAssembly always is"
-  )
+  simulated: CommonFlags.toggle("simulated", "Run a JavaScript, TypeScript or Ruby program in simulated time")
 }
 
 /** The flags for a command that accepts several programs. */
 export const severalProgramFlags = {
   ...programFlags,
-  bin: bin.pipe(Flag.withDescription("A program to compare as well; may be repeated"), Flag.atLeast(0))
+  bin: bin.pipe(Flag.withDescription("Your program, to add to the comparison; may be repeated"), Flag.atLeast(0))
 }
 
 export type ProgramFlags = Command.Command.Config.Infer<typeof programFlags>

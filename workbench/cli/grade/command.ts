@@ -10,12 +10,12 @@ export const parameters = {
     Argument.withDescription("The programs, such as submissions/*/node.wasm")
   ),
   simulated: programFlags.simulated,
-  seeds: CommonFlags.seeds("The seeds of the tests, the same for all programs (default: 0..9)").pipe(
+  seeds: CommonFlags.seeds("The seeds with which every program is tested (default: 0..9)").pipe(
     Flag.withDefault({ first: 0, last: 9 })
   ),
   ...testFlags,
   out: CommonFlags.out("The folder for the reports of failed tests").pipe(Flag.withDefault("grades")),
-  json: CommonFlags.json("a program")
+  json: CommonFlags.json("program")
 }
 
 export const grade = Command.make("grade", parameters).pipe(

@@ -6,18 +6,18 @@ export const parameters = {
   challenge: Argument.ChoiceWithValue(
     "challenge",
     challenges.map((challenge) => [challenge.id, challenge] as const)
-  ).pipe(Argument.withDescription("The challenge that the node is to solve, such as 3b")),
+  ).pipe(Argument.withDescription("The challenge to solve, such as 3b")),
   folder: Argument.String("folder").pipe(
-    Argument.withDescription("The folder to write it to, which is created if needed (default: the current one)"),
+    Argument.withDescription("The node's folder, created if needed (default: the current one)"),
     Argument.withDefault(".")
   ),
   lang: Flag.Literals("lang", languageNames).pipe(Flag.withDescription("The language of the node"))
 }
 
 export const init = Command.make("init", parameters).pipe(
-  Command.withDescription("Write a node to begin with, in a language of your own"),
+  Command.withDescription("Create a node from a template, in the language of your choice"),
   Command.withExamples([
-    { command: "glomers init 3b --lang python", description: "Write it here" },
-    { command: "glomers init 5a my-log --lang go", description: "Write it into a folder of its own" }
+    { command: "glomers init 3b --lang python", description: "Create it in the current folder" },
+    { command: "glomers init 5a my-log --lang go", description: "Create it in the folder my-log" }
   ])
 )

@@ -6,7 +6,7 @@ import { challenges } from "../../../src/challenges/registry.ts"
 import * as Text from "../../runner/Text.ts"
 
 export const list = Command.make("list", {}, () => Console.log([...challenges.map(block), legend].join("\n"))).pipe(
-  Command.withDescription("List the challenges, their strategies and how they are run officially")
+  Command.withDescription("List the challenges, their strategies and their official flags")
 )
 
 const legend =

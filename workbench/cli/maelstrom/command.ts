@@ -11,19 +11,17 @@ export const parameters = {
     Argument.variadic(),
     Argument.withDescription("Flags of Maelstrom, which override the official ones")
   ),
-  strategy: CommonFlags.strategy("How our nodes solve it"),
-  out: CommonFlags.out("The folder to run Maelstrom in, where it makes its store").pipe(Flag.withDefault(".")),
-  json: CommonFlags.json("a run"),
-  verbose: CommonFlags.toggle("verbose", "Print what Maelstrom prints, on stderr")
+  strategy: CommonFlags.strategy("Built-in solution to run"),
+  out: CommonFlags.out("The folder in which Maelstrom runs and creates its store").pipe(Flag.withDefault(".")),
+  json: CommonFlags.json("run"),
+  verbose: CommonFlags.toggle("verbose", "Print Maelstrom's output on stderr")
 }
 
 export const maelstrom = Command.make("maelstrom", parameters).pipe(
-  Command.withDescription(
-    "Run challenges under the real Maelstrom, which is `maelstrom` on the PATH or what $MAELSTROM names"
-  ),
+  Command.withDescription("Run the built-in nodes under the real Maelstrom, from the PATH or $MAELSTROM"),
   Command.withExamples([
     { command: "glomers maelstrom all", description: "Run every challenge with its official flags" },
-    { command: "glomers maelstrom 3d --strategy tree --verbose", description: "Follow all that Maelstrom prints" },
-    { command: "glomers maelstrom 4 --time-limit 60 --log-stderr", description: "Give Maelstrom flags of its own" }
+    { command: "glomers maelstrom 3d --strategy tree --verbose", description: "Show Maelstrom's output" },
+    { command: "glomers maelstrom 4 --time-limit 60 --log-stderr", description: "Pass flags on to Maelstrom" }
   ])
 )

@@ -19,11 +19,11 @@ export const parameters = {
     "challenge",
     challenges.map((challenge) => [challenge.id, challenge] as const)
   ).pipe(Argument.withDescription("The challenge that this node solves")),
-  strategy: CommonFlags.strategy("How it solves it"),
+  strategy: CommonFlags.strategy("Built-in solution to run"),
   abortRate,
   durability,
   dataDir: Flag.String("data-dir").pipe(
-    Flag.withDescription("Folder for the data of nodes, each in a folder of its own; created if it does not exist"),
+    Flag.withDescription("Folder for stored data, with a subfolder per node; created if needed"),
     Flag.optional
   ),
   transport: NatsFlags.transport,
@@ -86,7 +86,7 @@ export const node = Command.make(
     return yield* Effect.provide(runMember(layer, chosen, transport.value, input), settings)
   })
 ).pipe(
-  Command.withDescription("Run one node on stdin and stdout, as Maelstrom starts it, or of a cluster on NATS"),
+  Command.withDescription("Run one built-in node, on stdin and stdout or in a NATS cluster"),
   Command.withExamples([
     {
       command: "maelstrom test -w echo --bin dist/glomers.mjs --node-count 1 --time-limit 10 -- node 1",
@@ -94,11 +94,11 @@ export const node = Command.make(
     },
     {
       command: "glomers node 5b --transport nats://host:4222 --cluster demo --nodes 3 --node n0",
-      description: "Run a node of a cluster that is on any machines"
+      description: "Run one node of a cluster that spans several machines"
     },
     {
       command: "glomers node 5b --transport nats://host:4222 --cluster demo --http 8080",
-      description: "Answer over HTTP as well, with a page at http://127.0.0.1:8080"
+      description: "Also serve HTTP, with a page at http://127.0.0.1:8080"
     }
   ])
 )

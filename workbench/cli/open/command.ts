@@ -2,12 +2,12 @@ import { Argument, Command } from "effect/cli"
 
 export const parameters = {
   run: Argument.String("run").pipe(
-    Argument.withDescription("The folder of a stored run; the last run if left out"),
+    Argument.withDescription("The folder of a stored run (default: the last run)"),
     Argument.withDefault("store/latest")
   )
 }
 
 export const open = Command.make("open", parameters).pipe(
-  Command.withDescription("Show a stored run in a browser: what went wrong, every message, and figures over time"),
+  Command.withDescription("Show a stored run's failures, messages and charts in a browser"),
   Command.withExamples([{ command: "glomers open", description: "Look at the last run" }])
 )

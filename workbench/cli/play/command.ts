@@ -10,7 +10,7 @@ export const parameters = {
   ),
   workload: CommonFlags.workload("The workload, which determines the requests that you can type"),
   bin: Flag.String("bin").pipe(
-    Flag.withDescription("The program: WebAssembly in simulated time, any other as one process a node")
+    Flag.withDescription("Your program. WebAssembly runs in simulated time, anything else as one process per node")
   ),
   simulated: programFlags.simulated,
   nodeCount: testFlags.nodeCount,
@@ -19,14 +19,12 @@ export const parameters = {
 }
 
 export const play = Command.make("play", parameters).pipe(
-  Command.withDescription(
-    "Start nodes that run a program, send them requests, and partition, crash and pause them by hand"
-  ),
+  Command.withDescription("Send requests to your nodes, and partition, crash and pause them by hand"),
   Command.withExamples([
-    { command: "glomers play -w broadcast --bin ./node", description: "Three nodes; help shows what to type" },
+    { command: "glomers play -w broadcast --bin ./node", description: "Start three nodes; type help for the commands" },
     {
       command: 'echo "n0 broadcast 7; wait 1; n1 read" | glomers play -w broadcast --bin ./node',
-      description: "The same without a keyboard"
+      description: "Read the commands from a pipe"
     }
   ])
 )

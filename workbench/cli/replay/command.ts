@@ -11,11 +11,9 @@ export const parameters = {
 }
 
 export const replay = Command.make("replay", parameters).pipe(
-  Command.withDescription(
-    "Run a stored run again, with the nodes, the options and the seed that its results.json names"
-  ),
+  Command.withDescription("Repeat a stored run with the same nodes, options and seed"),
   Command.withExamples([
-    { command: "glomers replay store/latest", description: "Run the last run again" },
-    { command: "glomers replay results.json --json", description: "Run a result that you were sent" }
+    { command: "glomers replay store/latest", description: "Repeat the last run" },
+    { command: "glomers replay results.json --json", description: "Repeat a run from its results.json alone" }
   ])
 )

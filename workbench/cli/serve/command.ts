@@ -2,7 +2,7 @@ import { Argument, Command, Flag } from "effect/cli"
 
 export const parameters = {
   store: Argument.String("store").pipe(
-    Argument.withDescription("The folder of stored runs, of ours or of Maelstrom"),
+    Argument.withDescription("The folder of stored glomers or Maelstrom runs"),
     Argument.withDefault("store")
   ),
   port: Flag.Int("port").pipe(
@@ -15,14 +15,14 @@ export const parameters = {
   ),
   host: Flag.String("host").pipe(
     Flag.withDescription(
-      "Address to listen on; with 0.0.0.0, everyone who can reach this machine can see runs and start tests"
+      "Address to listen on; with 0.0.0.0, anyone who can reach this machine can view runs and start tests"
     ),
     Flag.withDefault("127.0.0.1")
   )
 }
 
 export const serve = Command.make("serve", parameters).pipe(
-  Command.withDescription("Show all stored runs in a browser: list, report, compare, download and run again"),
+  Command.withDescription("Browse, compare, download and repeat stored runs in a browser"),
   Command.withExamples([
     { command: "glomers serve", description: "Serve the runs in store at http://127.0.0.1:8080" },
     { command: "glomers serve maelstrom/store --port 9000", description: "Serve Maelstrom's runs" }

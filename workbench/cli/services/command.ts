@@ -15,11 +15,11 @@ export const services = Command.make(
     return yield* NatsFlags.connected(transport, login)(serve(cluster))
   })
 ).pipe(
-  Command.withDescription("Serve Maelstrom's key-value stores to a cluster on NATS"),
+  Command.withDescription("Serve Maelstrom's key-value stores to a NATS cluster"),
   Command.withExamples([
     {
       command: "glomers services --transport nats://127.0.0.1:4222 --cluster demo",
-      description: "For nodes in any language that glomers bridge connects"
+      description: "Serve the stores for nodes that glomers bridge runs"
     }
   ])
 )

@@ -13,11 +13,12 @@ export const parameters = {
 }
 
 export const shrink = Command.make("shrink", parameters).pipe(
-  Command.withDescription(
-    "Search for the smallest run that fails in the same way as a stored run, or as the first failing run of a test"
-  ),
+  Command.withDescription("Find the smallest run that fails in the same way"),
   Command.withExamples([
     { command: "glomers shrink store/latest", description: "Shrink the last run" },
-    { command: "glomers shrink 3b --strategy flood --loss 0.1 --seeds 1..100", description: "Find one, and shrink it" }
+    {
+      command: "glomers shrink 3b --strategy flood --loss 0.1 --seeds 1..100",
+      description: "Find a failing seed, and shrink its run"
+    }
   ])
 )

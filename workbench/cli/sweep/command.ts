@@ -13,18 +13,18 @@ export const parameters = {
   ),
   login: NatsFlags.login,
   cores: CommonFlags.cores,
-  resume: CommonFlags.toggle("resume", "Continue the interrupted sweep with the same command line"),
-  json: CommonFlags.json("a challenge")
+  resume: CommonFlags.toggle("resume", "Continue an interrupted sweep; needs the same command line and build"),
+  json: CommonFlags.json("challenge")
 }
 
 export const sweep = Command.make("sweep", parameters).pipe(
-  Command.withDescription("Run a test with up to millions of seeds, here or on many machines, and count the results"),
+  Command.withDescription("Run a test with up to millions of seeds, on one machine or many"),
   Command.withExamples([
-    { command: "glomers sweep 3c --seeds 1..10000", description: "On all cores of this machine" },
+    { command: "glomers sweep 3c --seeds 1..10000", description: "Use all cores of this machine" },
     {
       command: "glomers sweep 3c --seeds 1..1000000 --transport nats://10.0.0.1:4222",
-      description: "On all machines where glomers worker runs"
+      description: "Use all machines that run glomers worker"
     },
-    { command: "glomers sweep 3c --seeds 1..10000 --resume", description: "Go on after an interruption" }
+    { command: "glomers sweep 3c --seeds 1..10000 --resume", description: "Continue after an interruption" }
   ])
 )

@@ -14,13 +14,13 @@ export const parameters = {
     )
   ),
   workload: CommonFlags.workload("The workload (default: that of the challenge)").pipe(Flag.optional),
-  strategy: CommonFlags.strategy("Strategy of our own nodes"),
+  strategy: CommonFlags.strategy("Built-in solution to test"),
   ...programFlags,
   seed: CommonFlags.seed("Seed of all random choices (default: 0)").pipe(Flag.optional),
   seeds: CommonFlags.seeds("Run all seeds of a range, such as 1..100, on all cores").pipe(Flag.optional),
   search: Flag.Literals("search", ["random", "pct", "guided"]).pipe(
     Flag.withDescription(
-      "How to search for failing runs: random draws latencies, pct the order of messages (default for --seeds), guided repeats faults that reached new states with small changes"
+      "What each seed varies: latencies (random), the order of messages (pct, default with --seeds), or faults, guided by coverage (guided)"
     ),
     Flag.optional
   ),
@@ -29,16 +29,14 @@ export const parameters = {
   ...testFlags,
   abortRate,
   out: CommonFlags.out("The folder for the results").pipe(Flag.withDefault("store")),
-  json: CommonFlags.json("a run"),
+  json: CommonFlags.json("run"),
   otlp: CommonFlags.otlp,
   shrink: Flag.Boolean("shrink").pipe(
-    Flag.withDescription(
-      "Search for the smallest run that fails in the same way as an invalid one; --no-shrink turns this off"
-    ),
+    Flag.withDescription("Shrink an invalid run to the fewest steps; --no-shrink turns this off"),
     Flag.withDefault(true)
   ),
-  watch: CommonFlags.toggle("watch", "Test the program of --bin again each time it changes"),
-  logStderr: CommonFlags.toggle("log-stderr", "Print what nodes logged"),
+  watch: CommonFlags.toggle("watch", "Repeat the test whenever the program of --bin changes"),
+  logStderr: CommonFlags.toggle("log-stderr", "Print the logs of nodes"),
   logNetSend: CommonFlags.toggle("log-net-send", "Print messages as they were sent"),
   logNetRecv: CommonFlags.toggle("log-net-recv", "Print messages as they were received"),
   transport: NatsFlags.transport.pipe(
@@ -49,14 +47,23 @@ export const parameters = {
   ...ignoredFlags
 }
 
+/** The flags that `--help` shows without `--all`. */
+export const mainFlags = "bin simulated strategy strict seed seeds nemesis node-count rate time-limit".split(" ")
+
 export const test = Command.make("test", parameters).pipe(
-  Command.withDescription("Run challenges with their official flags and judge them; any flag of Maelstrom overrides"),
+  Command.withDescription(
+    "Test your node (--bin) or a built-in one on a challenge. Maelstrom's flags override the official ones"
+  ),
   Command.withExamples([
+    { command: "glomers test --help --all", description: "List all other flags; docs/commands.md groups them" },
     { command: "glomers test all", description: "Run every challenge" },
     { command: "glomers test everything", description: "Also run Maelstrom's other workloads" },
     { command: "glomers test 3d --strategy tree --seeds 1..100", description: "Search for a seed that fails" },
-    { command: "glomers test 3b --nemesis partition,loss --nemesis-interval 3", description: "Make it harder" },
-    { command: "glomers test 5b --bin ./kafka -- --verbose", description: "Test a program of your own" },
+    { command: "glomers test 3b --nemesis partition,loss --nemesis-interval 3", description: "Add faults" },
+    {
+      command: "glomers test 5b --bin ./kafka -- --verbose",
+      description: "Test your program, and pass it an argument"
+    },
     { command: "glomers test -w echo --bin ./echo", description: "Test a workload without a challenge" },
     {
       command: "glomers test 5b --transport nats://127.0.0.1:4222 --cluster demo",

@@ -7,6 +7,6 @@ export const parameters = { transport: NatsFlags.server, login: NatsFlags.login,
 export const worker = Command.make("worker", parameters).pipe(
   Command.withDescription("Run the seeds of sweeps from a NATS server until stopped"),
   Command.withExamples([
-    { command: "glomers worker --transport nats://10.0.0.1:4222", description: "On all cores of this machine" }
+    { command: "glomers worker --transport nats://10.0.0.1:4222", description: "Use all cores of this machine" }
   ])
 )

@@ -16,7 +16,7 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
     { args: ["init", "3b"], names: "--lang. The language of the node (choices: ts, js, python, " },
     {
       args: ["init", "--lang", "go"],
-      names: "challenge. The challenge that the node is to solve, such as 3b"
+      names: "challenge. The challenge to solve, such as 3b"
     },
     { args: ["node", "1", "--wat"], names: "--wat" },
     { args: ["node", "4", "--abort-rate", "0.2"], names: "--abort-rate" },

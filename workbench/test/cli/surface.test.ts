@@ -33,8 +33,9 @@ const flagsIn = (help: string, isProgram: boolean): ReadonlyArray<string> =>
 const linesOf = Effect.fnUntraced(function* (
   ...command: ReadonlyArray<string>
 ): Effect.fn.Return<ReadonlyArray<string>> {
-  const { stdout: help } = yield* invoke([...command, "--help"])
-  const subcommands = Array.from(section(help, "SUBCOMMANDS").matchAll(/^ {2}([\w-]+)/gm), ([, name]) => name!)
+  const { stdout: help } = yield* invoke([...command, "--help", "--all"])
+  const groups = Array.from(help.matchAll(/^(SUBCOMMANDS|\w.*:)$/gm), ([heading]) => section(help, heading))
+  const subcommands = Array.from(groups.join("").matchAll(/^ {2}([\w-]+)/gm), ([, name]) => name!)
   const below = yield* Effect.forEach(subcommands, (name) => linesOf(...command, name))
   return [["glomers", ...command].join(" "), ...flagsIn(help, command.length === 0), ...below.flat()]
 })
@@ -74,6 +75,26 @@ describe("the surface of the command line", () => {
       const added = now.filter((each) => !before.includes(each))
       assert.deepStrictEqual(removed, [], "released commands, flags and choices keep working: offer these again")
       assert.deepStrictEqual(added, [], "users will rely on these: add them to surface.txt")
+    })
+  )
+
+  it.live("groups all commands in its help", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* invoke(["--help"])
+      assert.deepStrictEqual(stdout.match(/^(SUBCOMMANDS|\w.*:)$/gm), [
+        "Start:",
+        "Test:",
+        "Inspect a run:",
+        "Clusters:"
+      ])
+    })
+  )
+
+  it.live("shows ten flags in the help of test, and how to list the others", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* invoke(["test", "--help"])
+      assert.lengthOf(stdout.match(/^ {2}--/gm) ?? [], 10)
+      assert.include(stdout, "glomers test --help --all")
     })
   )
 
