@@ -222,13 +222,14 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
     })
     return undo === undefined ? { start } : { start, stop: faults.release(name, undo) }
   }
+  let diskCrashes = 0
   /**
-   * Three of four crashes of nodes that use their disk strike while one of them syncs, as those between a write and its
-   * sync would hardly ever occur by chance.
+   * Every second crash of nodes that use their disk strikes during a sync, which would hardly ever occur by chance. The
+   * others strike at any moment, and so find nodes that sync too seldom. Even a short run has both kinds.
    */
   const midSync = (struck: ReadonlyArray<NodeId>) => {
     const disk = nodes.find(({ disk, id }) => struck.includes(id) && disk?.isUsed())?.disk
-    return disk?.duringSync === undefined || Draw.chance(random, 0.25)
+    return disk?.duringSync === undefined || ++diskCrashes % 2 === 0
       ? Effect.void
       : Effect.callback<void>((resume) => disk.duringSync!(() => resume(Effect.void))).pipe(
           Effect.timeoutOption(longestWait)

@@ -37,6 +37,8 @@ export interface NetworkOptions {
   readonly latencyDistribution: Fate.Distribution
   /** Chooses the order in which messages between servers are delivered. They then have no latencies. */
   readonly order?: Pick<DeliveryOrder, "carry"> | undefined
+  /** Draws how long a message between servers takes if the mean latency is 0. Only for the model `maelstrom`. */
+  readonly transitNanos?: (() => number) | undefined
 }
 
 /**
@@ -101,7 +103,7 @@ export const reliable: Fate.Faults = { loss: 0, duplicate: 0, reorder: 0 }
 export const make = (
   timeline: Timeline,
   random: Random.Random,
-  { latency, latencyDistribution, model = "maelstrom", order }: NetworkOptions
+  { latency, latencyDistribution, model = "maelstrom", order, transitNanos }: NetworkOptions
 ): Network => {
   const receivers = new Map<NodeId, (message: Message) => void>()
   const inboxes = new Map<NodeId, ReturnType<typeof makeInbox>>()
@@ -128,7 +130,8 @@ export const make = (
     maelstrom: (message, delayNanos) => {
       const { dest, src } = message
       const inbox = getOrInsert(inboxes, dest, () => makeInbox(timeline, (src) => isCut(src, dest)))
-      inbox(src, delayNanos, () => deliver(message))
+      const isInTransit = transitNanos !== undefined && network.latencyMillis === 0 && !isClient(src) && !isClient(dest)
+      inbox(src, delayNanos, isInTransit ? transitNanos() : 0, () => deliver(message))
     },
     tcp: (message, delayNanos) => {
       const { dest, src } = message
@@ -212,6 +215,8 @@ const makeStream = (timeline: Timeline, isCut: () => boolean) => {
  * 2. Drop it if its source is cut off at that moment, however late it is due.
  * 3. Otherwise wait until it is due, and deliver it. A message sent in the meantime never overtakes it, even if it is
  *    due earlier.
+ *
+ * The transit time of a message delays its delivery, and leaves its place in the queue unchanged.
  */
 const makeInbox = (timeline: Timeline, isCutOff: (src: NodeId) => boolean) => {
   const queue = EventQueue.make()
@@ -224,14 +229,14 @@ const makeInbox = (timeline: Timeline, isCutOff: (src: NodeId) => boolean) => {
       timeline.after(0, take)
     }
   }
-  return (src: NodeId, delayNanos: number, receive: () => void): void => {
+  return (src: NodeId, delayNanos: number, transitNanos: number, receive: () => void): void => {
     const dueNanos = timeline.nowNanos() + delayNanos
     const arrive = () => {
       receive()
       done()
     }
     queue.add(dueNanos, () => {
-      const leftNanos = dueNanos - timeline.nowNanos()
+      const leftNanos = dueNanos + transitNanos - timeline.nowNanos()
       if (isCutOff(src)) {
         done()
       } else if (leftNanos > 0) {

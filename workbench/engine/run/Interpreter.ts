@@ -4,7 +4,7 @@
  *
  * After `jepsen.generator` and `jepsen.generator.interpreter`.
  */
-import { Cause, Duration, Effect, FiberSet, Latch, Option, type Random } from "effect"
+import { Array as Arrays, Cause, Duration, Effect, FiberSet, Latch, Option, Order, type Random } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Recorder } from "../history/Recorder.ts"
 import * as Seeds from "../simulation/Seeds.ts"
@@ -26,22 +26,22 @@ export interface Options {
   readonly connect: (node: NodeId) => Connection
   readonly recorder: Recorder
   readonly random: Random.Random
+  /** From 0 to 1. The node with the highest rank is asked last in the final phase. */
+  readonly finalRank: (node: NodeId) => number
 }
 
 /** Creates one client for each of `options.concurrency` threads. */
-export const make = ({ connect, options, random, recorder, workload }: Options) => {
+export const make = ({ connect, finalRank, options, random, recorder, workload }: Options) => {
   const threads = Array.from({ length: options.concurrency }, (_, index) => ({
     index,
+    node: options.nodeIds[index % options.nodeIds.length]!,
     process: index,
     client: undefined as WorkloadClient | undefined,
     isBusy: false
   }))
   type Thread = (typeof threads)[number]
 
-  const open = (thread: Thread): WorkloadClient => {
-    const node = options.nodeIds[thread.index % options.nodeIds.length]!
-    return (thread.client ??= workload.client(connect(node), options))
-  }
+  const open = (thread: Thread): WorkloadClient => (thread.client ??= workload.client(connect(thread.node), options))
 
   /** Records the invocation, and returns the rest of the operation. */
   const begin = (thread: Thread, invocation: Invocation, generator: Generator): Effect.Effect<void> => {
@@ -74,9 +74,16 @@ export const make = ({ connect, options, random, recorder, workload }: Options) 
 
   let turn = 0
 
-  /** The client whose turn it is, or else the next free one. */
-  const nextFree = (): Thread | undefined =>
-    threads.find(({ index, isBusy }) => index >= turn && !isBusy) ?? threads.find(({ isBusy }) => !isBusy)
+  /** The client whose turn it is, or else the next free one, among the clients that the generator chooses. */
+  const nextFree = ({ chooseClients }: Generator): Thread | undefined => {
+    const free = chooseClients && threads.filter(({ isBusy }) => !isBusy).map(({ index }) => index)
+    const chosen = free?.length ? chooseClients!(free).map((index) => threads[index]!) : threads
+    return chosen.find(({ index, isBusy }) => index >= turn && !isBusy) ?? chosen.find(({ isBusy }) => !isBusy)
+  }
+
+  /** Final operations begin in rounds of one client for each node. Only the first round may be incomplete. */
+  const finalPlace = ({ index, node }: Thread): number =>
+    finalRank(node) - Math.floor((threads.length - 1 - index) / options.nodeIds.length)
 
   return {
     /**
@@ -93,12 +100,12 @@ export const make = ({ connect, options, random, recorder, workload }: Options) 
 
       for (;;) {
         yield* sleepUntil(nextNanos)
-        let thread = nextFree()
+        let thread = nextFree(generator)
         while (thread === undefined) {
           yield* freed.close
           yield* freed.await
           nextNanos = yield* nowNanos
-          thread = nextFree()
+          thread = nextFree(generator)
         }
         if ((yield* nowNanos) >= endNanos) {
           break
@@ -155,11 +162,11 @@ export const make = ({ connect, options, random, recorder, workload }: Options) 
 
     /**
      * Runs one generator for each client. An operation begins as soon as the previous one has ended, until `atMost` is
-     * over.
+     * over. The nodes are asked in random order, as in Jepsen. That matters, since the last read of a set decides.
      */
     runFinal: (generator: (thread: number) => Generator, atMost: Duration.Duration): Effect.Effect<void> =>
       Effect.forEach(
-        threads,
+        Arrays.sortWith(threads, finalPlace, Order.Number),
         Effect.fnUntraced(function* (thread) {
           const own = generator(thread.index)
           const endNanos = (yield* nowNanos) + toNanos(atMost)

@@ -10,6 +10,7 @@ import * as Watch from "../nodes/guest/Watch.ts"
 import type { Behaviour } from "../nodes/InProcess.ts"
 import { NodeFailed } from "../nodes/NodeHost.ts"
 import * as DeliveryOrder from "../search/DeliveryOrder.ts"
+import * as Draw from "../simulation/Draw.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import type { Timeline } from "../simulation/Timeline.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
@@ -42,10 +43,11 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
 ) {
   const isOrdered = (chosen ?? options.changePoints ?? options.schedule) !== undefined
   let timeline: Timeline | undefined
+  const nowNanos = () => timeline?.nowNanos() ?? 0
   const random: Seeds.Sources =
     future === undefined
       ? (name) => Seeds.random(options.seed, name)
-      : Seeds.sourcesOf(options.seed, future, () => timeline?.nowNanos() ?? 0, isOrdered)
+      : Seeds.sourcesOf(options.seed, future, nowNanos, isOrdered)
   const order = chosen ?? orderOf(options, random)
   const clock = (): Watch.Now => ({ journal: network.journal, timeNanos: time.nowNanos() })
   const watched =
@@ -58,7 +60,8 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
     random,
     model: options.network,
     latency: options.latency,
-    latencyDistribution: options.latencyDist
+    latencyDistribution: options.latencyDist,
+    transitNanos: typeof behaviour === "function" ? transitOf(random("transit"), nowNanos) : undefined
   })
   timeline = time
   const test = TestProgram.make({ timeline: time, network, host, workload, options, order, random })
@@ -85,6 +88,23 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
 
 /** Processes do not start at the same instant either. If nodes did, their periodic messages would cross. */
 const startupMillis = 40
+
+/**
+ * A message between processes takes 0.2 to 0.7 ms under Maelstrom even with `--latency 0`, as measured on its recorded
+ * runs. Programs get the same delays. Otherwise no two of their requests would overlap, and races would stay hidden.
+ *
+ * After 100 messages without a quiet moment they take no time, so {@link floodGuard} still finds an endless exchange.
+ */
+const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number) => {
+  let busyUntilNanos = 0
+  let count = 0
+  return () => {
+    count = nowNanos() > busyUntilNanos ? 1 : count + 1
+    const nanos = count > 100 ? 0 : Seeds.delay(random, (next) => 200_000 + Draw.integerBelow(next, 500_000), 1)
+    busyUntilNanos = Math.max(busyUntilNanos, nowNanos() + nanos)
+    return nanos
+  }
+}
 
 /** Nodes that sent messages without end before the test began. */
 const notReady = (journal: Journal, messages: number): NodeFailed => {

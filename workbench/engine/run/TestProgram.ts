@@ -133,7 +133,10 @@ export const make = ({
       options: settings,
       connect: (node) => connect(node, workload.replyTimeout?.(options.latency)),
       recorder,
-      random: random("clients")
+      random: random("clients"),
+      // Depends only on the seed and the node's name, so smaller runs and other futures keep the order. With this name,
+      // seed 0 asks n0 to n4 in ascending order, as the examples in the docs show.
+      finalRank: (node) => Seeds.random(options.seed, `last operation/${node}`).nextDoubleUnsafe()
     })
     const main = workload.generator(settings, random("generator"))
     const restartNode = (id: NodeId) => {

@@ -102,6 +102,9 @@ export interface LinKvGenerator extends Generator<LinKvInvocation> {
  * Clients form groups of two for each node, and each group has a key of its own, from 0 on. The first half of a group
  * reads; the others write, or compare and set twice as often. Values are 0 to 4.
  *
+ * For each operation the readers or the writers of one group are drawn, as in Jepsen. If all clients took turns, a read
+ * would hardly ever follow a write at another node closely.
+ *
  * An operation of unknown outcome may take place at any later time, and each one makes its key harder to check. So a
  * group moves on to a new key after some of them.
  */
@@ -110,20 +113,26 @@ const makeGenerator = ({ concurrency, nodeIds }: WorkloadOptions, random: Random
   const groups = Array.from({ length: Math.ceil(concurrency / size) }, (_, key) => ({ key, unknown: 0 }))
   let nextKey = groups.length
   const value = () => Draw.integerBelow(random, 5)
+  const groupOf = (thread: number) => groups[Math.floor(thread / size)]!
+  const membersOf = (thread: number) => Math.min(size, concurrency - (thread - (thread % size)))
+  const isReader = (thread: number) => thread % size < membersOf(thread) / 2
 
   return {
     keys: () => groups.map(({ key }) => key),
 
+    chooseClients: (free) => {
+      const drawn = Draw.pick(random, free)
+      return free.filter((thread) => groupOf(thread) === groupOf(drawn) && isReader(thread) === isReader(drawn))
+    },
+
     next: (thread) => {
-      const group = groups[Math.floor(thread / size)]!
+      const group = groupOf(thread)
       if (group.unknown > Math.max(0, maxProcesses - size)) {
         group.key = nextKey++
         group.unknown = 0
       }
       const { key } = group
-      const members = Math.min(size, concurrency - (thread - (thread % size)))
-      const reads = members === 1 ? Draw.chance(random, 0.5) : thread % size < members / 2
-      if (reads) {
+      if (membersOf(thread) === 1 ? Draw.chance(random, 0.5) : isReader(thread)) {
         return { f: "read", value: [key, null] }
       }
       return Draw.pick(random, ["write", "cas", "cas"]) === "write"
@@ -132,7 +141,7 @@ const makeGenerator = ({ concurrency, nodeIds }: WorkloadOptions, random: Random
     },
 
     observe: ({ process, type, value }) => {
-      const group = groups[Math.floor((Number(process) % concurrency) / size)]!
+      const group = groupOf(Number(process) % concurrency)
       const [key] = value as LinKvInvocation["value"]
       if (type === "invoke") {
         group.key = key

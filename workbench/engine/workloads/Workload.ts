@@ -52,6 +52,8 @@ export interface Generator<out Op extends Invocation = Invocation> {
    * nothing else sets the pace. Default: no pause.
    */
   readonly pause?: () => Duration.Duration
+  /** Chooses which of the free clients may begin the next operation of the main phase. Default: all of them. */
+  readonly chooseClients?: (free: ReadonlyArray<number>) => ReadonlyArray<number>
 }
 
 /** The settings that a workload may depend on. */

@@ -54,7 +54,8 @@ const record = Effect.fnUntraced(function* (
     call: <R extends AnyRpc>(rpc: R, request: Request<R>) =>
       Effect.provideService(client.call(rpc, node, request), Policy.RpcTimeout, Duration.millis(300))
   })
-  const interpreter = Interpreter.make({ workload, options, connect, recorder, random: Seeds.random("0", "clients") })
+  const random = Seeds.random("0", "clients")
+  const interpreter = Interpreter.make({ workload, options, connect, recorder, random, finalRank: () => 0 })
   const main = yield* Effect.forkScoped(
     interpreter.runMain(workload.generator(options, Seeds.random("0", "generator")), Duration.infinity)
   )

@@ -135,7 +135,7 @@ describe("the reason for an anomaly", () => {
       })
       assert.match(
         message,
-        /n1 has answered nothing since 0\.000 s, with no fault in force\. The first of \d+ requests/
+        /n3 has answered nothing since 0\.001 s, with no fault in force\. The first of \d+ requests/
       )
     })
   )

@@ -111,15 +111,15 @@ describe("the messages that explain an anomaly", () => {
         yield* tell(storedCounter.broken[0]!.layer, "g-counter", storedCounter.broken[0]!.finds, storedCounter.options),
         [
           // What the store answered was out of date.
-          'n0 → seq-kv write {"key":"n0","value":43}',
+          'n0 → seq-kv write {"key":"n0","value":55}',
           "c4 → n1 read {}",
           'n1 → seq-kv read {"key":"n0"}',
-          'seq-kv → n1 read_ok {"value":41}',
+          'seq-kv → n1 read_ok {"value":53}',
           'n1 → seq-kv read {"key":"n1"}',
-          'seq-kv → n1 read_ok {"value":28}',
-          'n1 → seq-kv read {"key":"n2"}',
           'seq-kv → n1 read_ok {"value":32}',
-          'n1 → c4 read_ok {"value":101}'
+          'n1 → seq-kv read {"key":"n2"}',
+          'seq-kv → n1 read_ok {"value":36}',
+          'n1 → c4 read_ok {"value":121}'
         ]
       )
     })

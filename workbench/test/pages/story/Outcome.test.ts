@@ -287,7 +287,8 @@ node.run()`
         "node.mjs": program.replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"'),
         "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs")
       }
-      const flags = { "time-limit": "5", nemesis: "clock" }
+      // With four clients, most writes go to n2, which passes them on.
+      const flags = { "time-limit": "5", nemesis: "clock", concurrency: "4" }
       const { headline, story } = (yield* NodeRun.run({ challenge: "lin-kv", flags }, { files })).outcome
       assert.strictEqual(headline[0]!.text, "One answer fits nowhere.")
       const steps = story!.steps.map(({ text }) => text.replaceAll(/\bn\d/g, "n").replaceAll(/\d/g, "0"))

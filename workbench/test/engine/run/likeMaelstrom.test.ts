@@ -1,0 +1,63 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import * as JudgedTest from "../../../engine/run/JudgedTest.ts"
+
+const test = (name: string, settings: JudgedTest.Settings) =>
+  JudgedTest.run({ program: `${import.meta.dirname}/../../fixtures/differences/${name}.mjs` }, settings)
+
+/** The seeds from 1 to `count` with which a program is not valid. */
+const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings) =>
+  Effect.filter(
+    Array.from({ length: count }, (_, index) => String(index + 1)),
+    (seed) => Effect.map(test(name, { ...settings, seed }), ({ result }) => result.valid !== true)
+  )
+
+describe("a program in simulated time, as under Maelstrom", () => {
+  it.effect.each(["deaf-first-node", "strings-at-last-node"])(
+    "loses values only if its wrong node gets the last read: %s",
+    (name) =>
+      Effect.gen(function* () {
+        const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+        const failing = yield* failingSeeds(name, 10, { ...settings, recovery: "1 second" })
+        assert.approximately(failing.length, 5, 3)
+      })
+  )
+
+  it.effect("is caught answering lin-kv reads from a cache of 100 ms", () =>
+    Effect.gen(function* () {
+      const settings = { workload: "lin-kv", nodeCount: 3, concurrency: 12, rate: 30, timeLimit: "60 seconds" } as const
+      assert.isNotEmpty(yield* failingSeeds("cached-reads", 2, settings))
+    })
+  )
+
+  it.effect.each([
+    { name: "offsets-without-cas", workload: "kafka", nodeCount: 2, concurrency: 4, rate: 300 },
+    { name: "append-per-key", workload: "txn-list-append", nodeCount: 3, concurrency: 30, rate: 100 }
+  ] as const)("shows its race in a single run without latency: $name", ({ name, ...settings }) =>
+    Effect.gen(function* () {
+      const { result } = yield* test(name, { ...settings, timeLimit: "3 seconds" })
+      assert.isFalse(result.valid)
+    })
+  )
+
+  it.effect("is crashed between syncs in every short run", () =>
+    Effect.gen(function* () {
+      const crashes = { nemesis: ["crash"], nemesisInterval: "500 millis" } as const
+      const settings = { workload: "unique-ids", nodeCount: 1, rate: 200, timeLimit: "4 seconds", ...crashes } as const
+      assert.lengthOf(yield* failingSeeds("late-count", 3, settings), 3)
+    })
+  )
+
+  it.effect("receives messages without latency in the order in which they were sent", () =>
+    Effect.gen(function* () {
+      const { record } = yield* test("deaf-first-node", { workload: "broadcast", rate: 5000, timeLimit: "20 millis" })
+      const received = record.journal.filter(({ event, message }) => event === "recv" && message.dest === "n1")
+      const ids = received.map(({ message }) => message.id)
+      assert.isAbove(ids.length, 50)
+      assert.deepStrictEqual(
+        ids,
+        ids.toSorted((left, right) => left - right)
+      )
+    })
+  )
+})
