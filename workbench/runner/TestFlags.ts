@@ -391,16 +391,16 @@ export const problemOf = (flags: TestFlags, options: TestOptions, ofProcesses: b
     return `--concurrency ${given} is ${concurrency} clients at ${nodeCount} nodes, expected ${describeBound(clients)}`
   }
   if (nemesis.includes("clock") && ofProcesses) {
-    return "--nemesis clock sets the clocks of our own nodes, and cannot set those of processes: expected it without --bin"
+    return "--nemesis clock requires simulated time: it cannot set the clocks of a --bin that runs as processes"
   }
   if (nemesis.includes("disk") && ofProcesses) {
-    return "--nemesis disk is for the disks of our own nodes, and cannot strike those of processes: expected it without --bin"
+    return "--nemesis disk requires simulated time: it cannot break the disks of a --bin that runs as processes"
   }
   if ((Option.isSome(flags.jitterShare) || Option.isSome(flags.jitterDist)) && Option.isNone(flags.jitter)) {
-    return "--jitter-share and --jitter-dist are for --jitter, expected it as well"
+    return "--jitter-share and --jitter-dist require --jitter"
   }
   if (Option.isSome(flags.clockSkew) && !nemesis.includes("clock")) {
-    return "--clock-skew is for the clocks of --nemesis clock, expected both"
+    return "--clock-skew requires --nemesis clock"
   }
   const names: ReadonlyArray<string> = [...nodesOf(options), ...Services.names]
   const unknown = Intervention.named(interventions).find((name) => !names.includes(name))
@@ -441,5 +441,7 @@ export const ignored = (flags: IgnoredFlags): ReadonlyArray<string> => {
     const value = flags[key]
     return Predicate.isBoolean(value) ? value : Option.isSome(value)
   })
-  return given.length === 0 ? [] : [`without effect here: ${given.map((key) => `--${nameOf(key)}`).join(", ")}`]
+  return given.length === 0
+    ? []
+    : [`ignoring flags that have no effect here: ${given.map((key) => `--${nameOf(key)}`).join(", ")}`]
 }

@@ -26,11 +26,11 @@ export const callNode = (input: Input<typeof parameters>) =>
     const rpc = calls.find((call) => call.type === type)
     if (rpc === undefined) {
       const known = calls.map((call) => call.type).join(", ")
-      return yield* cannotRun(`${node} knows no ${type}, expected one of: ${known}`)
+      return yield* cannotRun(`${node} has no request ${type}, expected one of: ${known}`)
     }
     const payload = yield* Effect.mapError(
       Schema.decodeUnknownEffect(Schema.fromJsonString(toJson(rpc.request)))(request),
-      (error) => cannotRun(`this is no request of ${type}: ${explain(error)}`)
+      (error) => cannotRun(`invalid ${type} request: ${explain(error)}`)
     )
     const client = yield* NatsNode.makeClient(cluster)
     const reply = yield* Effect.catchTag(client.call(rpc, node, payload), "Timeout", ({ text }) =>

@@ -120,7 +120,7 @@ export const parse = (
 ): Effect.Effect<TestReport.TestReport, CannotRun | Schema.SchemaError> => {
   const problem = Option.match(decodeTest(text), {
     onNone: () => StoredFormat.refusalOfText(format, text),
-    onSome: ({ test }) => `it is of the test "${test}", which only Vitest can run and judge`
+    onSome: ({ test }) => `it belongs to the test "${test}", which only Vitest can run and check`
   })
   return problem === undefined ? decode(text) : Effect.fail(cannotRun(`${file}: ${problem}`))
 }

@@ -103,11 +103,11 @@ const mark = "●"
 const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
   const stable = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
   return [
-    `${mark} on the Pareto frontier: no other is as good in messages and median latency and better in one.`,
+    `${mark} on the Pareto frontier: no other strategy is better in messages or median latency without being worse in the other.`,
     `Messages and characters are those between servers. ${
       stable
         ? "Latency runs from a value's acknowledgement until every node shows it."
-        : "Latency is that of successful operations, of the kind that takes longest."
+        : "Latency is that of the slowest type of successful operation."
     }`
   ].join("\n")
 }
@@ -132,7 +132,7 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
   const setting = chosen.find(({ limits }) => limits !== undefined) ?? chosen.at(-1)
   if (setting === undefined) {
     const known = challenges.map((challenge) => challenge.id).join(", ")
-    return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number of these`)
+    return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number such as 3`)
   }
   const options = testOptions(flags, setting.flags, seed)
   const hasProcesses = programs.some(({ kind }) => kind === "process")

@@ -21,7 +21,7 @@ import type { parameters } from "./command.ts"
 export const printTopics = Effect.fn("printTopics")(function* ({ jsonSchema, topic }: Input<typeof parameters>) {
   if (Option.isNone(topic)) {
     return yield* jsonSchema
-      ? cannotRun("--json-schema is of the messages of a topic, expected one")
+      ? cannotRun("--json-schema requires a topic")
       : Console.log(
           `${Text.table(["topic", "", "what it is"], all())}\n\nThe id of a challenge works too: glomers doc 3b`
         )
@@ -30,7 +30,7 @@ export const printTopics = Effect.fn("printTopics")(function* ({ jsonSchema, top
   if (topics.length === 0) {
     const names = all().map(([name]) => name)
     return yield* cannotRun(
-      `nothing is known of ${topic.value}, expected a challenge's id or one of: ${[...new Set(names)].join(", ")}`
+      `unknown topic ${topic.value}; choose a challenge's id or one of: ${[...new Set(names)].join(", ")}`
     )
   }
   // A service and a workload of the same name have the same calls.

@@ -31,9 +31,9 @@ export const nodes = ({ bin, simulated }: ProgramFlags, args: ReadonlyArray<stri
     onNone: () => {
       const text =
         args.length > 0
-          ? "arguments after -- go to the program that --bin names, and there is no --bin"
+          ? "arguments after -- require --bin: they are passed to the program"
           : simulated
-            ? "--simulated is for a program, expected a --bin as well"
+            ? "--simulated requires --bin"
             : undefined
       return text === undefined ? Effect.undefined : Effect.fail(cannotRun(text))
     },

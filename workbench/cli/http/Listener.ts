@@ -30,7 +30,7 @@ export const layer = (host: string, port: number, free: string) =>
     Layer.catchTag("ServeError", ({ cause }) => {
       const isTaken = Predicate.hasProperty(cause, "code") && cause.code === "EADDRINUSE"
       const problem = isTaken
-        ? `is taken, and ${free} finds one that is free`
+        ? `is in use; ${free} picks a free port`
         : `cannot be used: ${wordsOf(cause) ?? String(cause)}`
       return Layer.effectContext<unknown, CannotRun, never>(cannotRun(`port ${port} of ${host} ${problem}`))
     })
@@ -62,10 +62,10 @@ export const access = (listensOn: string) =>
       Effect.gen(function* () {
         const { headers, method } = yield* HttpServerRequest.HttpServerRequest
         if (!isOwnHost(headers["host"], listensOn)) {
-          return refused("This server answers to addresses, localhost and the name that it was told to listen on.")
+          return refused("This server only accepts requests for an IP address, localhost, or its configured host name.")
         }
         if (method !== "GET" && method !== "HEAD" && isForeign(headers)) {
-          return refused("Only pages of this server may change something.")
+          return refused("Only this server's own pages may make changes.")
         }
         const response = yield* handler
         return HttpServerResponse.setHeaders(response, {

@@ -68,7 +68,7 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   }
   const there = yield* Effect.filter(files.keys(), (name) => fileSystem.exists(path.join(folder, name)))
   if (there.length > 0) {
-    return yield* cannotRun(`${folder} has ${there.join(", ")} already, and nothing is overwritten`)
+    return yield* cannotRun(`${folder} already has ${there.join(", ")}; choose another folder`)
   }
   for (const [name, text] of files) {
     const file = path.join(folder, name)

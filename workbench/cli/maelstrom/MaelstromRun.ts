@@ -39,7 +39,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
   )
   const failed = (problem: string) => {
     const words = lastWords(log).map((line) => `  ${line}`)
-    const text = [`${subject}: ${problem}`, ...(words.length > 0 ? ["It said last:", ...words] : [])]
+    const text = [`${subject}: ${problem}`, ...(words.length > 0 ? ["Its last output:", ...words] : [])]
     return cannotRun(text.join("\n"))
   }
   // These stand for valid, invalid and unknown.
@@ -52,7 +52,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
   }
   const written = yield* MaelstromResults.load(stored)
   if (Option.isNone(written)) {
-    return yield* cannotRun(`${subject}: Maelstrom left no results that can be read in ${stored}`)
+    return yield* cannotRun(`${subject}: Maelstrom left no readable results in ${stored}`)
   }
 
   const results = MaelstromResults.results(challenge.workload, written.value)
@@ -178,7 +178,7 @@ export const plans = Effect.fn("MaelstromPlan.plans")(function* (
   const given = Arguments.values(flags)
   const fixed = ["--workload", "-w", "--bin"].find((flag) => given.has(flag))
   if (fixed !== undefined) {
-    return yield* cannotRun(`${fixed} is for the challenge to decide; run Maelstrom itself to test something else`)
+    return yield* cannotRun(`${fixed} is set by the challenge; run Maelstrom itself to test something else`)
   }
   const chosen = yield* ChallengeLookup.choose(id, { "--strategy": strategy })
   const isOfficial = !ofLoad.some((flag) => given.has(flag))

@@ -102,7 +102,7 @@ const waysOn = (challenge: string): string => {
     ? `\`nix run .#challenge-${challenge}\` runs it, and \`nix develop\` has it on the PATH`
     : "`nix develop` has it on the PATH"
   return [
-    "there is no Maelstrom here: no `maelstrom` on the PATH, and $MAELSTROM is not set. Three ways on:",
+    "there is no Maelstrom here: no `maelstrom` on the PATH, and $MAELSTROM is not set. You have three options:",
     `  with Nix:     ${run}`,
     "  its release:  unpack the archive from https://github.com/jepsen-io/maelstrom/releases, set MAELSTROM to its",
     "                folder, and install what it needs: a JDK, Graphviz and gnuplot",

@@ -52,16 +52,16 @@ export const node = Command.make(
     }
     const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(strategy))
     if (Option.contains(durability, "synced") && Option.isNone(dataDir)) {
-      return yield* cannotRun("--durability synced needs a disk, expected a --data-dir as well")
+      return yield* cannotRun("--durability synced requires --data-dir")
     }
     const ofCluster: Record<string, Option.Option<unknown>> = { cluster, node, nodes, replicas, http }
     const given = Object.entries(ofCluster).find(([, value]) => Option.isSome(value))
     if (given !== undefined && Option.isNone(transport)) {
-      return yield* cannotRun(`--${given[0]} is for a node on NATS, expected a --transport as well`)
+      return yield* cannotRun(`--${given[0]} requires --transport`)
     }
     // The first free name may belong to a node whose data is on another machine.
     if (Option.isSome(transport) && Option.isSome(dataDir) && Option.isNone(node)) {
-      return yield* cannotRun("a --data-dir has what one node knows, expected a --node as well, such as n0")
+      return yield* cannotRun("--data-dir requires --node, such as --node n0: the data belongs to one node")
     }
     yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
     const settings = Layer.mergeAll(

@@ -76,7 +76,7 @@ export const runMember = (
           ? served
           : Effect.catch(served, ({ text }) =>
               Effect.andThen(
-                Effect.logWarning(`${node} waits for its port, which its previous process may have: ${text}`),
+                Effect.logWarning(`${node} waits for its port, which its previous process may still hold: ${text}`),
                 Effect.retry(served, Schedule.spaced("1 second"))
               )
             )
@@ -104,8 +104,8 @@ const warnIfMoved = Effect.fnUntraced(function* (
   }
   if (isNew && Option.isSome(usual)) {
     yield* Effect.logWarning(
-      `${node} starts without the data that it had in ${usual.value}: what only ${node} had acknowledged is missing. ` +
-        `To have it back, start ${node} with that --data-dir, or with a copy of it`
+      `${node} starts without the data that it had in ${usual.value}: writes that only ${node} had stored are missing. ` +
+        `To restore them, start ${node} with that --data-dir, or with a copy of it`
     )
   }
   yield* folders.write(key, folder)

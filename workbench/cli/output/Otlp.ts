@@ -150,7 +150,7 @@ const within = <A>(
     Effect.provide([FetchHttpClient.layer, OtlpSerialization.layerJson])
   )
 
-const takesNone = (url: string, reason: string) => cannotRun(`--otlp: ${url} takes no traces: ${reason}`)
+const takesNone = (url: string, reason: string) => cannotRun(`--otlp: ${url} does not accept traces: ${reason}`)
 
 const refusedWith = (url: string, status: number) => Effect.fail(takesNone(url, `it answered with status ${status}`))
 

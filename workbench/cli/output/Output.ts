@@ -39,7 +39,5 @@ export const prepareFolder = Effect.fn("Output.prepareFolder")(
   },
   Effect.scoped,
   (effect, folder) =>
-    Effect.mapError(effect, (error) =>
-      cannotRun(`--out: nothing can be written to ${folder}: ${Files.describe(error)}`)
-    )
+    Effect.mapError(effect, (error) => cannotRun(`--out: cannot write to ${folder}: ${Files.describe(error)}`))
 )

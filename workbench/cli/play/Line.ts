@@ -23,12 +23,12 @@ export const help = (nodes: ReadonlyArray<string>, calls: ReadonlyArray<AnyRpc>)
   [
     ...calls.map((rpc) => `${nodes[0]} ${usage(rpc)}`),
     `${nodes[0]} {"type": "anything"}   any body, as JSON`,
-    "cut n0 n1 | cut n0 | heal      links between nodes, all of a node's, and all again",
+    "cut n0 n1 | cut n0 | heal      cuts one link or all links of a node; heal repairs them",
     "crash n0 | restart n0          ends a node, and starts it with empty memory",
-    "pause n0 | resume n0           stops a node where it is, and lets it go on",
+    "pause n0 | resume n0           freezes a node, and lets it continue",
     "loss 0.5                       the probability that a message between nodes is lost",
-    "messages                       what nodes have told each other since you last asked",
-    "wait 1                         seconds, for what comes from a pipe",
+    "messages                       shows the messages between nodes since you last asked",
+    "wait 1                         waits that many seconds, for piped commands",
     "quit"
   ].join("\n")
 
@@ -64,7 +64,7 @@ export const parse = (
   }
   const other = others.find((each) => each === what)
   return other === undefined
-    ? Result.fail(`nothing is known of ${what}; help shows what is`)
+    ? Result.fail(`unknown command ${what}; type help for a list`)
     : Result.succeed({ what: other })
 }
 
@@ -77,7 +77,7 @@ const bodyOf = (
   calls: ReadonlyArray<AnyRpc>
 ): Result.Result<{ readonly [key: string]: unknown }, string> => {
   if (text.startsWith("{")) {
-    return Result.fromOption(Option.filter(json(text), Predicate.isObject), () => `this is no JSON: ${text}`)
+    return Result.fromOption(Option.filter(json(text), Predicate.isObject), () => `invalid JSON: ${text}`)
   }
   const [type = "", ...values] = text.split(/\s+/)
   const rpc = calls.find((call) => call.type === type)

@@ -19,7 +19,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
 ) {
   const stored = yield* read(run)
   const { changes, nodes } = yield* sinceThen(stored)
-  yield* Effect.forEach(changes, (change) => Console.error(`${change}: the run may be another.`))
+  yield* Effect.forEach(changes, (change) => Console.error(`${change}: the run may differ.`))
   const plan = { ...stored.plan, nodes }
   if (shrink && plan.nodes.kind === "cluster") {
     return yield* cannotRun("tests of a cluster are not shrunk: see glomers replay")
@@ -43,7 +43,7 @@ export const read = Effect.fn("replayRun.read")(function* (run: string) {
     const { challenge, seed } = report
     return yield* cannotRun(
       challenge === null || seed === null
-        ? `${file} does not say what was run: it is not of a test in the workbench`
+        ? `${file} does not say what was run: glomers test did not write it`
         : `${file} is from a release that did not store flags: run the test again with glomers test ${challenge}`
     )
   }
@@ -61,7 +61,7 @@ export const sinceThen = Effect.fn("replayRun.sinceThen")(function* ({
   return {
     nodes,
     changes: [
-      ...(release === current ? [] : [`${file} is of glomers ${release}, and this is ${current}`]),
+      ...(release === current ? [] : [`${file} was written by glomers ${release}, and this is ${current}`]),
       ...(then.kind === "guest" && nodes.kind === "guest" && nodes.digest !== then.digest
         ? [`${then.bin} has changed since ${file} was written`]
         : [])
@@ -82,6 +82,6 @@ const load = Effect.fnUntraced(function* (file: string) {
   const missing = `${file}: there is no such file; expected the folder of one run, such as store/latest`
   const text = yield* fileSystem.readFileString(file).pipe(Effect.mapError(orMissing(missing)))
   return yield* Effect.catchTag(StoredRun.parse(file, text), "SchemaError", ({ message }) =>
-    Effect.fail(CannotRun.because({ message: `${file} is no results.json of this program: ${message}` }))
+    Effect.fail(CannotRun.because({ message: `${file} is not a results.json of glomers: ${message}` }))
   )
 })

@@ -116,14 +116,14 @@ const problemOf = (
 ): string | undefined => {
   const away = nodes.filter((_, index) => Option.isNone(reports[index]!))
   if (away.length > 0) {
-    return `of the cluster ${cluster} ${away.join(", ")} ${away.length === 1 ? "is" : "are"} not up: see glomers cluster up --help`
+    return `${away.join(", ")} of the cluster ${cluster} ${away.length === 1 ? "is" : "are"} not up: see glomers cluster up --help`
   }
   if (strikesNodes) {
-    return `--nemesis pause and crash need nodes that glomers cluster up has started, and those of ${cluster} are not`
+    return `--nemesis pause and crash require glomers cluster up, which did not start the nodes of ${cluster}`
   }
   return reports.some((report) => Option.exists(report, ({ requests }) => requests > 0))
-    ? `the cluster ${cluster} is in use, and what it knows would count against it: ` +
-        `end its nodes, and start them after glomers cluster remove ${cluster}; glomers cluster up does so by itself`
+    ? `the cluster ${cluster} is in use, and its data would fail the test: ` +
+        `stop its nodes, run glomers cluster remove ${cluster}, and start them again; glomers cluster up does this for you`
     : undefined
 }
 
@@ -270,7 +270,7 @@ const makeHost = Effect.fnUntraced(function* (
         )
         yield* note("supervisor", Option.isSome(isOurs))
         if (!(yield* Effect.fromOption(isOurs))) {
-          yield* fail("was started anew in the midst of the test, since this process was not heard for some seconds")
+          yield* fail("was restarted during the test, because this process was silent for several seconds")
         }
       }).pipe(Effect.provideService(Nats, nats))
 

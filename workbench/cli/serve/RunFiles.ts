@@ -45,7 +45,7 @@ export const layer = HttpRouter.use(
 const askedPath = HttpServerRequest.HttpServerRequest.use(({ url }) =>
   Effect.try({
     try: () => decodeURIComponent(url.replace(/[?#].*/, "").replace(/^\/+/, "")),
-    catch: () => Refusal.invalid("That is no path.")
+    catch: () => Refusal.invalid("That is not a valid path.")
   })
 )
 

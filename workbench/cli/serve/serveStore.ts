@@ -37,7 +37,7 @@ export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store
     yield* Console.log(`${HttpServer.formatAddress(address)} shows the runs in ${store}. Ctrl-C ends it.`)
     yield* isLocal
       ? Effect.void
-      : Console.error("glomers: everyone who can reach this machine can see these runs and start others.")
+      : Console.error("glomers: warning: anyone who can reach this machine can view runs and start tests.")
   })
   const served = HttpRouter.serve(Layer.merge(routes, Listener.access(host)), {
     disableListenLog: true,
@@ -62,7 +62,7 @@ const appPage = HttpRouter.use(
     const fileSystem = yield* FileSystem.FileSystem
     const html = yield* fileSystem
       .readFileString(fileURLToPath(new URL("runs.html", import.meta.url)))
-      .pipe(Effect.mapError(() => cannotRun("the page is built with the program: npm run build")))
+      .pipe(Effect.mapError(() => cannotRun("the page is missing: run npm run build")))
     const page = HttpServerResponse.setHeader(HttpServerResponse.html(html), "Content-Security-Policy", policyOf(html))
     // Browsers request the icon for every file, and treat the files of runs as another origin.
     const icon = HttpServerResponse.empty({ headers: { "Cross-Origin-Resource-Policy": "cross-origin" } })

@@ -12,7 +12,7 @@ import type { parameters } from "./command.ts"
 export const shrinkRun = Effect.fn("shrinkRun")(function* (input: Input<typeof parameters>) {
   const [run, ...others] = input.challenge
   if (Option.isSome(input.transport) || Option.isSome(input.cluster)) {
-    return yield* cannotRun("tests of a cluster on NATS are not shrunk, expected no --transport")
+    return yield* cannotRun("tests of a NATS cluster cannot be shrunk: remove --transport")
   }
   if (run === undefined && Option.isNone(input.bin)) {
     return yield* cannotRun("expected the folder of a stored run, such as store/latest, or a challenge")
@@ -21,7 +21,7 @@ export const shrinkRun = Effect.fn("shrinkRun")(function* (input: Input<typeof p
     const args = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
     const flag = [...Arguments.values(args.slice(1)).keys()].find((name) => name !== "--out" && name !== "--json")
     if (flag !== undefined || others.length > 0) {
-      const text = `${run} is a stored run, which has flags of its own; expected it alone, got: ${flag ?? others[0]}`
+      const text = `${run} is a stored run, which takes no further arguments, got: ${flag ?? others[0]}`
       return yield* cannotRun(text)
     }
     yield* replayRun({ ...input, run }, { shrink: true })

@@ -114,7 +114,7 @@ export const problem = Effect.fn("SweepRecord.problem")(function* (folder: strin
   }
   const refusal = StoredFormat.refusalOfText(format, text.value)
   return refusal === undefined
-    ? "is damaged, and may be that of this sweep: remove the folder to begin anew"
+    ? "is damaged, and may belong to this sweep: remove the folder to start again"
     : `cannot be read: ${refusal}`
 })
 

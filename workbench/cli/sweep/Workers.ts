@@ -100,7 +100,7 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
     if (isWaitingForFirst && silentMillis > Duration.toMillis(soon)) {
       isWaitingForFirst = false
       yield* Console.error(
-        `glomers: no worker has answered yet; glomers worker starts one, of the build ${Version.unique}`
+        `glomers: no worker has answered yet; start one with glomers worker, from the build ${Version.unique}`
       )
     }
     if (silentMillis > Duration.toMillis(patience)) {

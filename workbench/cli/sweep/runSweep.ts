@@ -27,16 +27,16 @@ type SweepInput = Input<typeof parameters>
 /** Fails with `Invalid` if any run is not valid, and with `CannotRun` if none came to a verdict. */
 export const runSweep = Effect.fn("runSweep")(function* (input: SweepInput) {
   if (Option.contains(input.search, "guided")) {
-    return yield* cannotRun("--search guided learns from one run for the next: expected glomers test")
+    return yield* cannotRun("--search guided requires glomers test: it learns from earlier runs")
   }
   yield* remark(ignored(input))
   const request = yield* TestInput.request({ ...input, seeds: Option.some(input.seeds), seed: Option.none() })
   if (request.program?.kind === "process") {
-    const text = `a sweep runs in simulated time, expected --simulated or WebAssembly: glomers test --seeds runs processes`
+    const text = `a sweep requires --simulated or WebAssembly; for processes, use glomers test --seeds`
     return yield* cannotRun(text)
   }
   if (request.program !== undefined && Option.isSome(input.transport)) {
-    return yield* cannotRun("workers do not have the program of --bin, expected it without --transport")
+    return yield* cannotRun("--bin cannot be combined with --transport: workers do not have your program")
   }
   const plans = yield* TestInput.plans(request)
   yield* prepareFolder(input.out)
@@ -141,7 +141,7 @@ const run = Effect.fnUntraced(
       shown,
       count,
       json
-    ).pipe(Effect.onInterrupt(() => Console.error("glomers: the same command line with --resume goes on from here")))
+    ).pipe(Effect.onInterrupt(() => Console.error("glomers: to continue, repeat the command with --resume")))
     yield* examples.settled(counted)
     const whole = { ...counted, shown: examples.shown() }
     yield* SweepRecord.save(folder, whole)

@@ -159,12 +159,13 @@ const totals = (outcomes: ReadonlyArray<Outcome>, seconds: number): string => {
 export const certainty = (valid: number, runs: number): string => {
   const needed = Math.max(1, Math.ceil(Math.log(0.01) / Math.log(valid / runs)))
   return valid === runs
-    ? `With 99 % certainty, no bug is left that shows in ${(100 * (1 - 0.01 ** (1 / valid))).toPrecision(2)} % of runs.`
-    : `Once it is fixed, ${counted(needed, "valid seed")} in a row will make that 99 % certain.`
+    ? `With 99 % confidence, any remaining bug shows in less than ${(100 * (1 - 0.01 ** (1 / valid))).toPrecision(2)} % of runs.`
+    : `After a fix, ${counted(needed, "passing seed")} in a row will confirm it with 99 % confidence.`
 }
 
 /** Explains why runs under `--search pct` have no latencies in their figures. */
-export const priorities = "Messages had random priorities, and no latencies; --search random gives them some."
+export const priorities =
+  "These runs had no latencies, only a random order of messages. For latencies, use --search random."
 
 const validCount = (outcomes: ReadonlyArray<Outcome>): number => outcomes.filter(isValid).length
 

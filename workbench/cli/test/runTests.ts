@@ -40,10 +40,10 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
   }
   const isGuided = Option.contains(input.search, "guided")
   if (isGuided && untilShrunk) {
-    return yield* cannotRun("--search guided is for glomers test; glomers shrink takes what it stores")
+    return yield* cannotRun("--search guided requires glomers test; pass the run that it stores to glomers shrink")
   }
   if (isGuided && Option.isNone(input.seeds)) {
-    return yield* cannotRun("--search guided learns from one run for the next, expected --seeds as well")
+    return yield* cannotRun("--search guided requires --seeds: it learns from earlier runs")
   }
   yield* remark(ignored(input))
   yield* ProgramFlags.suggestSimulation(input)
@@ -86,7 +86,7 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
   }
   return Option.isSome(input.bin)
     ? yield* repeatOnChange(input.bin.value, Effect.flatMap(planned, run))
-    : yield* cannotRun("--watch waits for a program to change, expected a --bin as well")
+    : yield* cannotRun("--watch requires --bin")
 })
 
 /**

@@ -56,10 +56,10 @@ export const plan = (
   }
   const machineFault = options.nemesis.find((kind) => kind === "clock" || kind === "disk")
   if (machineFault !== undefined) {
-    return cannotRun(`--nemesis ${machineFault} is for simulated machines, and cannot strike those of a cluster`)
+    return cannotRun(`--nemesis ${machineFault} requires simulated time, so it cannot be used on a cluster`)
   }
   if (flag !== undefined) {
-    return cannotRun(`${flag} is not for a cluster on NATS, expected --transport without it`)
+    return cannotRun(`${flag} cannot be combined with --transport`)
   }
   if (challenge === undefined) {
     return cannotRun(`${runs}, which this glomers does not know`)
@@ -68,10 +68,10 @@ export const plan = (
     return cannotRun(`${runs}, and not ${asked}`)
   }
   if (Option.exists(input.strategy, (name) => name !== strategy)) {
-    return cannotRun(`${runs}, expected no other --strategy`)
+    return cannotRun(`${runs}; remove --strategy`)
   }
   if (Option.exists(input.nodeCount, (count) => count !== nodes.length)) {
-    return cannotRun(`${runs}, expected no other --node-count`)
+    return cannotRun(`${runs}; remove --node-count`)
   }
   const problem = problemOf(input, options, true)
   return problem === undefined

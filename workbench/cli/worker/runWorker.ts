@@ -26,7 +26,7 @@ export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, l
     const { answers, tasks } = yield* Workers.openQueues()
     const take = yield* tasks.taker(Workers.build)
     yield* Effect.logInfo(
-      `Runs seeds for ${Settings.show(transport)} on ${counted(cores, "core")}, of sweeps of ${Version.unique}`
+      `Runs seeds for ${Settings.show(transport)} on ${counted(cores, "core")}, for sweeps of the build ${Version.unique}`
     )
 
     const carryOut = Effect.fnUntraced(function* ({ done, giveBack, times, value, working }: Taken<Workers.Task>) {
@@ -34,7 +34,7 @@ export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, l
       const what = `${subject(plan)}, seeds ${seeds.first} to ${seeds.last}`
       const outcome =
         times > maxAttempts
-          ? Effect.succeed({ problem: `${what}: ${maxAttempts} workers have ended in the midst of them` })
+          ? Effect.succeed({ problem: `${what}: ${maxAttempts} workers exited while running them` })
           : Effect.catch(count(plan, seeds), ({ text }) => Effect.succeed({ problem: text }))
       yield* working(
         Effect.gen(function* () {

@@ -186,7 +186,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         yield* fs.writeFileString(`${folder}/results.json`, JSON.stringify({ test: "counts", seed: "2" }, null, 2))
         const { code, stderr } = yield* invoke([command, folder])
         assert.strictEqual(code, 2)
-        assert.match(stderr, /results\.json: it is of the test "counts", which only Vitest can run and judge\n$/)
+        assert.match(stderr, /results\.json: it belongs to the test "counts", which only Vitest can run and check\n$/)
       })
     )
 

@@ -64,7 +64,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
             out
           ])
           assert.strictEqual(code, expected)
-          assert.include(stderr, "is of glomers 0.1.0 (638ccb9202c1)")
+          assert.include(stderr, "was written by glomers 0.1.0 (638ccb9202c1)")
           assert.strictEqual(JSON.parse(stdout).workload, workload)
         }
       })

@@ -38,7 +38,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const silent = yield* Effect.forkScoped(call("demo", "lin-kv", "read", '{"key":1}'))
       assert.strictEqual(yield* answer("demo", "n0", "send", '{"key":"k","msg":1}'), '{"offset":0}')
       assert.strictEqual(yield* answer("demo", "n2", "poll", '{"offsets":{"k":0}}'), '{"msgs":{"k":[[0,1]]}}')
-      assert.match((yield* call("demo", "n0", "sned")).stderr, /n0 knows no sned, expected one of: send, poll/)
+      assert.match((yield* call("demo", "n0", "sned")).stderr, /n0 has no request sned, expected one of: send, poll/)
       assert.match((yield* call("demo", "n0", "send", '{"key":"k"}')).stderr, /msg: Missing key/)
       assert.match((yield* call("demo", "n9", "send")).stderr, /no node n9, only n0, n1, n2/)
       assert.match((yield* Fiber.join(silent)).stderr, /no reply to read from lin-kv .*: is glomers services up\?$/m)
@@ -96,7 +96,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const port = new URL(address).port
       const other = yield* run(["node", "5b", "--nodes", "1", "--http", port, "--cluster", "web2", "--transport", url])
       assert.strictEqual(other.code, 2)
-      assert.include(other.stderr, `port ${port} of 127.0.0.1 is taken, and port 0 finds one that is free`)
+      assert.include(other.stderr, `port ${port} of 127.0.0.1 is in use; port 0 picks a free port`)
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer]))
   )
 

@@ -87,7 +87,7 @@ describe("Measurement", () => {
     }
     const [measurement] = Measurement.compare([{ name: "any", report: { ...rest, results: { ...results, perf } } }], {})
     assert.deepStrictEqual(measurement?.latencyMillis, { kind: "operation", median: 7, p99: 9, maximum: 10 })
-    assert.include(ComparisonTable.render([measurement!]), "of the kind that takes longest")
+    assert.include(ComparisonTable.render([measurement!]), "the slowest type of successful operation")
     assert.notInclude(ComparisonTable.render([measurement!]), "limits kept")
   })
 

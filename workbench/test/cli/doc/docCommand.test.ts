@@ -58,7 +58,7 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     Effect.gen(function* () {
       const { code, stderr } = yield* invoke(["doc", "tcp"])
       assert.strictEqual(code, 2)
-      assert.match(stderr, /^glomers: nothing is known of tcp, expected .*errors.*\n$/)
+      assert.match(stderr, /^glomers: unknown topic tcp; choose .*errors.*\n$/)
     })
   )
 })

@@ -143,10 +143,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
       const folder = yield* temporaryDirectory
       yield* fileSystem.writeFileString(`${folder}/node.py`, "mine")
       const { code, stderr } = yield* invoke(["init", "3b", folder, "--lang", "python"])
-      assert.deepStrictEqual(
-        [code, stderr],
-        [2, `glomers: ${folder} has node.py already, and nothing is overwritten\n`]
-      )
+      assert.deepStrictEqual([code, stderr], [2, `glomers: ${folder} already has node.py; choose another folder\n`])
       assert.deepStrictEqual(yield* fileSystem.readDirectory(folder), ["node.py"])
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/node.py`), "mine")
     })

@@ -43,13 +43,13 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       env: { FAKE_MAELSTROM: "crash" },
       program: undefined,
       stderr:
-        /^glomers: challenge 1: [^\n]*exit code 255\nIt said last:\n {2}clojure\.lang\.ExceptionInfo: Out of cheese\n$/
+        /^glomers: challenge 1: [^\n]*exit code 255\nIts last output:\n {2}clojure\.lang\.ExceptionInfo: Out of cheese\n$/
     },
     {
       name: "leaves results that cannot be read",
       env: { FAKE_MAELSTROM: "garbage" },
       program: undefined,
-      stderr: /^glomers: challenge 1: [^\n]*no results that can be read in [^\n]*\/store\/echo\/[^\n]*\n$/
+      stderr: /^glomers: challenge 1: [^\n]*no readable results in [^\n]*\/store\/echo\/[^\n]*\n$/
     },
     {
       name: "is something else",

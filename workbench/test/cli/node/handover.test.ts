@@ -59,7 +59,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
 
   it.live.each([
     { what: "folder", reason: /n0 waits for its folder: (.* is in use by process \d+)/ },
-    { what: "port", reason: /n0 waits for its port, .*: (port \d+ of 127.0.0.1 is taken)/ }
+    { what: "port", reason: /n0 waits for its port, .*: (port \d+ of 127.0.0.1 is in use)/ }
   ])(
     "ends once it is resumed, if it was paused, and the other one waits for its $what until then",
     ({ reason, what }) =>

@@ -108,7 +108,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
       assert.deepStrictEqual(yield* run(["node", "1", "--durability", "synced"]), {
         code: 2,
         stdout: "",
-        stderr: "glomers: --durability synced needs a disk, expected a --data-dir as well\n"
+        stderr: "glomers: --durability synced requires --data-dir\n"
       })
     })
   )
@@ -119,7 +119,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
       assert.deepStrictEqual(yield* run(["node", "3c", "--durability", "synced", "--data-dir", "data", ...cluster]), {
         code: 2,
         stdout: "",
-        stderr: "glomers: a --data-dir has what one node knows, expected a --node as well, such as n0\n"
+        stderr: "glomers: --data-dir requires --node, such as --node n0: the data belongs to one node\n"
       })
     })
   )

@@ -111,7 +111,7 @@ describe("Otlp", () => {
         { startImmediately: true }
       )
       yield* TestClock.adjust("10 seconds")
-      assert.match((yield* Fiber.join(asked)).text, /takes no traces: no answer in 10 s$/)
+      assert.match((yield* Fiber.join(asked)).text, /does not accept traces: no answer in 10 s$/)
     })
   )
 })
@@ -166,11 +166,11 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const refused = yield* test(gone.url)
         assert.match(
           refused.stderr,
-          /^glomers: --otlp: http:\S+\/v1\/traces takes no traces: connection refused \(ECONNREFUSED\)\n$/
+          /^glomers: --otlp: http:\S+\/v1\/traces does not accept traces: connection refused \(ECONNREFUSED\)\n$/
         )
         assert.deepStrictEqual([refused.code, refused.stdout], [2, ""])
         const { url } = yield* collector([403])
-        assert.match((yield* test(url)).stderr, /takes no traces: it answered with status 403\n$/)
+        assert.match((yield* test(url)).stderr, /does not accept traces: it answered with status 403\n$/)
       })
     )
   }

@@ -29,7 +29,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
       )
       const old = yield* run(["pinpoint", stored!])
       assert.strictEqual(old.code, 2)
-      assert.match(old.stderr, /is of glomers 0\.1\.9.*: run the test again/)
+      assert.match(old.stderr, /was written by glomers 0\.1\.9.*: run the test again/)
     })
   )
 

@@ -24,13 +24,13 @@ describe("a line of glomers play", () => {
   it.each([
     ["n0 broadcast", "expected broadcast message"],
     ["n0 send 7", "expected one of topology, broadcast, read, cas"],
-    ["n0 {x", "no JSON"],
+    ["n0 {x", "invalid JSON"],
     ["n0 [1]", "expected one of"],
     ["crash", "expected crash a node"],
     ["crash n7", "there is no node n7, only n0, n1"],
     ["loss 2", "a probability from 0 to 1"],
     ["wait long", "expected wait with seconds"],
-    ["n7 read", "nothing is known of n7"]
+    ["n7 read", "unknown command n7"]
   ])("%s is refused with what is expected", (text, problem) => {
     assert.include(String(read(text)), problem)
   })

@@ -127,14 +127,14 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         yield* fs.writeFileString(file, JSON.stringify({ ...results, version: "0.0.7", commit: "c0ffee" }))
         const { code, stderr } = yield* invoke(["replay", file, "--out", out])
         assert.strictEqual(code, 1)
-        assert.include(stderr, "is of glomers 0.0.7 (c0ffee), and this is")
+        assert.include(stderr, "was written by glomers 0.0.7 (c0ffee), and this is")
       })
     )
 
     it.effect.each([
       { content: undefined, problem: "there is no such file or folder" },
-      { content: "{", problem: "is no results.json of this program" },
-      { content: "{}", problem: "is no results.json of this program" },
+      { content: "{", problem: "is not a results.json of glomers" },
+      { content: "{}", problem: "is not a results.json of glomers" },
       {
         content: '{ "format": { "name": "run", "version": 9, "since": "3.1.0" } }',
         problem: "results.json: its format, run 9, needs glomers 3.1.0 or newer"

@@ -89,7 +89,7 @@ describe("glomers sweep", () => {
       args: ["--transport", "nats://127.0.0.1:1"],
       problem: /^glomers: nats:\/\/127\.0\.0\.1:1: connection refused\n$/
     },
-    { args: ["--search", "guided"], problem: /^glomers: --search guided learns from one run for the next[^\n]+\n$/ }
+    { args: ["--search", "guided"], problem: /^glomers: --search guided requires glomers test[^\n]+\n$/ }
   ])("says what is wrong with $args", ({ args, problem }) =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory

@@ -47,12 +47,12 @@ describe("the test of a cluster", () => {
   it.effect("says what it cannot do to machines, and what the cluster has decided", () =>
     Effect.gen(function* () {
       const refusals = [
-        [["--latency", "10"], /--latency is not for a cluster/],
-        [["--bin", "./node"], /--bin is not for a cluster/],
+        [["--latency", "10"], /--latency cannot be combined with --transport/],
+        [["--bin", "./node"], /--bin cannot be combined with --transport/],
         [["--seeds", "1..3"], /one test at a time, expected --seed and --test-count/],
-        [["--nemesis", "clock"], /--nemesis clock is for simulated machines/],
-        [["--node-count", "5"], /runs 3d direct on 3 nodes, expected no other --node-count/],
-        [["--strategy", "tree"], /runs 3d direct on 3 nodes, expected no other --strategy/]
+        [["--nemesis", "clock"], /--nemesis clock requires simulated time/],
+        [["--node-count", "5"], /runs 3d direct on 3 nodes; remove --node-count/],
+        [["--strategy", "tree"], /runs 3d direct on 3 nodes; remove --strategy/]
       ] as const
       for (const [flags, text] of refusals) {
         assert.match((yield* Effect.flip(plan(flags))).message, text)

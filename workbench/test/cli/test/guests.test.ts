@@ -85,7 +85,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         yield* fileSystem.writeFileString(bin, `${source}// mended`)
         const { code, stderr } = yield* run(["replay", stored, "--json", "--out", out])
         assert.strictEqual(code, 0)
-        assert.match(stderr, /^\S+ has changed since \S+ was written: the run may be another\.\n$/)
+        assert.match(stderr, /^\S+ has changed since \S+ was written: the run may differ\.\n$/)
       })
     )
 
@@ -232,13 +232,16 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     )
 
     it.effect.each([
-      { args: ["test", "1", "--simulated"], says: /--simulated is for a program/ },
+      { args: ["test", "1", "--simulated"], says: /--simulated requires --bin/ },
       { args: ["test", "1", "--simulated", "--bin", "README.md"], says: /README\.md cannot run in simulated time/ },
       { args: ["test", "1", "--bin", "nowhere.wasm", "--simulated"], says: /nowhere\.wasm: there is no such file/ },
-      { args: ["sweep", "1", "--bin", "/bin/true", "--seeds", "1..2"], says: /glomers test --seeds runs processes/ },
+      {
+        args: ["sweep", "1", "--bin", "/bin/true", "--seeds", "1..2"],
+        says: /for processes, use glomers test --seeds/
+      },
       {
         args: ["sweep", "1", ...echo, "--seeds", "1..2", "--transport", "nats://127.0.0.1:1"],
-        says: /expected it without --transport/
+        says: /--bin cannot be combined with --transport/
       }
     ])("are refused in one line: $args", ({ args, says }) =>
       Effect.gen(function* () {

@@ -3,11 +3,14 @@ import { certainty } from "../../../cli/test/runSeeds.ts"
 
 describe("what many seeds prove", () => {
   it("says after failures how many valid seeds make a fix certain", () => {
-    assert.strictEqual(certainty(197, 200), "Once it is fixed, 305 valid seeds in a row will make that 99 % certain.")
-    assert.strictEqual(certainty(0, 5), "Once it is fixed, 1 valid seed in a row will make that 99 % certain.")
+    assert.strictEqual(
+      certainty(197, 200),
+      "After a fix, 305 passing seeds in a row will confirm it with 99 % confidence."
+    )
+    assert.strictEqual(certainty(0, 5), "After a fix, 1 passing seed in a row will confirm it with 99 % confidence.")
   })
 
   it("says after that many valid seeds that no bug as frequent is left", () => {
-    assert.match(certainty(305, 305), /^With 99 % certainty, no bug is left that shows in 1\.5 % of runs/)
+    assert.match(certainty(305, 305), /^With 99 % confidence, any remaining bug shows in less than 1\.5 % of runs/)
   })
 })

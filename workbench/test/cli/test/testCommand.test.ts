@@ -100,7 +100,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           "--no-ssh --username me --password=x --ssh-private-key k --strict-host-key-checking --leave-db-running --logging-json"
         const { code, stderr } = yield* invoke(["test", ...flags.split(" "), "1", "--time-limit", "1", "--out", out])
         assert.strictEqual(code, 0)
-        assert.match(stderr, /^glomers: without effect here: [^\n]+\n$/)
+        assert.match(stderr, /^glomers: ignoring flags that have no effect here: [^\n]+\n$/)
         for (const [flag] of flags.matchAll(/--[a-z-]+/g)) {
           assert.include(stderr, flag)
         }

@@ -50,7 +50,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   it.effect("needs a program", () =>
     Effect.map(invoke(["test", "1", "--watch"]), ({ code, stderr }) => {
       assert.strictEqual(code, 2)
-      assert.include(stderr, "expected a --bin as well")
+      assert.include(stderr, "--watch requires --bin")
     })
   )
 })

@@ -101,7 +101,7 @@ describe.skipIf(!NatsServer.isInstalled)("a test of a cluster on NATS", () => {
   it.live("refuses to pause and crash nodes that nobody starts again", () =>
     Effect.gen(function* () {
       yield* start(kafka.control)
-      assert.match((yield* Effect.flip(test({ nemesis: ["crash"] }))).message, /need nodes that glomers cluster up/)
+      assert.match((yield* Effect.flip(test({ nemesis: ["crash"] }))).message, /require glomers cluster up/)
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 })
