@@ -33,6 +33,7 @@ import { makeFolders } from "../../../../src/services/Files.ts"
 import type { Network } from "../../network/Network.ts"
 import { initFirst, keepLast, keptLength, NodeFailed, type NodeHost } from "../NodeHost.ts"
 import { isScript, misuse, scriptProblem } from "../ProgramAdvice.ts"
+import * as Pipes from "./Pipes.ts"
 import * as Stdout from "./Stdout.ts"
 
 export interface Options {
@@ -224,7 +225,7 @@ const inputLimit = 1_000_000
 
 /** Starts a process that ends with the scope. Closing the scope waits for the whole process group. */
 const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, record, send }: ProcessOptions) {
-  const handle = yield* command
+  const handle = yield* Pipes.spawn(command)
   const input = yield* Queue.dropping<string>(inputLimit)
   const runFork = Effect.runForkWith(yield* Effect.context<never>())
   let killOptions: ChildProcess.KillOptions = { killSignal: "SIGTERM", forceKillAfter: grace }

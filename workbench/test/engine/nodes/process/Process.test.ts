@@ -19,6 +19,17 @@ describe("Process", () => {
     })
   )
 
+  it.live("gives nodes streams that they can open by name", () =>
+    Effect.gen(function* () {
+      const reply = `{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`
+      const script = `read line < /dev/stdin && echo opened > /dev/stderr && echo '${reply}' > /dev/stdout && cat`
+      const { host, init } = yield* make("", "", { bin: "sh", args: ["-c", script] })
+      const node = yield* host.start(n0)
+      yield* Effect.raceFirst(init(n0), node.failure)
+      yield* logged(node, /(opened)/)
+    })
+  )
+
   it.live("holds a node while it is paused", () =>
     Effect.gen(function* () {
       const { host, connect, init } = yield* make("echo.mjs")
