@@ -158,7 +158,7 @@ const ownFile = FileSystem.FileSystem.use((fileSystem) => Effect.orDie(fileSyste
  * which could not even react to Ctrl-C itself.
  */
 export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileSystem> = Effect.gen(function* () {
-  const watched = new Int32Array(new SharedArrayBuffer(8))
+  const watched = newCounts()
   const worker = startThread(yield* ownFile, {
     argv: process.argv.slice(2),
     stdin: true,
@@ -185,8 +185,10 @@ export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileS
 /** On a thread of this module: where its guests count for the thread that watches it, see `Guest.watched`. */
 export const ownCounts = (): Int32Array => {
   const shared: unknown = WorkerThreads.workerData?.watched
-  return new Int32Array(shared instanceof SharedArrayBuffer ? shared : new SharedArrayBuffer(8))
+  return shared instanceof SharedArrayBuffer ? new Int32Array(shared) : newCounts()
 }
+
+const newCounts = (): Int32Array<SharedArrayBuffer> => new Int32Array(new SharedArrayBuffer(1024))
 
 interface Watched {
   /** What `Guest.watched` counts there. */
@@ -197,7 +199,7 @@ interface Watched {
 type Thread = Effect.Success<ReturnType<typeof start>>
 
 const start = Effect.fnUntraced(function* (program: string) {
-  const watched = new Int32Array(new SharedArrayBuffer(8))
+  const watched = newCounts()
   const workers: Array<WorkerThreads.Worker> = []
   let ranOutOfMemory = false
   const spawn = () => {
@@ -278,7 +280,7 @@ const tooLarge = (thread: Pick<Watched, "watched">): NodeFailed =>
 
 /** The failure of the node that computes. */
 const failure = ({ watched }: Pick<Watched, "watched">, text: string): NodeFailed =>
-  new NodeFailed({ node: NodeId.make(`n${watched[0]! - 1}`), text, log: [] })
+  new NodeFailed({ node: NodeId.make(String.fromCharCode(...watched.subarray(3, 3 + watched[2]!))), text, log: [] })
 
 /** The errors of calls. A defect comes with the stack of the worker thread. */
 const failing = { error: CannotRun, defect: Schema.Defect({ includeStack: true }) }

@@ -66,6 +66,7 @@ export const make = ({
   time
 }: Options): NodeHost => {
   const limits = Limits.make(time)
+  let pid = 1000
   return {
     start: Effect.fnUntraced(function* (id) {
       const log: Array<string> = []
@@ -144,7 +145,8 @@ export const make = ({
             return NodeProgram.run(behaviour)
           }
           printed = new Stdout.Unfinished()
-          return Guest.run(behaviour, { id, time, limits, printed, disk: disk.attach(gate), log: keepLast(log) })
+          pid += 1
+          return Guest.run(behaviour, { id, pid, time, limits, printed, disk: disk.attach(gate), log: keepLast(log) })
         }
         const startup = Duration.millis(random(`${id}/${starts}/startup`).nextDoubleUnsafe() * startupMillis)
         const fiber = Effect.runForkWith(context)(Effect.delay(programOf(), startup))

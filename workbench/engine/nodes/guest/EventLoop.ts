@@ -4,7 +4,7 @@
  * JavaScript takes no simulated time. Simulated time stands still after each event until the real event loop has run
  * all that the event set off, such as promises and streams.
  */
-import type { Machine } from "./Guest.ts"
+import { type Machine, ticking } from "./Guest.ts"
 
 export type EventLoop = ReturnType<typeof make>
 
@@ -13,14 +13,10 @@ type Callback = (...args: Array<any>) => unknown
 export type Timers = EventLoop["timers"]
 
 /** What Node returns for a timer. A node never ends by itself, so `ref` and `unref` have no effect. */
-export interface Timer {
-  ref(): Timer
-  unref(): Timer
+export interface Timer extends Disposable, Record<"ref" | "unref" | "refresh", () => Timer> {
   hasRef(): boolean
-  refresh(): Timer
   close(): void
   [Symbol.toPrimitive](): number
-  [Symbol.dispose](): void
 }
 
 /**
@@ -86,16 +82,30 @@ export const make = (
     }
   }
 
+  const ticks: Array<() => void> = []
+  const attempt = (work: () => unknown) => {
+    try {
+      work()
+    } catch (error) {
+      fail(error)
+    }
+  }
+  const runTicks = () => {
+    for (let tick = ticks.shift(); tick !== undefined; tick = ticks.shift()) {
+      attempt(tick)
+    }
+  }
+
+  /** The number of immediates, each set by the previous one, that led to the current event. */
+  let turns = 0
   /** Runs code of the guest as an event of its own. */
-  const run = (work: () => unknown): void => {
+  const run = (work: () => unknown, turn = 0): void => {
     const event = () => {
       if (isAlive) {
         settle()
-        try {
-          work()
-        } catch (error) {
-          fail(error)
-        }
+        turns = turn
+        attempt(work)
+        runTicks()
       }
     }
     return isWaiting ? void events.push(event) : event()
@@ -103,30 +113,35 @@ export const make = (
 
   const cancels = new Map<number, () => void>()
   let lastTimer = 0
-  const clear = (timer: unknown) => {
-    const id = Number(timer)
+  const disarm = (id: number) => {
     cancels.get(id)?.()
     cancels.delete(id)
   }
-  const start = (callback: Callback, args: ReadonlyArray<unknown>, delayNanos: number, repeats = false): Timer => {
+  const clear = (timer: unknown) => (timer instanceof Object ? (timer as Timer).close?.() : disarm(Number(timer)))
+  const start = (callback: Callback, args: ReadonlyArray<unknown>, delayNanos: number, repeats = false, turn = 0) => {
     if (typeof callback !== "function") {
       const message = `The "callback" argument must be of type function. Received ${String(callback)}`
       throw Object.assign(new TypeError(message), { code: "ERR_INVALID_ARG_TYPE" })
     }
-    const work = () => callback(...args)
+    let isCleared = false
+    const work = () => (isCleared ? undefined : callback(...args))
     const id = ++lastTimer
     const arm = () => {
-      clear(id)
+      disarm(id)
       const ring = () => {
         cancels.delete(id)
         if (repeats) {
           arm()
         }
-        run(work)
+        run(work, turn)
       }
       cancels.set(id, machine.after(delayNanos, ring))
+      return timer
     }
-    arm()
+    const close = () => {
+      isCleared = true
+      disarm(id)
+    }
     let isCounted = true
     const count = (counts: boolean) => () => {
       isCounted = counts
@@ -136,15 +151,12 @@ export const make = (
       ref: count(true),
       unref: count(false),
       hasRef: () => isCounted,
-      refresh: () => {
-        arm()
-        return timer
-      },
-      close: () => clear(id),
+      refresh: () => (isCleared ? timer : arm()),
+      close,
       [Symbol.toPrimitive]: () => id,
-      [Symbol.dispose]: () => clear(id)
+      [Symbol.dispose]: close
     }
-    return timer
+    return arm()
   }
 
   /** The timers of browsers and of Node. A timer can also be cleared by its number. */
@@ -152,24 +164,24 @@ export const make = (
     setTimeout: (work: Callback, millis = 0, ...args: ReadonlyArray<unknown>) => start(work, args, delayOf(millis)),
     setInterval: (work: Callback, millis = 0, ...args: ReadonlyArray<unknown>) =>
       start(work, args, delayOf(millis), true),
-    setImmediate: (work: Callback, ...args: ReadonlyArray<unknown>) => start(work, args, 1),
+    setImmediate: (work: Callback, ...args: ReadonlyArray<unknown>) =>
+      start(work, args, turnNanos(turns), false, turns + 1),
     clearTimeout: clear,
     clearInterval: clear,
     clearImmediate: clear
   }
   const [beganNanos, beganMillis] = [machine.monotonicNanos(), Number(machine.wallNanos()) / 1e6]
+  const preciseNanos = ticking(machine.monotonicNanos)
   return {
     run,
     wait,
     effect,
     print,
     fail,
-    /** Keeps simulated time still until work outside of the event loop is done, such as that of Node's own threads. */
-    during: async <A>(work: () => Promise<A>): Promise<A> => {
+    /** Keeps simulated time still for work of Node's own threads, until the returned function is called. */
+    hold: (): (() => void) => {
       machine.busy()
-      try {
-        return await work()
-      } finally {
+      return () => {
         settle()
         machine.idle()
       }
@@ -180,8 +192,14 @@ export const make = (
       throw new Error("The process has exited")
     },
     timers,
+    /** Runs `tick` before any promise: at the end of the current event, or through `schedule` outside of an event. */
+    nextTick: (tick: () => void, schedule: (run: () => void) => void): void => {
+      ticks.push(tick)
+      schedule(runTicks)
+    },
+    preciseNanos,
     now: () => Number(machine.wallNanos() / 1_000_000n),
-    performance: { now: () => Number(machine.monotonicNanos() - beganNanos) / 1e6, timeOrigin: beganMillis },
+    performance: { now: () => Number(preciseNanos() - beganNanos) / 1e6, timeOrigin: beganMillis },
     kill: (): void => {
       isAlive = false
       effects.length = 0
@@ -196,6 +214,9 @@ export const make = (
 
 /** Whole milliseconds, at least one, as in Node. */
 const delayOf = (millis: number): number => (millis >= 1 && millis < 2 ** 31 ? Math.trunc(millis) : 1) * 1e6
+
+/** The first 100 immediates of a chain take 1 ns. Later ones take longer, so a loop that polls with them ends soon. */
+const turnNanos = (turns: number): number => Math.min(Math.max(1, (turns - 99) * 100), 1e6)
 
 /** A `Date` whose present is that of a machine. */
 export const dateOf = (real: DateConstructor, now: () => number): DateConstructor =>
@@ -236,11 +257,4 @@ export const randomnessOf = ({ random }: Machine) => {
     return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
   }
   return { getRandomValues, randomUUID }
-}
-
-/** Iterates values without an end, as programs do in a `for await`. */
-export const iterate = async function* <A>(next: () => Promise<A>): AsyncGenerator<A, never> {
-  for (;;) {
-    yield next()
-  }
 }

@@ -2,7 +2,8 @@
  * The calls of `node:fs` on the simulated disk of a node, as functions that return or throw at once.
  *
  * Only files in the working directory and in the temporary one are on that disk. All others are those of this machine,
- * and can only be read. Files have no owners, permissions or symbolic links.
+ * and can only be read. So are the files around a program that is itself stored below the temporary directory. Files
+ * have no owners, permissions or symbolic links.
  */
 import { Data } from "effect"
 import { Buffer } from "node:buffer"
@@ -21,6 +22,8 @@ export interface Options {
   /** The working directory, and the temporary one. */
   readonly home: string
   readonly temporary: string
+  /** The path of the main module. */
+  readonly program: string
   /** Takes what is written to the descriptors 1 and 2. */
   readonly print: (fd: 1 | 2, bytes: Uint8Array) => void
   /** Syncs a file before the current call is done, or a folder if there is no file. */
@@ -31,14 +34,10 @@ type PathLike = RealFs.PathLike
 type Content = string | NodeJS.ArrayBufferView
 type Encoding = BufferEncoding | "buffer" | null
 
-interface FileOptions {
+interface FileOptions extends RealFs.RmOptions {
   readonly encoding?: Encoding
   readonly flag?: string
   readonly flush?: boolean
-}
-
-interface ListOptions extends RealFs.RmOptions {
-  readonly encoding?: Encoding
   readonly withFileTypes?: boolean
 }
 
@@ -69,32 +68,31 @@ interface OpenFile {
 /** The result of reads and writes: how many bytes, and the data that was given. */
 export class Transfer extends Data.Class<{ readonly count: number; readonly data: unknown }> {}
 
-const { O_ACCMODE, O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = {
-  O_ACCMODE: 3,
-  ...RealFs.constants
-}
+const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = RealFs.constants
+const O_ACCMODE = 3
 
-export const make = ({ flush, home, machine, print, temporary }: Options) => {
+export const make = ({ flush, home, machine, print, program, temporary }: Options) => {
   const { disk, random, wallNanos } = machine
   const open = new Map<number, OpenFile>()
 
   const folders = Folders.make(disk, [entryOf(home), entryOf(temporary)], wallNanos)
   const { touch } = folders
+  /** The top folder of a program that is stored below the temporary directory. */
+  const project = isWithin(temporary, program) && join(temporary, relative(temporary, program).split(sep)[0]!)
   const locate = (path: PathLike): Place => {
     if (typeof path !== "string" && !(path instanceof URL) && !Buffer.isBuffer(path)) {
       RealFs.accessSync(path)
     }
     const text = path instanceof URL ? fileURLToPath(path) : String(path)
     const full = text === "" ? "" : resolve(home, text)
-    const isOwn = [home, temporary].some((root) => full === root || full.startsWith(root + sep))
+    const isOwn = isWithin(home, full) || (isWithin(temporary, full) && !(project && isWithin(project, full)))
     const entry = isOwn ? entryOf(full) : undefined
-    return { text, path: full, entry, file: folders.fileAt(entry ?? ""), folder: folders.folderAt(entry ?? "") }
+    const file = text.endsWith("/") ? undefined : folders.fileAt(entry ?? "")
+    return { text, path: full, entry, file, folder: folders.folderAt(entry ?? "") }
   }
   const own = (path: PathLike, call: string): Place & { readonly entry: string } => {
     const { entry, ...place } = locate(path)
-    if (place.text === "") {
-      throw problem("ENOENT", call, "")
-    }
+    refuse(place.text === "" ? "ENOENT" : undefined, call, { entry, ...place })
     if (entry === undefined) {
       throw new Error(`fs.${call} ${place.text} changes a file of this machine: use one in the working directory`)
     }
@@ -122,21 +120,20 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
     }
     return found
   }
+  const targetOf = (fd: number, call: string) => handleOf(fd, call).file ?? open.get(fd)!.place.folder!
   /** An open file that this call may use, which its flags do not exclude. */
-  const fileOf = (fd: number, call: string, excluded: number): OpenFile & { readonly file: SimulatedFile } => {
+  const fileOf = (fd: number, call: string, excluded: number) => {
+    if (fd === 0 && call === "read") {
+      throw new Error("fs.readFileSync of stdin blocks the node, as does fs.readSync: listen to process.stdin instead")
+    }
     const handle = handleOf(fd, call)
     if ((handle.flags & O_ACCMODE) === excluded) {
       throw problem(call === "ftruncate" ? "EINVAL" : "EBADF", call)
     }
-    if (handle.file === undefined) {
-      throw problem("EISDIR", call)
-    }
+    refuse(handle.file === undefined ? "EISDIR" : undefined, call)
     return handle as OpenFile & { readonly file: SimulatedFile }
   }
   const readFrom = (fd: number, into: Uint8Array, position?: number | bigint | null) => {
-    if (fd === 0) {
-      throw new Error("fs.readSync of stdin blocks the node: listen to process.stdin instead")
-    }
     const handle = fileOf(fd, "read", O_WRONLY)
     const isHere = position === undefined || position === null || Number(position) < 0
     const found = handle.file.readAt(isHere ? handle.position : Number(position), into.length)
@@ -214,27 +211,28 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
     times.modified = nanosOf(modified)
     times.changed = wallNanos()
   }
+  /** Node sorts by name, without the slash of a folder. */
+  const sortedContents = (folder: string) =>
+    folders.contentsOf(folder).toSorted((a, b) => (a.replace(/\/$/, "") < b.replace(/\/$/, "") ? -1 : 1))
   const changeMode = (path: PathLike) => void calls.access(path)
   const copy = (from: PathLike, to: PathLike, mode: number, call: string) => {
     const [source, target] = [locate(from), own(to, call)]
     if (source.entry !== undefined && source.file === undefined) {
       refuse(source.folder === undefined ? folders.absent(source.entry) : "EISDIR", call, source, target)
     }
-    if ((mode & RealFs.constants.COPYFILE_EXCL) !== 0 && target.file !== undefined) {
-      refuse("EEXIST", call, source, target)
-    }
-    refuse(folders.problemAbove(target.entry), call, source, target)
+    const isTaken = (mode & RealFs.constants.COPYFILE_EXCL) !== 0 && target.file !== undefined
+    refuse(isTaken ? "EEXIST" : folders.problemAbove(target.entry), call, source, target)
     calls.writeFile(to, calls.readFile(from) as Uint8Array)
   }
 
   const calls = {
     open: (path: PathLike, flags: string | number | null = "r"): number => {
-      const standard = descriptors.get(String(path))
+      const standard = descriptorOf(path)
       if (standard !== undefined) {
         return standard
       }
       const mode = flagsOf(flags ?? "r")
-      const fd = Math.max(2, ...open.keys()) + 1
+      const fd = Array.from({ length: open.size + 1 }, (_, index) => 3 + index).find((each) => !open.has(each))!
       const outside = locate(path)
       if (outside.entry === undefined && (mode & (O_ACCMODE | O_CREAT)) === O_RDONLY) {
         const copied = new SimulatedFile()
@@ -246,6 +244,7 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
       const isNew = (place.file ?? place.folder) === undefined
       if (isNew) {
         const isCreated = (mode & O_CREAT) !== 0
+        refuse(isCreated && place.text.endsWith("/") ? "EISDIR" : undefined, "open", place)
         refuse(isCreated ? folders.problemAbove(place.entry) : folders.absent(place.entry), "open", place)
       } else if ((mode & O_EXCL) !== 0) {
         refuse("EEXIST", "open", place)
@@ -267,31 +266,17 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
     },
     fsync: (fd: number) => flush(handleOf(fd, "fsync").file),
     fdatasync: (fd: number) => flush(handleOf(fd, "fdatasync").file),
-    read: (
-      fd: number,
-      first?: NodeJS.ArrayBufferView | Part,
-      second?: number | Part | null,
-      length?: number,
-      position?: number
-    ) => {
-      const part = {
-        ...partGiven(second, length, position),
-        ...(ArrayBuffer.isView(first) ? { buffer: first } : first)
-      }
+    read: (fd: number, first?: NodeJS.ArrayBufferView | Part, ...rest: PartArguments) => {
+      const part = { ...partGiven(...rest), ...(ArrayBuffer.isView(first) ? { buffer: first } : first) }
       const buffer = part.buffer ?? Buffer.alloc(16_384)
       return new Transfer({ count: readFrom(fd, partOf(bytesOf(buffer), part), part.position), data: buffer })
     },
-    write: (
-      fd: number,
-      data: Content,
-      second?: number | Part | null,
-      third?: number | string | null,
-      fourth?: number
-    ) => {
+    write: (fd: number, data: Content, ...rest: PartArguments) => {
       if (typeof data === "string") {
-        return new Transfer({ count: writeTo(fd, bytesOf(data, third as BufferEncoding), second as number), data })
+        const [position, encoding] = rest as unknown as [number?, BufferEncoding?]
+        return new Transfer({ count: writeTo(fd, bytesOf(data, encoding), position), data })
       }
-      const part = partGiven(second, third as number, fourth)
+      const part = partGiven(...rest)
       return new Transfer({ count: writeTo(fd, partOf(bytesOf(data), part), part.position), data })
     },
     readv: (fd: number, buffers: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) => {
@@ -301,19 +286,11 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
       }
       return new Transfer({ count, data: buffers })
     },
-    writev: (fd: number, buffers: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) =>
-      new Transfer({
-        count: writeTo(fd, Buffer.concat(buffers.map((each) => bytesOf(each))), position),
-        data: buffers
-      }),
-    ftruncate: (fd: number, size = 0) => {
-      folders.resize(fileOf(fd, "ftruncate", O_RDONLY).file, size)
-    },
+    writev: (fd: number, data: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) =>
+      new Transfer({ count: writeTo(fd, Buffer.concat(data.map((each) => bytesOf(each))), position), data }),
+    ftruncate: (fd: number, size = 0) => folders.resize(fileOf(fd, "ftruncate", O_RDONLY).file, size),
     truncate: (path: PathLike, size?: number) => using(path, "r+", (fd) => calls.ftruncate(fd, size)),
     readFile: (path: unknown, options?: FileOptions | Encoding) => {
-      if (path === 0 || path === "/dev/stdin") {
-        throw new Error("fs.readFileSync of stdin blocks the node: listen to process.stdin instead")
-      }
       const { encoding, flag = "r" } = optionsOf(options)
       return using(path, flag, (fd) => {
         const { file, position } = fileOf(fd, "read", O_WRONLY)
@@ -336,10 +313,8 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
       calls.writeFile(path, data, { flag: "a", ...optionsOf(options) }),
     stat: stat("stat"),
     lstat: stat("lstat"),
-    fstat: (fd: number, options?: RealFs.StatSyncOptions) => {
-      const { file, place } = handleOf(fd, "fstat")
-      return statsOf(file ?? place.folder!, file !== undefined, options)
-    },
+    fstat: (fd: number, options?: RealFs.StatSyncOptions) =>
+      statsOf(targetOf(fd, "fstat"), open.get(fd)!.file !== undefined, options),
     access: (path: PathLike, mode = 0) => {
       const place = locate(path)
       if (place.entry === undefined) {
@@ -354,11 +329,9 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
       calls.lstat(path)
       return locate(path).path
     },
-    readdir: (path: PathLike, options?: ListOptions | Encoding): ReadonlyArray<unknown> => {
+    readdir: (path: PathLike, options?: FileOptions | Encoding): ReadonlyArray<unknown> => {
       const place = locate(path)
-      const { encoding, recursive, withFileTypes } = (
-        typeof options === "string" ? { encoding: options } : (options ?? {})
-      ) as ListOptions
+      const { encoding, recursive, withFileTypes } = optionsOf(options)
       if (place.entry === undefined) {
         return RealFs.readdirSync(path, options as { readonly withFileTypes: true })
       }
@@ -366,10 +339,11 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
         refuse(place.file === undefined ? folders.absent(place.entry) : "ENOTDIR", "scandir", place)
       }
       const start = `${place.entry}/`
-      const found =
-        recursive === true
-          ? [...disk.entries().keys()].filter((each) => each.startsWith(start) && each !== start)
-          : folders.contentsOf(place.entry)
+      const found = sortedContents(place.entry)
+      // The loop also visits the entries that it appends.
+      for (const each of recursive === true ? found : []) {
+        found.push(...(each.endsWith("/") ? sortedContents(each.slice(0, -1)) : []))
+      }
       return found.map((each) => {
         const name = each.slice(start.length).replace(/\/$/, "")
         if (withFileTypes !== true) {
@@ -430,8 +404,11 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
       folders.remove(place.entry)
     },
     copyFile: (from: PathLike, to: PathLike, mode = 0) => copy(from, to, mode, "copyfile"),
-    cp: (from: PathLike, to: PathLike, options?: RealFs.RmOptions): void => {
+    cp: (from: PathLike, to: PathLike, options?: RealFs.CopySyncOptions): void => {
       const [source, target] = [String(from), String(to)]
+      if (options?.filter?.(source, target) === false || (options?.force === false && locate(to).file !== undefined)) {
+        return
+      }
       if (!(calls.lstat(from) as RealFs.Stats).isDirectory()) {
         calls.mkdir(parse(locate(to).path).dir, { recursive: true })
         return copy(from, to, 0, "cp")
@@ -447,10 +424,7 @@ export const make = ({ flush, home, machine, print, temporary }: Options) => {
     },
     utimes: (path: PathLike, accessed: Time, modified: Time) =>
       setTimes(existing(own(path, "utime"), "utime"), accessed, modified),
-    futimes: (fd: number, accessed: Time, modified: Time) => {
-      const { file, place } = handleOf(fd, "futime")
-      setTimes(file ?? place.folder!, accessed, modified)
-    },
+    futimes: (fd: number, accessed: Time, modified: Time) => setTimes(targetOf(fd, "futime"), accessed, modified),
     chmod: changeMode,
     chown: changeMode,
     fchmod: (fd: number) => void handleOf(fd, "fchmod")
@@ -463,21 +437,17 @@ type Time = number | string | Date
 const nanosOf = (time: Time): bigint =>
   BigInt(Math.round(typeof time === "object" ? time.getTime() : Number(time) * 1000)) * 1_000_000n
 
+const isWithin = (folder: string, path: string): boolean => path === folder || path.startsWith(folder + sep)
+
 /** The path of an entry on the disk, relative to the root and with slashes. */
 const entryOf = (path: string): string => relative(parse(path).root, path).replaceAll(sep, "/")
 
 /** An error as Node's own. */
 export const problem = (code: string, syscall: string, path?: string, dest?: string): Error => {
   const errno = -constants.errno[code as "ENOENT"]
-  const paths = [path, dest].filter((each) => each !== undefined).map((each) => `'${each}'`)
-  const where = paths.length === 0 ? "" : ` ${paths.join(" -> ")}`
-  return Object.assign(new Error(`${code}: ${getSystemErrorMap().get(errno)![1]}, ${syscall}${where}`), {
-    errno,
-    code,
-    syscall,
-    ...(path !== undefined && { path }),
-    ...(dest !== undefined && { dest })
-  })
+  const where = [path, dest].flatMap((each) => (each === undefined ? [] : [` '${each}'`])).join(" ->")
+  const details = { errno, code, syscall, ...(path !== undefined && { path }), ...(dest !== undefined && { dest }) }
+  return Object.assign(new Error(`${code}: ${getSystemErrorMap().get(errno)![1]}, ${syscall}${where}`), details)
 }
 
 /** Throws the reason why a call is not possible, if there is one. */
@@ -530,11 +500,17 @@ const checkedByNode = (call: () => unknown): void => {
 }
 
 /** The part of a buffer that a call is given, as an object or as arguments. */
-const partGiven = (given?: number | Part | null, length?: number | null, position?: number): Part =>
+type PartArguments = [offset?: number | Part | null, length?: number | null, position?: number]
+
+const partGiven = (...[given, length, position]: PartArguments): Part =>
   typeof given === "object" ? { ...given } : { offset: given, length, position }
 
 const partOf = (bytes: Uint8Array, { length, offset }: Part): Uint8Array => {
   const from = offset ?? 0
+  if (from + (length ?? 0) > bytes.length) {
+    const message = `The value of "length" is out of range. It must be <= ${bytes.length - from}. Received ${length}`
+    throw Object.assign(new RangeError(message), { code: "ERR_OUT_OF_RANGE" })
+  }
   return bytes.subarray(from, from + (length ?? bytes.length - from))
 }
 
@@ -546,7 +522,8 @@ const Dirent = RealFs.Dirent as unknown as new (name: string, type: number, pare
 /** The prototype of a status with the option `bigint`. */
 const bigStats = Object.getPrototypeOf(RealFs.statSync(process.execPath, { bigint: true })) as object
 
-const descriptors = new Map([
-  ["/dev/stdout", 1],
-  ["/dev/stderr", 2]
-])
+/** The descriptor of stdin, stdout or stderr, if a path names one. */
+export const descriptorOf = (path: PathLike): number | undefined => {
+  const name = /^\/(?:dev|dev\/fd|proc\/self\/fd)\/(\w+)$/.exec(String(path))?.[1]
+  return ({ stdin: 0, stdout: 1, stderr: 2, 0: 0, 1: 1, 2: 2 } as Readonly<Record<string, number>>)[name ?? ""]
+}

@@ -6,6 +6,7 @@
  * reading the clock takes time: a loop that waits for the clock to advance would never end otherwise.
  */
 import { Clock, Deferred, Duration, Effect, Random, Result } from "effect"
+import type { Message } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { Transport } from "../../../../src/services/Transport.ts"
 import type { Volume } from "../../disk/SimulatedDisk.ts"
@@ -17,8 +18,11 @@ import type { Account, Limits } from "./Limits.ts"
 export type Program = (machine: Machine) => Guest
 
 export interface Guest {
-  /** Writes a line to its stdin. */
-  deliver(line: string): void
+  /** Writes whole lines to its stdin. */
+  deliver(lines: string): void
+
+  /** Whether the program splits its input into lines itself, see {@link pipeTo}. */
+  readsChunks?(): boolean
 
   /** Ends it at once, and frees its memory. It calls nothing of its machine afterwards. */
   kill(): void
@@ -27,6 +31,8 @@ export interface Guest {
 /** The computer that a guest runs on: the only source of what it learns about the world. */
 export interface Machine {
   readonly id: NodeId
+  /** The process id, which differs for each node and each start. */
+  readonly pid: number
   readonly disk: Volume
   wallNanos(): bigint
   /** Never goes back, and is never 0: Go's runtime refuses to start at 0. */
@@ -58,10 +64,8 @@ export interface Watcher {
   readonly globals: { readonly __watch: (getters: Readonly<Record<string, () => unknown>>) => void }
 }
 
-export interface Place {
-  readonly id: NodeId
+export interface Place extends Pick<Machine, "id" | "pid" | "disk"> {
   readonly time: VirtualTime
-  readonly disk: Volume
   readonly limits: Limits
   readonly log: (line: string) => void
   /** Follows what is printed, to notice a line that never ends. */
@@ -69,11 +73,10 @@ export interface Place {
 }
 
 /**
- * Lets another thread see whether the guests of this one still make progress: the number of the node that computes,
- * from 1 on, or 0, and how often any guest began to. A guest that computes for ever blocks its thread, which then
- * cannot report it.
+ * Lets another thread detect a guest that computes forever, and so blocks this thread. The numbers are: 1 while a guest
+ * computes, how often any guest began to, the length of its node's name, and the characters of that name.
  */
-export const watched: { counts: Int32Array } = { counts: new Int32Array(2) }
+export const watched: { counts: Int32Array } = { counts: new Int32Array(256) }
 
 /** Runs a program as a node. Fails when the program ends, and when it prints something other than messages. */
 export const run = Effect.fnUntraced(function* (program: Program, place: Place) {
@@ -95,7 +98,7 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
     guest.kill()
     account.close()
   })
-  const deliver = initFirst((message) => whenCaughtUp(() => guest.deliver(`${JSON.stringify(message)}\n`)))
+  const deliver = initFirst(pipeTo(guest, machine, (lines) => whenCaughtUp(() => guest.deliver(lines))))
   yield* transport
     .run((message) => {
       deliver(message)
@@ -104,8 +107,41 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
     .pipe(Effect.raceFirst(Deferred.await(ended)), Effect.ensuring(stop))
 })
 
+/**
+ * A real pipe joins messages whenever its reader is late, which breaks programs that take each chunk for one message.
+ * To expose that bug, a message from a new sender waits briefly for the next message. This stops after the first
+ * joined chunk or {@link lateReads} attempts, so it hardly delays a correct program.
+ */
+const pipeTo = (guest: Guest, machine: Machine, write: (lines: string) => void): ((message: Message) => void) => {
+  let attempts = lateReads
+  let lastSender: NodeId | undefined
+  let waiting: { readonly line: string; readonly cancel: () => void } | undefined
+  const flush = (next = "") => {
+    const { line } = waiting!
+    waiting = undefined
+    write(line + next)
+  }
+  return (message) => {
+    const line = `${JSON.stringify(message)}\n`
+    if (waiting !== undefined) {
+      attempts = 0
+      waiting.cancel()
+      flush(line)
+    } else if (attempts > 0 && message.src !== (lastSender ?? message.src) && guest.readsChunks?.()) {
+      attempts -= 1
+      waiting = { line, cancel: machine.after(lateReadNanos, flush) }
+    } else {
+      write(line)
+    }
+    lastSender = message.src
+  }
+}
+
+const lateReads = 100
+const lateReadNanos = 20_000_000
+
 const makeMachine = Effect.fnUntraced(function* (
-  { disk, id, log, printed, time }: Place,
+  { disk, id, log, pid, printed, time }: Place,
   account: Account,
   send: (line: string) => void,
   end: (how: string) => void
@@ -114,7 +150,8 @@ const makeMachine = Effect.fnUntraced(function* (
   const random = yield* Random.Random
   const fork = Effect.runForkWith(yield* Effect.context<never>())
   const toLines = splitLines(send)
-  const toLog = splitLines(log)
+  const name = id.split("", 250).map((character) => character.charCodeAt(0))
+  const running = Int32Array.of(name.length, ...name)
 
   /** How many times the guest has begun to compute without being done. */
   let depth = 0
@@ -154,6 +191,7 @@ const makeMachine = Effect.fnUntraced(function* (
 
   const machine: Machine = {
     id,
+    pid,
     disk,
     allocated: account.allocated,
     wallNanos: () => clock.currentTimeNanosUnsafe() + look(),
@@ -170,7 +208,7 @@ const makeMachine = Effect.fnUntraced(function* (
       }
     },
     stdout: (text) => Result.match(printed.note(text), { onSuccess: toLines, onFailure: end }),
-    stderr: toLog,
+    stderr: splitLines(log),
     end: (how) => end(`${how}, expected it to run until the test is over`),
     busy: () => {
       time.hold()
@@ -179,7 +217,8 @@ const makeMachine = Effect.fnUntraced(function* (
         account.begin()
       }
       // Several guests may be busy, of which the last to begin is the one that runs.
-      watched.counts[0] = Number(id.slice(1)) + 1
+      watched.counts.set(running, 2)
+      watched.counts[0] = 1
       watched.counts[1]! += 1
     },
     idle: () => {
@@ -197,6 +236,21 @@ const makeMachine = Effect.fnUntraced(function* (
   }
   return { machine, whenCaughtUp }
 })
+
+/**
+ * A precise clock as a program sees it: each reading is at least a microsecond after the last one, unless the clock was
+ * set back. Programs use such readings as ids, and may handle many messages at one simulated instant.
+ */
+export const ticking = (read: () => bigint): (() => bigint) => {
+  let last = 0n
+  let shown = 0n
+  return () => {
+    const now = read()
+    shown = now >= last && now < shown + 1000n ? shown + 1000n : now
+    last = now
+    return shown
+  }
+}
 
 /** Passes on whole lines, without their ends, and keeps the rest. */
 export const splitLines = (take: (line: string) => void): ((text: string) => void) => {

@@ -7,7 +7,7 @@
 import { Result } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { spawnSync } from "node:child_process"
-import { readFileSync, statSync } from "node:fs"
+import { readFileSync, realpathSync, statSync } from "node:fs"
 import * as Module from "node:module"
 import { basename, dirname, extname } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
@@ -15,7 +15,7 @@ import * as Util from "node:util"
 import * as Vm from "node:vm"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import * as EventLoop from "./EventLoop.ts"
-import type { Guest, Machine, Program, Watcher } from "./Guest.ts"
+import type { Guest, Machine, Program } from "./Guest.ts"
 import * as NodeModules from "./NodeModules.ts"
 
 /** The flags of Node that guests in JavaScript need. */
@@ -26,29 +26,23 @@ export const isSupported = "SourceTextModule" in Vm
 
 /** The program whose main module is in this file. Each start has modules of its own. */
 export const program = (file: string, args: ReadonlyArray<string>): Program => {
-  listen()
+  if (!process.listeners("unhandledRejection").includes(blame)) {
+    process.on("uncaughtException", (error) => blame(error))
+    process.on("unhandledRejection", blame)
+  }
   return (machine) => start(file, args, machine)
 }
 
 /** The guest whose code runs, also in what that code sets off. */
 const current = new AsyncLocalStorage<EventLoop.EventLoop>()
 
-let isListening = false
-
 /** Lets a guest end with the errors that it does not catch, and not this process. */
-const listen = () => {
-  if (!isListening) {
-    isListening = true
-    const blame = (error: unknown, rejected?: unknown) => {
-      const guest = current.getStore()
-      if (guest === undefined) {
-        throw error
-      }
-      guest.fail(error, rejected)
-    }
-    process.on("uncaughtException", (error) => blame(error))
-    process.on("unhandledRejection", blame)
+const blame = (error: unknown, rejected?: unknown): void => {
+  const guest = current.getStore()
+  if (guest === undefined) {
+    throw error
   }
+  guest.fail(error, rejected)
 }
 
 const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Guest => {
@@ -64,14 +58,10 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With an await at its top, the main module may not be done before the test is.
-  run(() =>
-    loop
-      .during(() => makeLoader(file, context, modules, loop, machine.watcher).load(file))
-      .then(({ done }) => done)
-      .catch(loop.fail)
-  )
+  run(() => makeLoader(realpathSync(file), context, modules, machine).load().catch(loop.fail))
   return {
-    deliver: (line) => run(() => modules.stdin.push(line)),
+    deliver: (lines) => run(() => modules.writeToStdin(lines)),
+    readsChunks: modules.readsChunks,
     kill: loop.kill
   }
 }
@@ -81,18 +71,20 @@ interface Required {
   exports: unknown
   readonly id: string
   readonly filename: string
+  /** Only the main module has none, which older programs check. */
+  readonly parent: object | null
 }
 
-/** Loads ES modules, and CommonJS modules within them, as Node does. */
+/** Loads ES modules and CommonJS modules, each from within the other, as Node does. */
 const makeLoader = (
   mainFile: string,
   context: Vm.Context,
   { builtin }: NodeModules.NodeModules,
-  loop: EventLoop.EventLoop,
-  watcher: Watcher | undefined
+  { watcher }: Machine
 ) => {
-  const codeOf = (path: string) => (watcher === undefined ? sourceOf(path) : watchedSourceOf(path, watcher))
-  const modules = new Map<string, Promise<Vm.Module>>()
+  const codeOf = (path: string) => watcher?.instrument(path, textOf(path), sourceOf(path)) ?? sourceOf(path)
+  const modules = new Map<string, Vm.Module>()
+  const linked = new Set<Vm.Module>()
   const required = new Map<string, Required>()
 
   const makeRequire = (from: string) => {
@@ -106,17 +98,30 @@ const makeLoader = (
       if (before !== undefined) {
         return before.exports
       }
-      const module: Required = { exports: {}, id: path, filename: path }
+      const parent = path === mainFile ? null : (required.get(from) ?? {})
+      const module: Required = { exports: {}, id: path, filename: path, parent }
       required.set(path, module)
-      if (path.endsWith(".json")) {
-        module.exports = JSON.parse(sourceOf(path))
-      } else {
-        const run = Vm.compileFunction(codeOf(path), commonJsParameters, { parsingContext: context, filename: path })
-        Reflect.apply(run, module.exports, [module.exports, makeRequire(path), module, path, dirname(path)])
+      try {
+        evaluate(module)
+      } catch (error) {
+        required.delete(path)
+        throw error
       }
       return module.exports
     }
     return Object.assign(require, { resolve, main: required.get(mainFile), cache: {} })
+  }
+  const evaluate = (module: Required): void => {
+    const { filename } = module
+    if (filename.endsWith(".json")) {
+      module.exports = JSON.parse(sourceOf(filename))
+    } else if (isCommonJs(filename)) {
+      const options = { parsingContext: context, filename, importModuleDynamically: importFrom(filename) }
+      const run = Vm.compileFunction(codeOf(filename), commonJsParameters, options)
+      Reflect.apply(run, module.exports, [module.exports, makeRequire(filename), module, filename, dirname(filename)])
+    } else {
+      module.exports = requireModule(instantiate(find(pathToFileURL(filename).href, filename)))
+    }
   }
 
   /** An ES module around what is there already. */
@@ -158,37 +163,63 @@ const makeLoader = (
           main: path === mainFile,
           resolve: (specifier: string) => import.meta.resolve(specifier, url)
         }),
-      importModuleDynamically: async (specifier: string, _: unknown, attributes: Module.ImportAttributes) => {
-        const { done, module } = await evaluate(await find(specifier, url, attributes))
-        await done
-        return module
-      }
+      importModuleDynamically: importFrom(path)
     })
   }
-  // The functions here return promises, since `node:vm` asks for them.
-  const find = async (
-    specifier: string,
-    from: string,
-    attributes: Module.ImportAttributes = {}
-  ): Promise<Vm.Module> => {
+  const find = (specifier: string, from: string, attributes: Module.ImportAttributes = {}): Vm.Module => {
     const url = Module.isBuiltin(specifier) ? specifier : resolveFrom(specifier, from)
     if (url.endsWith(".json") && attributes["type"] !== "json") {
       const message = `Module "${url}" needs an import attribute of "type: json"`
       throw Object.assign(new TypeError(message), { code: "ERR_IMPORT_ATTRIBUTE_MISSING" })
     }
-    return getOrInsert(modules, url, async () => make(url))
+    return getOrInsert(modules, url, () => make(url))
   }
-  const evaluate = async (module: Vm.Module) => {
-    await module.link((specifier, { identifier }, { attributes }) => find(specifier, identifier, attributes))
-    // Its end is not awaited here: at its top, a module may wait for a message.
-    return loop.during(async () => ({ module, done: module.evaluate() }))
+  const link = (module: Vm.Module): void => {
+    if (module instanceof Vm.SourceTextModule && !linked.has(module)) {
+      const from = fileURLToPath(module.identifier)
+      const imported = module.moduleRequests.map(({ attributes, specifier }) => find(specifier, from, attributes))
+      module.linkRequests(imported)
+      linked.add(module)
+      imported.forEach(link)
+    }
   }
-  return { load: async (file: string) => evaluate(await find(pathToFileURL(file).href, pathToFileURL(file).href)) }
+  const instantiate = (module: Vm.Module): Vm.Module => {
+    link(module)
+    if (module instanceof Vm.SourceTextModule && module.status === "unlinked") {
+      module.instantiate()
+    }
+    return module
+  }
+  const importFrom = (from: string) => async (specifier: string, _?: unknown, attributes?: Module.ImportAttributes) => {
+    const module = find(specifier, from, attributes)
+    // Node links synchronously since 24.8. Before that, only `require` of an ES module fails.
+    await ("instantiate" in Vm.SourceTextModule.prototype
+      ? instantiate(module)
+      : module.status === "unlinked" &&
+        module.link((name, { identifier }, extra) => find(name, fileURLToPath(identifier), extra.attributes)))
+    await module.evaluate()
+    return module
+  }
+  return { load: () => importFrom(mainFile)(pathToFileURL(mainFile).href) }
+}
+
+/** Evaluates an ES module synchronously, and returns what `require` returns for it. */
+const requireModule = (module: Vm.Module): unknown => {
+  if ((module as Vm.SourceTextModule).hasAsyncGraph()) {
+    const message = "require() cannot be used on an ESM graph with top-level await. Use import() instead."
+    throw Object.assign(new Error(message), { code: "ERR_REQUIRE_ASYNC_MODULE" })
+  }
+  module.evaluate().catch(() => {})
+  if (module.status === "errored") {
+    throw module.error
+  }
+  const exports = module.namespace as Readonly<Record<string, unknown>>
+  return exports["module.exports"] ?? ("default" in exports ? { __esModule: true, ...exports } : exports)
 }
 
 /** The URL of an import. Fails as Node does if there is no such file. */
 const resolveFrom = (specifier: string, from: string): string => {
-  const url = import.meta.resolve(specifier, from)
+  const url = import.meta.resolve(specifier, pathToFileURL(from).href)
   const path = fileURLToPath(url)
   const found = statSync(path, { throwIfNoEntry: false })
   if (found?.isFile() === true) {
@@ -198,7 +229,7 @@ const resolveFrom = (specifier: string, from: string): string => {
     found === undefined
       ? ["ERR_MODULE_NOT_FOUND", `Cannot find module '${path}'`]
       : ["ERR_UNSUPPORTED_DIR_IMPORT", `Directory import '${path}' is not supported resolving ES modules`]
-  throw Object.assign(new Error(`${problem} imported from ${fileURLToPath(from)}`), { code })
+  throw Object.assign(new Error(`${problem} imported from ${from}`), { code })
 }
 
 /** Parses an ES module. `node:vm` does not tell where a syntax error is, so this asks Node. */
@@ -221,22 +252,16 @@ const commonJsParameters = ["exports", "require", "module", "__filename", "__dir
 const sources = new Map<string, string>()
 
 const sourceOf = (path: string): string =>
-  getOrInsert(sources, path, () => {
-    const source = readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
-    return /\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(source, { mode: "transform" }) : source
-  })
+  getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(textOf(path)) : textOf(path)))
 
-/** TypeScript keeps its lines only if its types can be erased. Other modules, such as those with enums, are not watched. */
-const watchedSourceOf = (path: string, { instrument }: Watcher): string => {
-  const source = readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
-  return Result.try(() => (/\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(source) : source)).pipe(
-    Result.map((code) => instrument(path, source, code)),
-    Result.getOrElse(() => sourceOf(path))
-  )
-}
+const textOf = (path: string): string => readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
 
 /** Whether Node would take a file for CommonJS: by its ending, by its package, or since it has no import or export. */
-const isCommonJs = (path: string): boolean => {
+const isCommonJs = (path: string): boolean => getOrInsert(formats, path, () => detectCommonJs(path))
+
+const formats = new Map<string, boolean>()
+
+const detectCommonJs = (path: string): boolean => {
   const extension = extname(path)
   if (/^\.(c[jt]s|json)$/.test(extension)) {
     return true

@@ -5,10 +5,12 @@
  * A synchronous call cannot suspend JavaScript. It returns at once, and what the guest does next takes effect when the
  * disk is done: until then, nothing that it prints leaves the node, and no event reaches it.
  */
-import { Record, Result } from "effect"
+import { Predicate, Record, Result } from "effect"
 import { EventEmitter } from "node:events"
 import * as RealFs from "node:fs"
 import { createInterface } from "node:readline"
+import type { Readable } from "node:stream"
+import { buffer } from "node:stream/consumers"
 import { promisify } from "node:util"
 import type { SimulatedFile } from "../../disk/SimulatedDisk.ts"
 import type { EventLoop } from "./EventLoop.ts"
@@ -16,6 +18,7 @@ import * as FileCalls from "./FileCalls.ts"
 
 export interface Options extends Omit<FileCalls.Options, "flush"> {
   readonly loop: EventLoop
+  readonly stdin: Readable
   /** Gives a value the prototypes of the guest's realm. */
   readonly adopt: <A>(value: A) => A
 }
@@ -23,22 +26,18 @@ export interface Options extends Omit<FileCalls.Options, "flush"> {
 type AnyFunction = (...args: Array<any>) => any
 
 /** The module, with `promises` in it. */
-export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<string, unknown>> => {
+export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Record<string, unknown>> => {
   const { disk } = options.machine
   /** What the current call has to sync before it is done. */
   let flushed: { readonly file: SimulatedFile | undefined } | undefined
   const calls = FileCalls.make({ ...options, flush: (file) => void (flushed = { file }) })
 
-  const takeFlushed = () => {
-    const taken = flushed
+  const attempt = (work: () => unknown): { value: unknown; flushed: typeof flushed } | { error: unknown } => {
     flushed = undefined
-    return taken
-  }
-  const attempt = (work: () => unknown) => {
     try {
-      return { value: adopt(work()), flushed: takeFlushed() }
+      return { value: adopt(work()), flushed }
     } catch (error) {
-      return { error, flushed: takeFlushed() }
+      return { error }
     }
   }
   const blocking =
@@ -51,7 +50,7 @@ export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<stri
       if (result.flushed && disk.immediately.sync(result.flushed.file, loop.wait) === undefined) {
         throw ioError("fsync")
       }
-      return result.value
+      return result.value instanceof FileCalls.Transfer ? result.value.count : result.value
     }
   const wait = <A>(operation: (done: (result: A | undefined) => void) => void, syscall: string) =>
     new Promise<A>((resolve, reject) => {
@@ -88,18 +87,40 @@ export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<stri
     )
   })
   const exists = (path: RealFs.PathLike) => Result.isSuccess(Result.try(() => calls.access(path)))
-  const stream = (create: AnyFunction) => (path: unknown, options?: unknown) =>
-    create(path, { ...(typeof options === "string" ? { encoding: options } : (options as object)), fs: callbacks })
+  const streamOptions = (given: unknown) => ({
+    ...(typeof given === "string" ? { encoding: given as BufferEncoding } : (given as { readonly fd?: number })),
+    fs: callbacks
+  })
   const callbacks = {
     ...withCallbacks,
     exists: Object.assign((path: RealFs.PathLike, callback: (exists: boolean) => void) => callback(exists(path)), {
       [promisify.custom]: async (path: RealFs.PathLike) => exists(path)
-    }),
-    read: promisedAs(withCallbacks.read, asynchronous.read, "bytesRead", "buffer"),
-    write: promisedAs(withCallbacks.write, asynchronous.write, "bytesWritten", "buffer")
+    })
   }
-  const createReadStream = stream(RealFs.createReadStream)
-  const createWriteStream = stream(RealFs.createWriteStream)
+  /** Reads and writes whose promises have named results. */
+  const named = Record.map(transfers, ([counted, given], name) => {
+    const call = async (...args: Array<unknown>) => {
+      const { count, data }: FileCalls.Transfer = await asynchronous[name](...args)
+      return { __proto__: null, [counted]: count, [given]: data }
+    }
+    Object.assign(callbacks[name], {
+      [promisify.custom]: async (...args: Array<unknown>) => ({ ...(await call(...args)) })
+    })
+    return call
+  })
+  /** Only with promises can the data be a stream or an iterable. */
+  const writing =
+    (write: AnyFunction) =>
+    async (file: unknown, data: unknown, options?: unknown): Promise<unknown> => {
+      const isIterable = Predicate.isObjectKeyword(data) && (Symbol.iterator in data || Symbol.asyncIterator in data)
+      return write(file, isIterable && !ArrayBuffer.isView(data) ? await buffer(data as Readable) : data, options)
+    }
+  const promised: Readonly<Record<keyof typeof calls, AnyFunction>> = {
+    ...asynchronous,
+    ...named,
+    appendFile: writing(asynchronous.appendFile),
+    writeFile: writing(asynchronous.writeFile)
+  }
 
   /** What `open` of `fs/promises` returns: methods instead of a descriptor. */
   class FileHandle extends EventEmitter {
@@ -108,17 +129,9 @@ export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<stri
       super()
       this.fd = fd
       for (const [method, call] of Object.entries(methods)) {
-        Object.defineProperty(this, method, {
-          value: (...args: Array<unknown>) => asynchronous[call](this.fd, ...args)
-        })
+        Object.defineProperty(this, method, { value: (...args: Array<any>) => promised[call](this.fd, ...args) })
       }
     }
-    read = async (...args: Array<unknown>) => named(await asynchronous.read(this.fd, ...args), "bytesRead", "buffer")
-    write = async (...args: Array<unknown>) =>
-      named(await asynchronous.write(this.fd, ...args), "bytesWritten", "buffer")
-    readv = async (...args: Array<unknown>) => named(await asynchronous.readv(this.fd, ...args), "bytesRead", "buffers")
-    writev = async (...args: Array<unknown>) =>
-      named(await asynchronous.writev(this.fd, ...args), "bytesWritten", "buffers")
     close = async () => {
       const { fd } = this
       this.fd = -1
@@ -143,22 +156,17 @@ export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<stri
   const simulated = {
     ...callbacks,
     ...Object.fromEntries(Object.entries(synchronous).map(([name, work]) => [`${name}Sync`, work])),
-    ...Record.map(
-      {
-        readSync: synchronous.read,
-        writeSync: synchronous.write,
-        readvSync: synchronous.readv,
-        writevSync: synchronous.writev
-      },
-      counting
-    ),
     existsSync: exists,
     openAsBlob: async (path: RealFs.PathLike) => new Blob([await asynchronous.readFile(path)]),
-    createReadStream,
-    createWriteStream
+    createReadStream: (path: RealFs.PathLike, options?: { readonly fd?: number }) =>
+      (options?.fd ?? FileCalls.descriptorOf(path)) === 0
+        ? stdin
+        : RealFs.createReadStream(path, streamOptions(options)),
+    createWriteStream: (path: RealFs.PathLike, options?: unknown) =>
+      RealFs.createWriteStream(path, streamOptions(options))
   }
   const promises = {
-    ...Object.fromEntries(Object.entries(asynchronous).filter(([name]) => name in RealFs.promises)),
+    ...Object.fromEntries(Object.entries(promised).filter(([name]) => name in RealFs.promises)),
     async *glob(...args: Array<unknown>) {
       yield* (await asynchronous.glob(...args)) as ReadonlyArray<string>
     },
@@ -167,35 +175,31 @@ export const make = ({ adopt, loop, ...options }: Options): Readonly<Record<stri
   return { ...others(RealFs), ...simulated, promises: { ...others(RealFs.promises), ...promises } }
 }
 
+/** The names of the results of reads and writes. */
+const transfers = {
+  read: ["bytesRead", "buffer"],
+  readv: ["bytesRead", "buffers"],
+  write: ["bytesWritten", "buffer"],
+  writev: ["bytesWritten", "buffers"]
+} as const
+
 /** The methods of a file handle that are a call with its descriptor. */
 const methods = {
   appendFile: "writeFile",
   chmod: "fchmod",
+  chown: "fchmod",
   datasync: "fdatasync",
   readFile: "readFile",
   stat: "fstat",
   sync: "fsync",
   truncate: "ftruncate",
   utimes: "futimes",
-  writeFile: "writeFile"
+  writeFile: "writeFile",
+  ...Record.map(transfers, (_, name) => name)
 } as const
-
-const named = ({ count, data }: FileCalls.Transfer, counted: string, given: string) =>
-  Object.assign(Object.create(null) as object, { [counted]: count, [given]: data })
-
-/** A function with callbacks that `promisify` turns into one whose result has names. */
-const promisedAs = (work: AnyFunction, promised: AnyFunction, counted: string, given: string) =>
-  Object.assign((...args: Array<unknown>) => work(...args), {
-    [promisify.custom]: async (...args: Array<unknown>) => ({ ...named(await promised(...args), counted, given) })
-  })
 
 const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
   result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
-
-const counting =
-  (work: AnyFunction) =>
-  (...args: Array<unknown>) =>
-    (work(...args) as FileCalls.Transfer).count
 
 /** What programs import from the real module besides: constants, classes, and functions that fail. */
 const others = (real: object) =>

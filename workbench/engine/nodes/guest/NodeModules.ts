@@ -4,17 +4,18 @@
  * instead.
  */
 import { Function } from "effect"
+import { AsyncLocalStorage } from "node:async_hooks"
 import { Buffer } from "node:buffer"
 import { Console } from "node:console"
 import * as Crypto from "node:crypto"
 import { EventEmitter } from "node:events"
 import { createRequire, isBuiltin } from "node:module"
 import { constants } from "node:os"
-import { resolve } from "node:path"
-import { Readable, Writable } from "node:stream"
+import { relative, resolve } from "node:path"
+import { Readable, type Transform, Writable } from "node:stream"
 import { callbackify, format, promisify, types } from "node:util"
 import { getOrInsert } from "../../collections/MultiMap.ts"
-import { abortSignalOf, dateOf, type EventLoop, iterate, randomnessOf } from "./EventLoop.ts"
+import { abortSignalOf, dateOf, type EventLoop, randomnessOf } from "./EventLoop.ts"
 import type { Machine } from "./Guest.ts"
 import * as NodeFiles from "./NodeFiles.ts"
 import { mapFunctions } from "./NodeFiles.ts"
@@ -31,6 +32,11 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   // Not the folder of the program, whose files exist before it starts.
   const [home, temporary] = [resolve("/home", machine.id), resolve("/tmp")]
   const stdin = Object.assign(new Readable({ read() {} }), { fd: 0, isTTY: false })
+  let isIterated = false
+  stdin[Symbol.asyncIterator] = () => {
+    isIterated = true
+    return stdin.iterator()
+  }
   const output = (fd: 1 | 2) => {
     const write = (chunk: string | Uint8Array, _encoding: string, done: () => void) => {
       loop.print(fd === 1 ? "stdout" : "stderr", typeof chunk === "string" ? chunk : Buffer.from(chunk).toString())
@@ -42,7 +48,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   const simulatedConsole = consoleOf(stdout, stderr, performance.now)
 
   const hrtime = (before: readonly [number, number] = [0, 0]) => {
-    const nanos = machine.monotonicNanos() - BigInt(before[0]) * 1_000_000_000n - BigInt(before[1])
+    const nanos = loop.preciseNanos() - BigInt(before[0]) * 1_000_000_000n - BigInt(before[1])
     return [Number(nanos / 1_000_000_000n), Number(nanos % 1_000_000_000n)]
   }
   const exit = (code?: number | string | null) => {
@@ -50,6 +56,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     simulatedProcess.emit("exit", simulatedProcess.exitCode ?? 0)
     return loop.exit(simulatedProcess.exitCode ?? 0)
   }
+  const env = { ...process.env, HOME: home }
   const simulatedProcess = Object.assign(new EventEmitter(), {
     ...Object.fromEntries(sharedOfProcess.map((name) => [name, process[name]])),
     stdin,
@@ -59,17 +66,17 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     argv0: "node",
     execArgv: [],
     execPath: process.execPath,
-    env: new Proxy({ ...process.env }, { set: (env, name, value) => Reflect.set(env, name, String(value)) }),
+    env: new Proxy(env, { set: (_, name, value) => Reflect.set(env, name, String(value)) }),
     exitCode: undefined as number | string | undefined,
-    pid: 1,
-    ppid: 0,
+    pid: machine.pid,
+    ppid: 1,
     title: "node",
     exit,
     getBuiltinModule: (name: string) => (isBuiltin(name) ? builtin(name, createRequire) : undefined),
     reallyExit: exit,
     abort: () => exit(134),
     kill: (pid: number, signal: string | number = "SIGTERM") => {
-      if (pid !== 1) {
+      if (pid !== machine.pid) {
         throw Object.assign(new Error("kill ESRCH"), { errno: -3, code: "ESRCH", syscall: "kill" })
       }
       if (signal !== 0 && !simulatedProcess.emit(String(signal), signal, constants.signals[signal as "SIGTERM"])) {
@@ -77,15 +84,19 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       }
       return true
     },
+    nextTick: (work: AnyFunction, ...args: ReadonlyArray<unknown>) =>
+      loop.nextTick(AsyncLocalStorage.bind(work).bind(undefined, ...args), process.nextTick),
+    openStdin: () => stdin.resume(),
     cwd: () => home,
     chdir: refusal("process.chdir", "a node stays in its working directory: use a path"),
     cpuUsage: () => ({ user: 0, system: 0 }),
-    hrtime: Object.assign(hrtime, { bigint: machine.monotonicNanos }),
+    hrtime: Object.assign(hrtime, { bigint: loop.preciseNanos }),
     uptime: () => performance.now() / 1000,
-    emitWarning: (warning: unknown, type: string | { readonly type?: string } = {}) => {
-      const name = typeof type === "string" ? type : (type.type ?? "Warning")
-      const shown = types.isNativeError(warning) ? String(warning) : `${name}: ${String(warning)}`
-      stderr.write(`(node:1) ${shown}\n`)
+    emitWarning: (text: unknown, given: string | { readonly type?: string } = {}) => {
+      const { type = "Warning", ...details } = typeof given === "string" ? { type: given } : given
+      const warning = types.isNativeError(text) ? text : Object.assign(new Error(String(text)), details, { name: type })
+      stderr.write(`(node:${machine.pid}) ${String(warning)}\n`)
+      process.nextTick(() => simulatedProcess.emit("warning", warning))
     }
   })
 
@@ -98,16 +109,31 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       if (typeof callback !== "function") {
         return work(...args)
       }
-      const done = () =>
-        new Promise<void>((resolve) => {
-          work(...args.slice(0, -1), (...results: ReadonlyArray<unknown>) => {
-            resolve()
-            callback(...results)
-          })
-        })
-      return void loop.during(done)
+      work(...args.slice(0, -1), (...results: ReadonlyArray<unknown>) => {
+        release()
+        callback(...results)
+      })
+      const release = loop.hold()
+      return undefined
     }
-  const { subtle } = globalThis.crypto
+  /** Keeps time still while Node's own threads work on a chunk of a zlib stream. */
+  const awaitedStream = (stream: Transform): Transform => {
+    const [push, transform] = [stream.push.bind(stream), stream._transform.bind(stream)]
+    // A chunk must not wait for a slow reader, since that may wait for a timer.
+    stream.push = (...args) => push(...args) || true
+    stream._transform = (chunk, encoding, done) => {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      void promise.then(() => stream.off("close", resolve)).then(loop.hold())
+      // After an error, zlib closes the stream and does not call back.
+      stream.once("close", resolve)
+      transform(chunk, encoding, (error) => {
+        resolve()
+        done(error)
+      })
+    }
+    return stream
+  }
+  const subtle = globalThis.crypto.subtle as unknown as Readonly<Record<string, AnyFunction>>
   const webCrypto = {
     // Node refuses what is no array of integers, or too long.
     getRandomValues: <A extends Uint8Array>(view: A): A =>
@@ -115,14 +141,11 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
         ? getRandomValues(view)
         : globalThis.crypto.getRandomValues(view as Uint8Array<ArrayBuffer> & A),
     randomUUID,
-    subtle: Object.fromEntries(
-      Object.getOwnPropertyNames(SubtleCrypto.prototype)
-        .filter((name) => name !== "constructor")
-        .map((name) => [
-          name,
-          (...args: ReadonlyArray<unknown>) =>
-            loop.during(() => (subtle as unknown as Record<string, AnyFunction>)[name]!(...args))
-        ])
+    subtle: mapFunctions(
+      SubtleCrypto.prototype,
+      (_, name): AnyFunction =>
+        (...args) =>
+          subtle[name]!(...args).finally(loop.hold())
     )
   }
   const randomBytes = (size: number) => getRandomValues(Buffer.alloc(size))
@@ -148,12 +171,18 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     loop,
     home,
     temporary,
+    program: file,
+    stdin,
     adopt: (value) => adopt(value),
     print: (fd, bytes) => void (fd === 1 ? stdout : stderr).write(bytes)
   })
   /** Gives arrays and plain objects of this realm the prototypes of the guest's. */
   let adopt: NodeFiles.Options["adopt"] = Function.identity
 
+  const paths = {
+    resolve: (...parts: ReadonlyArray<string>) => resolve(home, ...parts),
+    relative: (from: string, to: string) => relative(resolve(home, from), resolve(home, to))
+  }
   const simulated: Readonly<Record<string, (real: Exports, makeRequire: (from: string) => unknown) => Exports>> = {
     console: () => simulatedConsole as unknown as Exports,
     crypto: (real) => ({
@@ -170,13 +199,18 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     fs: () => files,
     "fs/promises": () => files["promises"] as Exports,
     module: (real, makeRequire) => ({ ...real, createRequire: makeRequire }),
-    os: (real) => ({ ...real, homedir: () => home, hostname: () => machine.id, tmpdir: () => temporary }),
-    path: (real) => ({ ...real, resolve: (...parts: ReadonlyArray<string>) => resolve(home, ...parts) }),
+    os: (real) => ({ ...real, homedir: () => home, hostname: () => "localhost", tmpdir: () => temporary }),
+    path: (real) => ({ ...real, ...paths, posix: { ...(real["posix"] as Exports), ...paths } }),
     perf_hooks: (real) => ({ ...real, performance }),
     process: () => simulatedProcess as unknown as Exports,
     timers: () => simulatedTimers,
     "timers/promises": () => promisedTimers,
-    zlib: (real) => mapFunctions(real, (work, name) => (/^[a-z]+$/.test(name) ? awaited(work) : work))
+    zlib: (real) =>
+      mapFunctions(real, (work, name) => {
+        const construct = (_: unknown, args: Array<unknown>) => awaitedStream(Reflect.construct(work, args))
+        const apply = (_: unknown, _this: unknown, args: Array<unknown>) => awaitedStream(work(...args))
+        return /^(create|[A-Z])/.test(name) ? new Proxy(work, { apply, construct }) : awaited(work)
+      })
   }
   const builtins = new Map<string, Exports>()
   /** The module of Node with this name. `makeRequire` is for programs that load CommonJS modules themselves. */
@@ -185,16 +219,25 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     const load = () => {
       const real = process.getBuiltinModule(specifier) as unknown as Exports
       const instead = outside.find(([names]) => names.includes(name))?.[1]
+      // The module `cluster` is an event emitter, and programs may listen to it.
+      const emitter = real instanceof EventEmitter ? new EventEmitter() : {}
       return instead === undefined
         ? (simulated[name]?.(real, makeRequire) ?? real)
-        : { ...refused(real, `${name}.`, instead), ...mainThread }
+        : Object.assign(emitter, { ...refused(real, `${name}.`, instead), ...mainThread, ...emitter })
     }
     // What a program loads may depend on the module that loads it only here.
     return name === "module" ? load() : getOrInsert(builtins, name, load)
   }
 
   return {
-    stdin,
+    writeToStdin: (text: string): void => {
+      const bytes = Buffer.from(text)
+      for (let at = 0; at < bytes.length; at += pipeBytes) {
+        stdin.push(bytes.subarray(at, at + pipeBytes))
+      }
+    },
+    readsChunks: (): boolean =>
+      (isIterated || stdin.readableFlowing === true) && !builtins.has("readline") && !builtins.has("readline/promises"),
     globals: {
       ...Object.fromEntries(sharedGlobals.map((name) => [name, (globalThis as unknown as Exports)[name]])),
       ...refused({ fetch, BroadcastChannel, MessageChannel, WebSocket: globalThis.WebSocket }, "", noNetwork),
@@ -233,6 +276,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
           }
         })
       }
+      realm.Date.prototype.constructor = realm.Date
       // So that Node's modules take the guest's errors for such.
       Object.setPrototypeOf(realm.Error.prototype, Error.prototype)
       adopt = <A>(value: A): A => {
@@ -250,6 +294,9 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   }
 }
 
+/** The capacity of a pipe on Linux. Longer input arrives in several chunks. */
+const pipeBytes = 65_536
+
 /** With a callback as the last argument, the result goes to that. */
 const orLater =
   (work: AnyFunction) =>
@@ -262,20 +309,26 @@ const orLater =
 
 /** The marks and measures of `performance`. */
 const measuresOf = (now: () => number) => {
-  const entries: Array<{ readonly name: string; readonly startTime: number }> = []
-  const add = (name: string, entryType: string, startTime: number, duration: number) => {
-    const entry = { name, entryType, startTime, duration }
-    entries.push(entry)
-    return entry
-  }
+  type Time = string | number | undefined
+  let entries: Array<{ name: string; entryType: string; startTime: number; duration: number }> = []
+  const add = (name: string, entryType: string, startTime: number, duration: number) =>
+    entries[entries.push({ name, entryType, startTime, duration }) - 1]
   const getEntriesByName = (name: string) => entries.filter((entry) => entry.name === name)
-  const timeOf = (mark: string) => getEntriesByName(mark).at(-1)!.startTime
+  const timeOf = (time: Time) => (typeof time === "string" ? getEntriesByName(time).at(-1)!.startTime : time)
+  const clear = (type: string) => (name?: string) => {
+    entries = entries.filter((entry) => entry.entryType !== type || entry.name !== (name ?? entry.name))
+  }
   return {
+    getEntries: () => [...entries],
     getEntriesByName,
+    getEntriesByType: (type: string) => entries.filter(({ entryType }) => entryType === type),
+    clearMarks: clear("mark"),
+    clearMeasures: clear("measure"),
     mark: (name: string) => add(name, "mark", now(), 0),
-    measure: (name: string, start?: string, end?: string) => {
-      const from = start === undefined ? 0 : timeOf(start)
-      return add(name, "measure", from, (end === undefined ? now() : timeOf(end)) - from)
+    measure: (name: string, first?: Time | { readonly start?: Time; readonly end?: Time }, second?: Time) => {
+      const { end, start } = typeof first === "object" ? first : { start: first, end: second }
+      const from = timeOf(start) ?? 0
+      return add(name, "measure", from, (timeOf(end) ?? now()) - from)
     }
   }
 }
@@ -328,7 +381,7 @@ const consoleOf = (stdout: Writable, stderr: Writable, now: () => number): Conso
 /** What `process` has of this process. */
 const sharedOfProcess = [
   ...(["arch", "config", "features", "getegid", "geteuid", "getgid", "getgroups", "getuid", "memoryUsage"] as const),
-  ...(["nextTick", "platform", "release", "resourceUsage", "umask", "version", "versions"] as const)
+  ...(["platform", "release", "resourceUsage", "umask", "version", "versions"] as const)
 ]
 
 /** Classes that only a constructor makes. */
@@ -347,7 +400,9 @@ const withSyntax = (
 const sharedGlobals = (
   "AbortController Blob Buffer CompressionStream CustomEvent DecompressionStream DOMException Event EventTarget File " +
   "FormData Headers MessageEvent Performance ReadableStream Request Response TextDecoder TextDecoderStream " +
-  "TextEncoder TextEncoderStream TransformStream URL URLSearchParams WritableStream atob btoa navigator queueMicrotask"
+  "TextEncoder TextEncoderStream TransformStream URL URLSearchParams WritableStream atob btoa navigator queueMicrotask " +
+  "ByteLengthQueuingStrategy CloseEvent CountQueuingStrategy Crypto CryptoKey MessagePort Navigator PerformanceEntry " +
+  "PerformanceObserver ReadableStreamDefaultReader SubtleCrypto URLPattern WritableStreamDefaultWriter"
 ).split(" ")
 
 /** The functions of `node:crypto` that Node's own threads carry out. */
@@ -379,29 +434,37 @@ const refusal = (name: string, instead: string) =>
   }
 
 /** `node:timers/promises` */
-const promisedOf = ({ clearTimeout, setImmediate, setTimeout }: EventLoop["timers"]) => {
-  const wait = <A>(begin: (done: () => void) => unknown, value: A, signal: AbortSignal | undefined): Promise<A> =>
+const promisedOf = ({ clearTimeout, setImmediate, setInterval, setTimeout }: EventLoop["timers"]) => {
+  type Options = { readonly signal?: AbortSignal }
+  const wait = <A>(begin: (done: () => void) => unknown, value: A, { signal }: Options = {}): Promise<A> =>
     new Promise((resolve, reject) => {
       const timer = begin(() => resolve(value))
       const abort = () => {
         clearTimeout(timer)
-        reject(Object.assign(new Error("The operation was aborted"), { name: "AbortError", code: "ABORT_ERR" }))
+        const error = new Error("The operation was aborted", { cause: signal?.reason })
+        reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }))
       }
-      signal?.addEventListener("abort", abort, { once: true })
-      if (signal?.aborted === true) {
-        abort()
-      }
+      return signal?.aborted === true ? abort() : signal?.addEventListener("abort", abort, { once: true })
     })
   const promised = {
-    setTimeout: <A>(millis?: number, value?: A, { signal }: { readonly signal?: AbortSignal } = {}) =>
-      wait((done) => setTimeout(done, millis), value, signal),
-    setImmediate: <A>(value?: A, { signal }: { readonly signal?: AbortSignal } = {}) =>
-      wait((done) => setImmediate(done), value, signal),
-    setInterval: <A>(millis?: number, value?: A, options?: { readonly signal?: AbortSignal }) =>
-      iterate(() => promised.setTimeout(millis, value, options)),
+    setTimeout: <A>(millis?: number, value?: A, options?: Options) =>
+      wait((done) => setTimeout(done, millis), value, options),
+    setImmediate: <A>(value?: A, options?: Options) => wait(setImmediate, value, options),
+    /** The interval keeps running while the loop's body does, and the loop then catches up. */
+    async *setInterval<A>(millis?: number, value?: A, options?: Options) {
+      let due = 0
+      let wake = Function.constVoid
+      const timer = setInterval(() => (due++ === 0 ? wake() : undefined), millis)
+      try {
+        for (; ; due--) {
+          yield due > 0 && !options?.signal?.aborted ? value : wait((done) => void (wake = done), value, options)
+        }
+      } finally {
+        timer.close()
+      }
+    },
     scheduler: {
-      wait: (millis: number, options?: { readonly signal?: AbortSignal }) =>
-        promised.setTimeout(millis, undefined, options),
+      wait: (millis: number, options?: Options) => promised.setTimeout(millis, undefined, options),
       yield: () => promised.setImmediate()
     }
   }

@@ -5,7 +5,6 @@
  */
 import { readFileSync, statSync } from "node:fs"
 import { basename, dirname, resolve } from "node:path"
-import type { Memory } from "./Memory.ts"
 import * as Wasi from "./Wasi.ts"
 
 /**
@@ -46,7 +45,12 @@ export const main =
     const callNow = (name: string, ...args: Array<number>) =>
       (exports[name] as (...args: Array<number>) => number)(...args)
     const allocate = (align: number, size: number) => callNow("cabi_realloc", 0, 0, align, size)
-    const copy = (text: string): [at: number, length: number] => copyInto(memory, text, (size) => allocate(1, size))
+    const copy = (text: string): [at: number, length: number] => {
+      const bytes = new TextEncoder().encode(text)
+      const at = allocate(1, bytes.length)
+      memory.bytes(at, bytes.length).set(bytes)
+      return [at, bytes.length]
+    }
 
     await Wasi.call(exports["_initialize"])
     const args = ["ruby\0", "-EUTF-8\0", "-e_=0\0"].flatMap(copy)
@@ -68,10 +72,3 @@ end`)
       throw new Error("ended with an exception")
     }
   }
-
-const copyInto = (memory: Memory, text: string, allocate: (size: number) => number): [number, number] => {
-  const bytes = new TextEncoder().encode(text)
-  const at = allocate(bytes.length)
-  memory.bytes(at, bytes.length).set(bytes)
-  return [at, bytes.length]
-}

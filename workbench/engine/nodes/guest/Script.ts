@@ -4,7 +4,7 @@
  *
  * Modules become functions, whose parameters replace the globals for time and randomness.
  */
-import { abortSignalOf, dateOf, type EventLoop, iterate, make as makeEventLoop, randomnessOf } from "./EventLoop.ts"
+import { abortSignalOf, dateOf, type EventLoop, make as makeEventLoop, randomnessOf } from "./EventLoop.ts"
 import { type Guest, type Machine, type Program, splitLines } from "./Guest.ts"
 
 /** A program of these files. The first is its main module. */
@@ -28,7 +28,7 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
   )
 
   const stdin = makeSource("data")
-  const { builtins, globals } = environmentOf(machine, loop, stdin)
+  const { builtins, globals, readsChunks } = environmentOf(machine, loop, stdin)
   const [mainFile] = Object.keys(files)
   const loaded = new Map<string, { exports: Readonly<Record<string, unknown>> }>()
   const require = (name: string): unknown => {
@@ -60,6 +60,7 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
   loop.run(() => require(mainFile!))
   return {
     deliver: (line) => loop.run(() => stdin.push(line)),
+    readsChunks,
     kill: () => {
       loop.kill()
       // The last turn is still to come.
@@ -69,7 +70,9 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
 }
 
 /** What the modules of a node see as globals, and what they import from Node. */
-const environmentOf = (machine: Machine, { exit, now, performance, print, timers }: EventLoop, stdin: Source) => {
+const environmentOf = (machine: Machine, loop: EventLoop, stdin: Source) => {
+  const { exit, nextTick, now, performance, print, timers } = loop
+  let readsLines = false
   const output = (to: "stdout" | "stderr") => ({
     write: (text: unknown) => {
       print(to, String(text))
@@ -84,7 +87,7 @@ const environmentOf = (machine: Machine, { exit, now, performance, print, timers
     env: {},
     exit,
     on: () => {},
-    nextTick: (work: Listener, ...args: ReadonlyArray<unknown>) => queueMicrotask(() => work(...args))
+    nextTick: (work: Listener, ...args: ReadonlyArray<unknown>) => nextTick(() => work(...args), queueMicrotask)
   }
   const log =
     (to: "stdout" | "stderr") =>
@@ -92,6 +95,7 @@ const environmentOf = (machine: Machine, { exit, now, performance, print, timers
       print(to, `${words.map(inWords).join(" ")}\n`)
   const createInterface = () => {
     const lines = makeSource("line")
+    readsLines = true
     stdin.on("data", splitLines(lines.push))
     return lines
   }
@@ -123,7 +127,7 @@ const environmentOf = (machine: Machine, { exit, now, performance, print, timers
     postMessage: undefined,
     self: undefined
   }
-  return { builtins, globals }
+  return { builtins, globals, readsChunks: () => !readsLines }
 }
 
 const inWords = (value: unknown): string =>
@@ -169,10 +173,11 @@ const makeSource = (event: string): Source => {
         listener(text)
       }
     },
-    [Symbol.asyncIterator]: () =>
-      iterate(() =>
-        waiting.length > 0 ? Promise.resolve(waiting.shift()!) : new Promise<string>((resolve) => (take = resolve))
-      )
+    async *[Symbol.asyncIterator]() {
+      for (;;) {
+        yield waiting.shift() ?? new Promise<string>((resolve) => (take = resolve))
+      }
+    }
   }
   return source
 }

@@ -17,7 +17,7 @@
  */
 import { Function, Record } from "effect"
 import * as Files from "./Files.ts"
-import { type Machine, neverWaits, type Program } from "./Guest.ts"
+import { type Machine, neverWaits, type Program, ticking } from "./Guest.ts"
 import { errno, Memory } from "./Memory.ts"
 
 /** What TypeScript does not know yet. */
@@ -60,7 +60,6 @@ export const program = (
 ): Program => {
   const names = WebAssembly.Module.imports(module).flatMap(({ module, name }) => (module === wasi ? [name] : []))
   const isGo = WebAssembly.Module.customSections(module, "go:buildid").length > 0
-  const argv = ["node", ...args].map((each) => encoder.encode(`${each}\0`))
   return (machine) => {
     let isAlive = true
     /** Ends the program where it waits, unless it does not. */
@@ -89,8 +88,10 @@ export const program = (
     const memory = new Memory(() => instance.exports["memory"] as WebAssembly.Memory, machine.allocated)
     const input = new Input(memory)
     const files = Files.make(machine.disk, memory, suspend, machine.wallNanos)
-    const immediate = processCalls(machine, memory, argv)
-    const streams = streamCalls(machine, memory, input, suspend, isGo)
+    // Go's scheduler reads the monotonic clock all the time, which must not delay its timers.
+    const monotonicNanos = isGo ? machine.monotonicNanos : ticking(machine.monotonicNanos)
+    const immediate = processCalls({ ...machine, monotonicNanos, wallNanos: ticking(machine.wallNanos) }, memory, args)
+    const streams = streamCalls(machine, memory, input, suspend, isGo, monotonicNanos)
     const waiting: Readonly<Record<string, Files.Call>> = {
       ...files,
       ...Record.map(streams, (call, name): Files.Call => {
@@ -193,25 +194,11 @@ class Input {
 const processCalls = (
   machine: Machine,
   memory: Memory,
-  argv: ReadonlyArray<Uint8Array>
+  args: ReadonlyArray<string>
 ): Readonly<Record<string, Files.Call>> => ({
-  args_sizes_get: (count: number, size: number) => {
-    memory.setU32(count, argv.length)
-    const total = argv.reduce((sum, each) => sum + each.length, 0)
-    memory.setU32(size, total)
-  },
-  args_get: (pointers: number, buffer: number) => {
-    for (const [index, each] of argv.entries()) {
-      memory.setU32(pointers + 4 * index, buffer)
-      memory.bytes(buffer, each.length).set(each)
-      buffer += each.length
-    }
-  },
-  environ_sizes_get: (count: number, size: number) => {
-    memory.setU32(count, 0)
-    memory.setU32(size, 0)
-  },
-  environ_get: () => {},
+  ...listCalls("args", memory, ["node", ...args]),
+  // The root of the disk is also the working directory.
+  ...listCalls("environ", memory, ["HOME=/"]),
   clock_res_get: (clock: number, result: number) => {
     memory.setU64(result, 1n)
     return clock < clocks ? errno.success : errno.inval
@@ -238,13 +225,33 @@ const processCalls = (
   }
 })
 
+/** The two calls that pass a list of strings to a program. */
+const listCalls = (name: string, memory: Memory, list: ReadonlyArray<string>): Readonly<Record<string, Files.Call>> => {
+  const strings = list.map((each) => encoder.encode(`${each}\0`))
+  const total = strings.reduce((sum, each) => sum + each.length, 0)
+  return {
+    [`${name}_sizes_get`]: (count: number, size: number) => {
+      memory.setU32(count, strings.length)
+      memory.setU32(size, total)
+    },
+    [`${name}_get`]: (pointers: number, buffer: number) => {
+      for (const [index, each] of strings.entries()) {
+        memory.setU32(pointers + 4 * index, buffer)
+        memory.bytes(buffer, each.length).set(each)
+        buffer += each.length
+      }
+    }
+  }
+}
+
 /** Waiting for input and for timers, and the calls for stdin, stdout and stderr. */
 const streamCalls = (
   machine: Machine,
   memory: Memory,
   input: Input,
   suspend: Files.Suspend,
-  isGo: boolean
+  isGo: boolean,
+  programNanos: () => bigint
 ): Readonly<Record<string, Files.Call>> => {
   const [toOut, toErr] = [machine.stdout, explaining(machine.stderr)].map((print) => {
     const decoder = new TextDecoder()
@@ -304,7 +311,7 @@ const streamCalls = (
       if (length === 0) {
         return errno.inval
       }
-      const sinceNanos = machine.monotonicNanos()
+      const sinceNanos = programNanos()
       const poll = (): number | Promise<number> => {
         const { count, nextNanos } = happened(subscriptions, length, events, sinceNanos)
         if (count > 0) {

@@ -208,10 +208,11 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
         const bin = `${out}/loop.mjs`
-        yield* fileSystem.writeFileString(bin, "if (process.cwd().endsWith('n1')) for (;;) {}")
-        const { code, stderr } = yield* run(["test", "2", "--bin", bin, "--simulated", "--out", out])
+        yield* fileSystem.writeFileString(bin, "if (process.cwd().endsWith('beta')) for (;;) {}")
+        const nodes = ["--nodes", "alpha,beta"]
+        const { code, stderr } = yield* run(["test", "2", ...nodes, "--bin", bin, "--simulated", "--out", out])
         assert.strictEqual(code, 2)
-        assert.match(stderr, /^glomers: challenge 2, seed 0: n1 has computed for 10s without .*\n$/)
+        assert.match(stderr, /^glomers: challenge 2, seed 0: beta has computed for 10s without .*\n$/)
       })
     )
 

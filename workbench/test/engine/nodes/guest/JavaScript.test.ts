@@ -56,9 +56,9 @@ describe("a node in JavaScript", () => {
       }
     },
     {
-      form: "TypeScript with an enum",
+      form: "TypeScript",
       files: {
-        "node.ts": nodeOf("echo + Suffix.Loud", `import type { Socket } from "node:net"\nenum Suffix { Loud = "!" }`)
+        "node.ts": nodeOf("echo + suffix", `import type { Socket } from "node:net"\nconst suffix: string = "!"`)
       }
     },
     {
@@ -111,16 +111,19 @@ describe("a node in JavaScript", () => {
   it.effect("waits for Node's own threads in no simulated time", () =>
     Effect.gen(function* () {
       const before = `import { scrypt } from "node:crypto"
-        import { gzip } from "node:zlib"
+        import { brotliCompress, createGzip, gzip } from "node:zlib"
         import { promisify } from "node:util"`
       const work = `(async () => {
         const began = performance.now()
         await crypto.subtle.digest("SHA-256", new TextEncoder().encode(echo))
         await promisify(scrypt)(echo, "salt", 8)
         await promisify(gzip)(echo)
-        return String(performance.now() - began)
+        await promisify(brotliCompress)(echo)
+        await createGzip().end(echo).toArray()
+        return (performance.now() - began).toFixed(6)
       })()`
-      assert.strictEqual(yield* answers(work, before), "0")
+      // Two readings of a clock are a microsecond apart.
+      assert.strictEqual(yield* answers(work, before), "0.001000")
     })
   )
 
@@ -128,7 +131,7 @@ describe("a node in JavaScript", () => {
     Effect.gen(function* () {
       process.env["LOUD"] = "1"
       const seen = `[process.argv.slice(2), process.env.LOUD, process.cwd(), os.hostname(), os.tmpdir()].join()`
-      assert.strictEqual(yield* answers(seen, `import os from "node:os"`), "--loud,1,/home/n0,n0,/tmp")
+      assert.strictEqual(yield* answers(seen, `import os from "node:os"`), "--loud,1,/home/n0,localhost,/tmp")
     })
   )
 

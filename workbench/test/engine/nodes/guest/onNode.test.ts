@@ -7,7 +7,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as Simulation from "../../../../engine/run/Simulation.ts"
 
-const programs = ["fs", "promises", "process", "modules"].map((name) => ({
+const programs = ["fs", "promises", "process", "modules", "public"].map((name) => ({
   name,
   program: `${import.meta.dirname}/../../../fixtures/on-node/${name}.mjs`
 }))

@@ -17,6 +17,7 @@ const signatures = {
   args_sizes_get: "ii",
   clock_res_get: "ii",
   clock_time_get: "iIi",
+  environ_get: "ii",
   environ_sizes_get: "ii",
   fd_advise: "iIIi",
   fd_allocate: "iII",
