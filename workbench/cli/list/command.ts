@@ -10,7 +10,7 @@ export const list = Command.make("list", {}, () => Console.log([...challenges.ma
 )
 
 const legend =
-  "\n* Acknowledged writes survive a crash of all nodes.\nhub-300 also runs with any other period in ms, such as hub-450."
+  "\n* Acknowledged writes survive a crash of all nodes.\n(hub-300 also runs with any other period in ms, such as hub-450.)"
 
 /** A challenge with its strategies and flags below it, in lines that fit a terminal of 80 columns. */
 const block = ({ flags, id, strategies, title, workload }: Challenge): string => {
