@@ -2,6 +2,7 @@
 import { Duration, Effect, Number, Schema, SubscriptionRef } from "effect"
 import { invocations } from "../engine/history/History.ts"
 import { isClient } from "../engine/network/Network.ts"
+import * as CpuTime from "../engine/search/CpuTime.ts"
 import { explore } from "../engine/search/explore.ts"
 import type { TestPlan } from "./TestPlan.ts"
 import type { TestOptions } from "../engine/run/TestOptions.ts"
@@ -10,7 +11,7 @@ import { judge } from "../engine/run/TestResult.ts"
 import { CannotRun, cannotRun } from "./CannotRun.ts"
 import { execute } from "./execute.ts"
 
-/** How often in one run messages are lost, nodes crash and time passes early; and when to give up. */
+/** How often in one run messages are lost, nodes crash and time passes early; and the limit of CPU time. */
 export const Bounds = Schema.Struct({
   drops: Schema.Int,
   crashes: Schema.Int,
@@ -25,6 +26,7 @@ export const Explored = Schema.Struct({
   pruned: Schema.Int,
   isComplete: Schema.Boolean,
   isBounded: Schema.Boolean,
+  cpuMillis: Schema.Finite,
   /** Whether nodes may send messages after the explored time. These always arrive in the order of sending. */
   sendsLater: Schema.Boolean,
   found: Schema.optionalKey(Schema.Struct({ schedule: Schema.Array(Schema.String) }))
@@ -41,6 +43,7 @@ export const explorePlan = Effect.fn("explorePlan")(function* (
   if (nodes.kind !== "layer" && nodes.kind !== "guest") {
     return yield* cannotRun("only nodes in simulated time can be explored")
   }
+  const usedMillis = yield* CpuTime.stopwatch
   let sendsLater = false
   const { found, ...explored } = yield* explore({
     ...bounds,
@@ -57,7 +60,7 @@ export const explorePlan = Effect.fn("explorePlan")(function* (
       )
     })
   }).pipe(Effect.mapError(CannotRun.because))
-  return { ...explored, sendsLater, ...(found !== undefined && { found: { schedule: found.schedule } }) }
+  return { ...explored, sendsLater, cpuMillis: usedMillis(), ...(found && { found: { schedule: found.schedule } }) }
 })
 
 /**

@@ -101,9 +101,9 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
 })
 
 /**
- * How long the search may take, and how often a test runs. Processes never run the same way twice: each candidate runs
- * `each` times concurrently, and half of these runs must fail. The smallest runs `last` times at the end, to measure
- * how often it fails.
+ * How long the search may take, in CPU time if simulated, and how often a test runs. Processes never run the same way
+ * twice: each candidate runs `each` times concurrently, and half of these runs must fail. The smallest runs `last`
+ * times at the end, to measure how often it fails.
  */
 const ofProcesses = { atMost: Duration.minutes(1), each: 4, last: 10 }
 const simulated = { atMost: Duration.seconds(20), each: 1, last: 0 }

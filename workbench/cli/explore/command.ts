@@ -40,7 +40,7 @@ export const parameters = {
     ),
     Flag.optional
   ),
-  atMost: count("at-most", [1, 1_000_000], 60, "Seconds after which to give up"),
+  atMost: count("at-most", [1, 1_000_000], 60, "Seconds of CPU time after which the search is cut off"),
   seed: CommonFlags.seed("Seed of the operations and of the nodes' random choices").pipe(Flag.withDefault(0)),
   out: CommonFlags.out("The folder for a run in which something is wrong").pipe(Flag.withDefault("store"))
 }

@@ -1,5 +1,5 @@
 /** Explores a challenge's strategy, and stores the first run in which something is wrong. */
-import { Clock, Console, Duration, Effect, Option, Stdio } from "effect"
+import { Console, Duration, Effect, Option, Stdio } from "effect"
 import * as Script from "../../engine/run/Script.ts"
 import * as TestOptions from "../../engine/run/TestOptions.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
@@ -27,7 +27,8 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
   const { at, nodes, options } = yield* planOf(input)
   // A program that never waits blocks its thread, and JavaScript needs one with flags of its own.
   const explore = nodes.kind === "guest" ? (yield* ThreadPool.make(1)).explore : explorePlan
-  const endMillis = (yield* Clock.currentTimeMillis) + atMost * 1000
+  let leftMillis = atMost * 1000
+  let isCutOff = false
   const fewestWaits = Option.getOrElse(input.waits, () => 0)
   const [firstGap, ...largerGaps] = Option.match(input.gap, {
     onNone: () => usualGaps,
@@ -39,19 +40,20 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
   /** The largest gap so far, and the time that was explored with it if nodes also send messages after that. */
   let widest: { readonly gap: number; readonly window: string | undefined } = { gap: 0, window: undefined }
   for (const { gap, waits } of rounds) {
+    isCutOff ||= leftMillis <= 0
+    if (isCutOff) {
+      break
+    }
     const plan = at(gap)
-    const beganMillis = yield* Clock.currentTimeMillis
-    const bounds = { drops, crashes, waits, atMostMillis: endMillis - beganMillis }
+    const bounds = { drops, crashes, waits, atMostMillis: leftMillis }
     const explored = yield* ProgressLine.showing(`challenge ${input.challenge}`, shown, (progress) =>
       explore(plan, bounds, progress)
     )
-    const endedMillis = yield* Clock.currentTimeMillis
+    leftMillis -= explored.cpuMillis
+    isCutOff = !explored.isComplete
     const size = `${counted(options.nodeCount, "node")}, ${counted(operations, "operation")}`
     const window = explored.sendsLater ? Duration.format(plan.options.timeLimit) : undefined
-    yield* Console.log(
-      `${size}${gap === 1 ? "" : ` ${gap} ms apart`}, --waits ${waits}: ` +
-        inWords(explored, (endedMillis - beganMillis) / 1000, window)
-    )
+    yield* Console.log(`${size}${gap === 1 ? "" : ` ${gap} ms apart`}, --waits ${waits}: ${inWords(explored, window)}`)
     if (explored.found !== undefined) {
       yield* Console.log(`Something is wrong ${after(explored.found.schedule)}\n`)
       const output = { directory: out, keep: "all", shrink: true } as const
@@ -60,9 +62,6 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
     }
     if (gap >= widest.gap) {
       widest = { gap, window }
-    }
-    if (!explored.isComplete || endedMillis >= endMillis) {
-      break
     }
     if (explored.sendsLater && !usesTimers) {
       usesTimers = true
@@ -73,7 +72,8 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
     }
   }
   const rest = ` Messages after the first ${widest.window} were only delivered in the order of sending.`
-  yield* Console.log(`In none of them anything is wrong.${widest.window === undefined ? "" : rest}`)
+  const cutOff = ` The search was cut off after ${atMost} s of CPU time (--at-most), so some orders were not tried.`
+  yield* Console.log(`No order failed.${widest.window === undefined ? "" : rest}${isCutOff ? cutOff : ""}`)
 }, Effect.scoped)
 
 /**
@@ -86,11 +86,10 @@ const shown: ProgressLine.Shown<number> = { initial: 0, describe: (executions) =
 
 /** `window` is the explored time if nodes also send messages after it. */
 const inWords = (
-  { executions, found, isBounded, isComplete, pruned }: Explored,
-  seconds: number,
+  { cpuMillis, executions, found, isBounded, isComplete, pruned }: Explored,
   window: string | undefined
 ): string =>
-  `${counted(executions, "order")} in ${seconds.toFixed(1)} s, ${pruned} ${pruned === 1 ? "other" : "others"} pruned as equivalent` +
+  `${counted(executions, "order")} in ${(cpuMillis / 1000).toFixed(1)} s, ${pruned} ${pruned === 1 ? "other" : "others"} pruned as equivalent` +
   (found
     ? ""
     : !isComplete

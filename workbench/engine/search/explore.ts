@@ -2,14 +2,16 @@
  * Explores a small test: runs it in every order in which the network may deliver its messages, with a few lost messages
  * and crashes at every possible point.
  */
-import { Cause, Clock, Duration, Effect, Exit } from "effect"
+import { Cause, Duration, Effect, Exit } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import * as CpuTime from "./CpuTime.ts"
 import * as DeliveryOrder from "./DeliveryOrder.ts"
 import { nameOf, type Transition } from "./DeliveryOrder.ts"
 
 export interface Options<E, R> extends DeliveryOrder.Bounds {
   /** Runs the test in an order, and returns the anomalies of the run. */
   readonly run: (order: DeliveryOrder.DeliveryOrder) => Effect.Effect<ReadonlyArray<Anomaly>, E, R>
+  /** The CPU time after which the search is cut off. */
   readonly atMost: Duration.Duration
 }
 
@@ -28,7 +30,7 @@ export interface Explored {
 
 /** Explores until a run has anomalies. */
 export const explore = Effect.fn("explore")(function* <E, R>({ atMost, run, ...bounds }: Options<E, R>) {
-  const endMillis = (yield* Clock.currentTimeMillis) + Duration.toMillis(atMost)
+  const usedMillis = yield* CpuTime.stopwatch
   const search = makeSearch()
   let executions = 0
   let pruned = 0
@@ -51,7 +53,7 @@ export const explore = Effect.fn("explore")(function* <E, R>({ atMost, run, ...b
       return yield* Effect.failCause(exit.cause)
     }
     const isComplete = !search.next()
-    if (isComplete || (yield* Clock.currentTimeMillis) >= endMillis) {
+    if (isComplete || usedMillis() >= Duration.toMillis(atMost)) {
       return { executions, pruned, isComplete, isBounded } as Explored
     }
   }

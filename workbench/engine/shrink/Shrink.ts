@@ -4,15 +4,16 @@
  * Runs in simulated time are repeatable, so everything that chance decided can be removed piece by piece, see
  * `Scenario`.
  */
-import { Clock, Duration, Effect, Equal, Hash, Option, Predicate } from "effect"
+import { Clock, Duration, Effect, Equal, Hash, Predicate, Schedule } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { invocations, isClientOperation, pairs } from "../history/History.ts"
+import { type History, invocations, isClientOperation, pairs } from "../history/History.ts"
 import { isStrike } from "../nemesis/Intervention.ts"
 import { reliable } from "../network/Network.ts"
 import * as Script from "../run/Script.ts"
 import type { ScriptedOperation } from "../run/Script.ts"
 import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
+import * as CpuTime from "../search/CpuTime.ts"
 import type { AnyWorkload, Written } from "../workloads/Workload.ts"
 import * as Scenario from "./Scenario.ts"
 import * as Simpler from "./Simpler.ts"
@@ -32,15 +33,22 @@ export interface Shrunk {
 }
 
 /** Shrinks a run that has an anomaly of this name. */
-export const shrink = Effect.fn("Shrink.shrink")(function* <R>(first: Run, options: Options<R>) {
-  const search = yield* startSearch(first, options)
+export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, options: Options<R>) {
+  const search = yield* startSearch(whole, options)
   const { attempt, best, firstOf, minimize, size } = search
+
+  // Nothing that follows an anomaly can have caused it. Without that part, every later attempt is faster too.
+  if (options.isRepeatable && whole.options.schedule === undefined) {
+    const endNanos = proofOf(whole, options.name).at(-1)?.time ?? Number.POSITIVE_INFINITY
+    yield* attempt(Simpler.until(Scenario.withOperations(whole.options, whole.record), endNanos))
+  }
+  const first = best()
 
   // If the order of events was chosen, removing anything changes the order of everything else.
   const { changePoints: _changePoints, schedule, ...drawn } = first.options
   const scripted = Scenario.withOperations(drawn, first.record)
   const script = scripted.operations ?? []
-  const { guesses, nearest } = likelyOperations(first, options.name, script, options.workload)
+  const { guesses, nearest } = likelyOperations(first, proofOf(first, options.name), script, options.workload)
   const doublings = Math.max(0, Math.ceil(Math.log2(script.length / fewOperations)))
   const sizes = Array.from({ length: doublings }, (_, index) => fewOperations * 2 ** index)
 
@@ -56,7 +64,9 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(first: Run, optio
     if (yield* firstOf(guesses.map((operations) => having(best().options, operations)))) {
       return
     }
-    for (const operations of [...guesses, ...sizes.map(nearest)]) {
+    // From a run that was cut short, operations are removed sooner than another seed is found.
+    const isShort = first !== whole && script.length <= someOperations
+    for (const operations of isShort ? [] : [...guesses, ...sizes.map(nearest)]) {
       const seeds = Math.ceil(manyOperations / (operations.length * first.options.nodeCount))
       if (yield* firstOf(underSeeds(having(best().options, operations), Math.min(seeds, someSeeds)))) {
         return
@@ -153,10 +163,11 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(first: Run, optio
   return shrunk
 })
 
-/** Sizes: few faults and operations, as many as a person reads, and from how many on one seed is enough. */
+/** Sizes: few faults and operations, as many as a person reads, a short run, and a run that needs only one seed. */
 const fewFaults = 2
 const fewOperations = 4
 const readable = 12
+const someOperations = 100
 const manyOperations = 1000
 
 /** How many seeds are tried for a smaller run, and how many for the first one that is short enough to read. */
@@ -189,7 +200,7 @@ export interface SearchOptions<R> {
   readonly run: (options: TestOptions) => Effect.Effect<Run, never, R>
   /** Whether a test always runs the same, as in simulated time. */
   readonly isRepeatable: boolean
-  /** The time after which the smallest run so far is good enough. */
+  /** The CPU time after which the search is cut off; real time if tests are not repeatable, as those mostly wait. */
   readonly atMost: Duration.Duration
   /** Called after each attempt, with the smallest run so far. */
   readonly onTried?: (size: Size, tried: number, best: Run) => Effect.Effect<void, never, R>
@@ -203,17 +214,20 @@ export const startSearch = Effect.fnUntraced(function* <R>(
   first: Run,
   { atMost, isRepeatable, name, onTried, run }: SearchOptions<R>
 ) {
-  const endMillis = (yield* Clock.currentTimeMillis) + Duration.toMillis(atMost)
+  const clock = yield* Clock.Clock
+  const now = isRepeatable ? yield* CpuTime.CpuTime : () => clock.currentTimeMillisUnsafe()
+  const endMillis = now() + Duration.toMillis(atMost)
   let best = first
   let tried = 0
   let isOver = false
   /** Tests that did not fail in this way, by a short key. */
   const inVain = new Set<string>()
 
+  const checkTime = Effect.sync(() => (isOver ||= now() >= endMillis))
+  const timeIsUp = Effect.as(Effect.repeat(checkTime, { until: Boolean, schedule: Schedule.spaced(200) }), undefined)
+
   const runOnce = Effect.fnUntraced(function* (options: TestOptions) {
-    const leftMillis = endMillis - (yield* Clock.currentTimeMillis)
-    isOver ||= leftMillis <= 0
-    if (isOver) {
+    if (yield* checkTime) {
       return undefined
     }
     const text = JSON.stringify(options)
@@ -222,7 +236,7 @@ export const startSearch = Effect.fnUntraced(function* <R>(
       return undefined
     }
     tried += 1
-    const candidate = Option.getOrUndefined(yield* Effect.timeoutOption(run(options), leftMillis))
+    const candidate = yield* Effect.raceFirst(run(options), timeIsUp)
     if (candidate?.anomalies.some((anomaly) => anomaly.name === name) === true) {
       best = candidate
     } else {
@@ -283,15 +297,19 @@ const sizeOf = ({ options, record }: Run): Size => ({
 
 type Operations = ReadonlyArray<Script.ScriptedOperation>
 
+/** The smallest proof of an anomaly. */
+const proofOf = ({ anomalies }: Run, name: string): History =>
+  anomalies
+    .flatMap((anomaly) => (anomaly.name === name ? [anomaly.operations] : []))
+    .toSorted((left, right) => left.length - right.length)[0] ?? []
+
 /** Selects the operations of a run that most likely cause its anomaly, starting from the smallest proof. */
 const likelyOperations = (
-  { anomalies, options: { concurrency }, record: { history } }: Run,
-  name: string,
+  { options: { concurrency }, record: { history } }: Run,
+  smallest: History,
   operations: Operations,
   { written = () => [] }: AnyWorkload
 ) => {
-  const proofs = anomalies.filter((anomaly) => anomaly.name === name).map((anomaly) => anomaly.operations)
-  const smallest = proofs.toSorted((left, right) => left.length - right.length)[0] ?? []
   const counterparts = pairs(history)
   const began = smallest
     .filter(isClientOperation)

@@ -138,6 +138,18 @@ export const shortest = (options: TestOptions): TestOptions | undefined => {
   return Duration.isLessThan(timeLimit, options.timeLimit) ? { ...options, timeLimit } : undefined
 }
 
+/** Leaves out all operations and interventions after a time. Undefined unless the test then ends sooner. */
+export const until = (options: TestOptions, endNanos: number): TestOptions | undefined => {
+  const { interventions, operations = [] } = options
+  const earlier = interventions?.filter((each) => !("seconds" in each) || each.seconds * 1e9 <= endNanos)
+  const timeLimit = Duration.seconds(Math.floor(endNanos / 1e9) + 1)
+  const kept = {
+    operations: operations.filter(({ time }) => time <= endNanos),
+    ...(earlier && { interventions: earlier })
+  }
+  return Duration.isLessThan(timeLimit, options.timeLimit) ? { ...options, ...kept, timeLimit } : undefined
+}
+
 /** {@link dense}, and then {@link shortest}. */
 export const all = (options: TestOptions): TestOptions => {
   const sooner = dense(options) ?? options

@@ -8,6 +8,7 @@ import { TestConsole } from "effect/testing"
 import * as CommandLine from "../../cli/CommandLine.ts"
 import * as ExitCode from "../../cli/process/runMain.ts"
 import { reported } from "../../cli/process/runMain.ts"
+import { CpuTime } from "../../engine/search/CpuTime.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
 /**
@@ -33,5 +34,8 @@ export const invoke = Effect.fnUntraced(
   },
   Effect.provide([TestConsole.layer, NodeServices.layer])
 )
+
+/** The same with searches that never run out of CPU time, so the speed of this machine does not matter. */
+export const invokeSearch = (args: ReadonlyArray<string>) => Effect.provideService(invoke(args), CpuTime, () => 0)
 
 const text = (lines: ReadonlyArray<unknown>) => lines.map((line) => `${line}\n`).join("")

@@ -2,6 +2,7 @@
  * Ends a run whose guests use more of this computer than any test should: a node that works through a whole log for
  * each message would keep it busy for hours, as nothing slows clients down in simulated time.
  */
+import { cpuMillis } from "../../search/CpuTime.ts"
 import type { Timeline } from "../../simulation/Timeline.ts"
 
 export type Limits = ReturnType<typeof make>
@@ -73,12 +74,6 @@ export const make = (timeline: Timeline) => {
       }
     }
   }
-}
-
-/** The CPU time of this thread, or the real time where that is unknown, such as in a browser. */
-const cpuMillis = (): number => {
-  const usage = globalThis.process?.threadCpuUsage?.()
-  return usage === undefined ? performance.now() : (usage.user + usage.system) / 1000
 }
 
 interface Used {

@@ -3,7 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import manifest from "../../../../package.json" with { type: "json" }
 import { Bundle } from "../Bundle.ts"
-import { invoke } from "../Invocation.ts"
+import { invoke, invokeSearch } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
 import { run } from "../Process.ts"
 
@@ -49,7 +49,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
             "--out",
             out
           ]
-          const { code, stdout } = yield* invoke(args)
+          const { code, stdout } = yield* invokeSearch(args)
           assert.strictEqual(code, 1)
           assert.match(stdout, /The smallest run with lost has \d nodes, 1 operation and 1 fault \(\d+ tried\):/)
           const [, smallest] = /^ +\S.* replay (\S+\/smallest)$/m.exec(stdout)!
@@ -59,7 +59,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
 
           const [found] = (yield* run([...args, "--seeds", "0..0", "--json"])).stdout.trim().split("\n")
           assert.notProperty(JSON.parse(found!), "smallest")
-          const shrunk = JSON.parse((yield* invoke(["shrink", stored(found!), "--json", "--out", out])).stdout)
+          const shrunk = JSON.parse((yield* invokeSearch(["shrink", stored(found!), "--json", "--out", out])).stdout)
           assert.deepInclude(shrunk.smallest, { name: "lost", operations: 1, faults: 1, isMinimal: true })
           const { stdout: large } = yield* invoke([...args, "--no-shrink", "--json"])
           assert.notProperty(JSON.parse(large), "smallest")
@@ -70,10 +70,10 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const args = ["explore", "3b", "--operations", "2", "--out", out]
-        const fine = yield* invoke([...args, "--waits", "0"])
+        const fine = yield* invokeSearch([...args, "--waits", "0"])
         assert.match(
           fine.stdout,
-          /^2 nodes, 2 operations, --waits 0: \d+ orders in .*; these are all in the first 4ms\n(2 nodes.*\n)+In none of them anything is wrong\. /
+          /^2 nodes, 2 operations, --waits 0: \d+ orders in .*; these are all in the first 4ms\n(2 nodes.*\n)+No order failed\. /
         )
         assert.strictEqual(fine.code, 0)
         const { code, stdout } = yield* invoke([...args, "--strategy", "flood", "--drops", "1"])

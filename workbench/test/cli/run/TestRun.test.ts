@@ -5,6 +5,7 @@ import type { TestPlan } from "../../../runner/TestPlan.ts"
 import * as TestRun from "../../../cli/run/TestRun.ts"
 import { notStarted } from "../../../engine/run/TestProgram.ts"
 import * as TestOptions from "../../../engine/run/TestOptions.ts"
+import { CpuTime } from "../../../engine/search/CpuTime.ts"
 import { temporaryDirectory } from "../Printed.ts"
 
 const plan: TestPlan = {
@@ -24,7 +25,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("a run whose smallest i
       const directory = yield* temporaryDirectory
       const progress = yield* SubscriptionRef.make(notStarted)
       const output = { directory, keep: "all", shrink: true } as const
-      const run = yield* Effect.forkChild(TestRun.run(plan, output, progress))
+      const run = yield* Effect.forkChild(Effect.provideService(TestRun.run(plan, output, progress), CpuTime, () => 0))
       yield* SubscriptionRef.changes(progress).pipe(
         Stream.filter(({ smallest }) => smallest?.operations === 1),
         Stream.runHead

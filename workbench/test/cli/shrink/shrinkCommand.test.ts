@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { invoke } from "../Invocation.ts"
+import { invoke, invokeSearch } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
 
 const bin = `${import.meta.dirname}/../../fixtures/nodes/counts-alone.mjs`
@@ -11,7 +11,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const flags = ["--strategy", "flood", "--loss", "0.1", "--time-limit", "5", "--seeds", "1..100"]
-      const { code, stdout } = yield* invoke(["shrink", "3b", ...flags, "--out", out])
+      const { code, stdout } = yield* invokeSearch(["shrink", "3b", ...flags, "--out", out])
       assert.strictEqual(code, 1)
       assert.match(stdout, /The smallest run with \S+ has [23] nodes, 1 operation and 1 fault/)
       assert.match(stdout, /\d of 100 tests were run, the last of which is not valid/)

@@ -99,7 +99,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.strictEqual(lossy.code, 1)
         assert.match(lossy.stdout, /Something is wrong after: /)
         assert.deepStrictEqual([calm.code, calm.stderr], [0, ""])
-        assert.include(calm.stdout, "In none of them anything is wrong.")
+        assert.include(calm.stdout, "No order failed.")
       })
     )
 
@@ -121,7 +121,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const { code, stdout } = yield* run(["explore", "3b", ...flags, "--", "--delay", "200"])
         assert.strictEqual(code, 0)
         assert.match(stdout, /^2 nodes, 3 operations 300 ms apart, --waits 0: \d+ orders? in /m)
-        assert.match(stdout, /^2 nodes, 3 operations 1000 ms apart, .*; these are all\nIn none of them/m)
+        assert.match(stdout, /^2 nodes, 3 operations 1000 ms apart, .*; these are all\nNo order failed/m)
       })
     )
 

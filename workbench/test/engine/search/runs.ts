@@ -32,6 +32,6 @@ export const explore = (layer: NodeLayer, options: TestOptions.TestOptions, boun
     crashes: 0,
     waits: 0,
     ...bounds,
-    atMost: Duration.minutes(2),
+    atMost: Duration.infinity,
     run: (order) => lost(layer, options, { order })
   })

@@ -1,9 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Intervention from "../../../engine/nemesis/Intervention.ts"
 import { defaults } from "../../../engine/run/TestOptions.ts"
+import { CpuTime } from "../../../engine/search/CpuTime.ts"
 import { startSearch } from "../../../engine/shrink/Shrink.ts"
 import { scenarios } from "../nodes/broken/scenarios.ts"
 import { shrink } from "./plantedBugs.ts"
@@ -18,7 +20,7 @@ describe("shrinking", () => {
     Effect.gen(function* () {
       const { isMinimal, run, size } = yield* shrink(
         ...planted("broadcast", "loses what it sends into a partition"),
-        Duration.minutes(1)
+        Duration.infinity
       )
       assert.deepStrictEqual(size, { nodes: 2, operations: 1, faults: 1 })
       assert.match(Intervention.printAll(run.options.interventions!), /^\d+(\.\d+)? (cut|drop) n\d n\d$/)
@@ -30,7 +32,7 @@ describe("shrinking", () => {
     Effect.gen(function* () {
       const [scenario, bug] = planted("broadcast", "loses what it sends into a partition")
       const options = { ...scenario.options, changePoints: 3 }
-      const { run, size } = yield* shrink({ ...scenario, options }, bug, Duration.minutes(1))
+      const { run, size } = yield* shrink({ ...scenario, options }, bug, Duration.infinity)
       assert.deepInclude(size, { operations: 1, faults: 1 })
       assert.notProperty(run.options, "changePoints")
     })
@@ -38,10 +40,7 @@ describe("shrinking", () => {
 
   it.effect("keeps to the message that was lost when those before it are gone", () =>
     Effect.gen(function* () {
-      const { run, size } = yield* shrink(
-        ...planted("unique ids", "is dead after its first error"),
-        Duration.minutes(1)
-      )
+      const { run, size } = yield* shrink(...planted("unique ids", "is dead after its first error"), Duration.infinity)
       assert.deepStrictEqual(size, { nodes: 1, operations: 1, faults: 1 })
       assert.match(Intervention.printAll(run.options.interventions!), /^lose (lin-tso n\d|n\d lin-tso) 1$/)
     })
@@ -56,7 +55,7 @@ describe("shrinking", () => {
       const { size, tried } = yield* shrink(
         { name: "flood", workload: "broadcast", options, control: layer, broken: [] },
         { bug: "tells others once", finds: "lost", layer },
-        Duration.minutes(1),
+        Duration.infinity,
         { isRepeatable: false }
       )
       assert.deepStrictEqual(size, { nodes: 2, operations: 1, faults: 1 })
@@ -69,7 +68,7 @@ describe("shrinking", () => {
     Effect.gen(function* () {
       const { size } = yield* shrink(
         ...planted("broadcast", "now and then acknowledges a value and drops it"),
-        Duration.minutes(1)
+        Duration.infinity
       )
       assert.deepStrictEqual(size, { nodes: 1, operations: 1, faults: 0 })
     })
@@ -79,7 +78,7 @@ describe("shrinking", () => {
     Effect.gen(function* () {
       const { run, size } = yield* shrink(
         ...planted("txn-rw-register under read-committed", "lets two transactions read what the other one writes"),
-        Duration.minutes(1)
+        Duration.infinity
       )
       assert.deepStrictEqual(size, { nodes: 1, operations: 2, faults: 0 })
       assert.deepStrictEqual(
@@ -90,6 +89,37 @@ describe("shrinking", () => {
         ]
       )
     })
+  )
+
+  it.effect("begins by leaving out what came after the anomaly", () =>
+    Effect.gen(function* () {
+      const [scenario, bug] = planted(
+        "txn-rw-register under read-committed",
+        "lets two transactions read what the other one writes"
+      )
+      const long = { ...scenario, options: { ...scenario.options, timeLimit: "3 seconds" } } as const
+      // The CPU time is up as soon as one test has run.
+      let usedMillis = 0
+      const onTried = () => Effect.sync(() => void (usedMillis = 1000))
+      const { isMinimal, run, tried } = yield* shrink(long, bug, Duration.seconds(1), { onTried }).pipe(
+        Effect.provideService(CpuTime, () => usedMillis)
+      )
+      assert.deepStrictEqual({ isMinimal, tried }, { isMinimal: false, tried: 1 })
+      assert.isBelow(Duration.toSeconds(run.options.timeLimit), 3)
+      const proofs = run.anomalies.filter(({ name }) => name === bug.finds).flatMap(({ operations }) => operations)
+      assert.isAtMost(run.options.operations!.at(-1)!.time, Math.max(...proofs.map(({ time }) => time)))
+    })
+  )
+
+  it.effect("does not count the time that it waits for a busy machine", () =>
+    Effect.gen(function* () {
+      const first = { options: defaults, record: { history: [], journal: [], originNanos: 0, logs: {} }, anomalies: [] }
+      const run = () => Effect.succeed(first)
+      const search = yield* startSearch(first, { name: "lost", isRepeatable: true, atMost: Duration.seconds(1), run })
+      yield* TestClock.adjust("1 hour")
+      yield* search.attempt(defaults)
+      assert.deepStrictEqual([search.tried(), search.isOver()], [1, false])
+    }).pipe(Effect.provideService(CpuTime, () => 0))
   )
 
   it.effect("reads no further tests once the time is up", () =>

@@ -12,7 +12,7 @@ export const shrink = Effect.fnUntraced(function* (
   { options: settings, workload }: Scenario,
   { finds, layer }: BrokenNode,
   atMost: Duration.Duration,
-  { isRepeatable = true } = {}
+  others: Partial<Shrink.Options<never>> = {}
 ) {
   const run = Effect.fnUntraced(function* (options: TestOptions.TestOptions) {
     const record = yield* InProcessTest.run(layer, workloads[workload], options)
@@ -28,7 +28,8 @@ export const shrink = Effect.fnUntraced(function* (
   return yield* Shrink.shrink(first, {
     name: finds,
     atMost,
-    isRepeatable,
+    isRepeatable: true,
+    ...others,
     workload: workloads[workload],
     run: (options) =>
       Effect.catchCause(run(options), () => Effect.succeed({ options, record: first.record, anomalies: [] }))
