@@ -16,26 +16,46 @@ export interface Share extends Schema.Schema.Type<typeof Share> {}
 export const Verdict = Schema.Literals(["stretch", "always", "nowhere"])
 export type Verdict = typeof Verdict.Type
 
-/** `low` and `high` begin and end the stretch, and count all futures from before it and from after it. */
+/** `low` and `high` bound the stretch, or the likeliest rise, and count all futures from before and from after it. */
 export interface Found {
   readonly verdict: Verdict
   readonly low: Share
   readonly high: Share
   /** The share at each moment that was tried, in order. */
   readonly shares: ReadonlyArray<Share>
+  /** Whether more futures were needed when the search ended. */
+  readonly isCutOff?: boolean
+}
+
+export interface Options<A> {
+  /** How many futures run at the same time. */
+  readonly concurrency: number
+  /** Called after each batch of futures. */
+  readonly onFound: (soFar: A) => Effect.Effect<void>
+  /** Whether the search has used up its CPU time. */
+  readonly isTimeUp?: () => boolean
 }
 
 /**
  * Searches a run in which something happened at the given times, in nanoseconds of its journal. `fails` runs a future
- * and tells whether it fails like the run, up to `concurrency` of them at the same time. `onFound` follows the search.
+ * and tells whether it fails like the run. The run cannot have gone wrong before `sinceNanos`, so the start is the only
+ * earlier moment that is tried.
  */
 export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
   times: Iterable<number>,
   fails: (future: Future) => Effect.Effect<boolean, E, R>,
-  { concurrency, onFound }: { readonly concurrency: number; readonly onFound: (found: Found) => Effect.Effect<void> }
+  { concurrency, isTimeUp, onFound }: Options<Found>,
+  sinceNanos: number = Number.NEGATIVE_INFINITY
 ) {
   const moments = momentsOf(times)
   const last = moments.length - 1
+  const earliest = Math.min(
+    last,
+    Math.max(
+      0,
+      moments.findLastIndex((time) => time <= sinceNanos)
+    ) + 1
+  )
   // After the last event nothing can change.
   const tried = new Map<number, Tried>([[last, { moment: last, fails: batch, of: batch }]])
   for (let moment = 0; ;) {
@@ -45,10 +65,11 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
     tried.set(moment, { moment, fails: before.fails + outcomes.filter(Boolean).length, of: before.of + batch })
 
     const inOrder = [...tried.values()].toSorted((one, other) => one.moment - other.moment)
-    const { next, ...found } = step(inOrder, moments)
-    yield* onFound(found)
-    if (next === undefined) {
-      return found
+    const { next, ...found } = step(inOrder, moments, earliest)
+    const soFar: Found = next === undefined ? found : { ...found, isCutOff: true }
+    yield* onFound(soFar)
+    if (next === undefined || isTimeUp?.() === true) {
+      return soFar
     }
     moment = next
   }
@@ -67,10 +88,11 @@ interface Tried extends Omit<Share, "atNanos"> {
   readonly moment: number
 }
 
-/** How many futures are run at a time, and how many at most: from the start if these leave doubt, and in all. */
+/** How many futures run in a batch, and how many at most: from the start, while the stretch is long, and in all. */
 const batch = 4
-const mostFromStart = 48
-const most = 300
+const maxFromStart = 48
+const maxWhileLong = 120
+export const maxFutures = 200
 
 /** A smaller rise may be chance, or one of many. */
 const leastRise = 0.3
@@ -79,7 +101,11 @@ const leastRise = 0.3
 const longestStretch = 0.05
 
 /** What the futures show so far, and the moment from which to run more; absent once the search is over. */
-const step = (tried: ReadonlyArray<Tried>, moments: ReadonlyArray<number>): Found & { readonly next?: number } => {
+const step = (
+  tried: ReadonlyArray<Tried>,
+  moments: ReadonlyArray<number>,
+  earliest: number
+): Found & { readonly next?: number } => {
   const sum = (some: ReadonlyArray<Tried>, moment: number): Share => ({
     atNanos: moments[moment]!,
     fails: some.reduce((sum, { fails }) => sum + fails, 0),
@@ -89,11 +115,11 @@ const step = (tried: ReadonlyArray<Tried>, moments: ReadonlyArray<number>): Foun
   const [start, end] = [shares[0]!, shares.at(-1)!]
 
   // Where most futures fail from the start on, no moment can make a difference. The noise of a share is 1 / √of.
-  const mostBefore = 1 - leastRise
-  if (start.of < mostFromStart && Math.abs(share(start) - mostBefore) <= 1 / Math.sqrt(start.of)) {
+  const maxBefore = 1 - leastRise
+  if (start.of < maxFromStart && Math.abs(share(start) - maxBefore) <= 1 / Math.sqrt(start.of)) {
     return { verdict: "stretch", low: start, high: end, shares, next: 0 }
   }
-  if (share(start) > mostBefore) {
+  if (share(start) > maxBefore) {
     return { verdict: "always", low: start, high: end, shares }
   }
 
@@ -108,12 +134,15 @@ const step = (tried: ReadonlyArray<Tried>, moments: ReadonlyArray<number>): Foun
   const gapAt = (part: number) => gaps.find(({ until }) => until >= part * likelihood)!
   const [first, middle, last] = [gapAt(0.025), gapAt(0.5), gapAt(0.975)]
   const found = { verdict: "stretch", low: first.low, high: last.high, shares } as const
-  if (last.to - first.from > 1 && sum(tried, 0).of < most) {
+  const from = Math.max(first.from, earliest - 1)
+  const isLong = last.high.atNanos - moments[from]! > longestStretch * (end.atNanos - start.atNanos)
+  if (last.to - from > 1 && sum(tried, 0).of < (isLong ? maxWhileLong : maxFutures)) {
     const part = 1 - (middle.until - likelihood / 2) / middle.own
-    return { ...found, next: middle.from + Math.round(part * (middle.to - middle.from)) }
+    const next = middle.from + Math.round(part * (middle.to - middle.from))
+    return { ...found, next: next < earliest / 2 ? 0 : Math.max(next, earliest) }
   }
-  const isLong = last.high.atNanos - first.low.atNanos > longestStretch * (end.atNanos - start.atNanos)
-  return isLong || share(last.high) - share(first.low) < leastRise ? { ...found, verdict: "nowhere" } : found
+  const isClear = !isLong && share(last.high) - share(first.low) >= leastRise
+  return isClear ? found : { verdict: "nowhere", low: middle.low, high: middle.high, shares }
 }
 
 const share = ({ fails, of }: Share): number => fails / of

@@ -1,29 +1,71 @@
 /** Runs other futures of a failed run, and tells whether they fail in the same way. */
 import { Effect, Schema } from "effect"
 import type { Anomaly } from "../engine/checkers/Verdict.ts"
+import {
+  completions,
+  type History,
+  invocations,
+  isClientOperation,
+  nodeName,
+  type Operation
+} from "../engine/history/History.ts"
 import { canonical } from "../engine/json/JsonValue.ts"
 import { judge } from "../engine/run/TestResult.ts"
 import type { Future } from "../engine/simulation/Seeds.ts"
 import { workloads } from "../engine/workloads/Workloads.ts"
 import { execute } from "./execute.ts"
 import type { TestPlan } from "./TestPlan.ts"
-import { mainProblem, problemsOf, type TestReport } from "./TestReport.ts"
+import { problemsOf } from "./TestReport.ts"
 
-/** How a run failed: the name of its first anomaly, and the values that this is about, if any. */
-export const Failure = Schema.Struct({ name: Schema.String, about: Schema.Array(Schema.String) })
+/**
+ * How a run failed. Times are in nanoseconds of the history.
+ *
+ * - `name`, `about`: its first anomaly, and the values that this is about, if any.
+ * - `writtenNanos`: when a client began to write the first of these values.
+ * - `readNanos`: when the node that lacks a value returned it for the last time.
+ */
+export const Failure = Schema.Struct({
+  name: Schema.String,
+  about: Schema.Array(Schema.String),
+  writtenNanos: Schema.optionalKey(Schema.Finite),
+  readNanos: Schema.optionalKey(Schema.Finite)
+})
 export interface Failure extends Schema.Schema.Type<typeof Failure> {}
 
-/** The failure that futures are compared with; undefined if the run has no verdict or is only over a limit. */
-export const failureOf = (report: TestReport): Failure | undefined => {
-  const wrong = mainProblem(report)
-  return wrong && { name: wrong.name, about: aboutOf(report.workload, wrong) }
+/** The failure of a run that its futures are compared with, given its first problem. */
+export const failureOf = (plan: TestPlan, history: History, anomaly: Anomaly): Failure => {
+  const about = aboutOf(plan, anomaly)
+  const write = invocations(history).find((each) => writtenBy(plan, each).some((value) => about.includes(value)))
+  const read = lastRead(plan, history, anomaly)
+  return {
+    name: anomaly.name,
+    about,
+    ...(write && { writtenNanos: write.time }),
+    ...(read && { readNanos: read.time })
+  }
 }
 
-const aboutOf = (workload: TestPlan["workload"], { about, operations }: Anomaly): ReadonlyArray<string> => {
-  const { written = () => [] } = workloads[workload]
-  return about === undefined
-    ? operations.flatMap(written).map(({ key, value }) => canonical(key === undefined ? value : [key, value]))
-    : [canonical(about)]
+const aboutOf = (plan: TestPlan, { about, operations }: Anomaly): ReadonlyArray<string> =>
+  about === undefined ? operations.flatMap((each) => writtenBy(plan, each)) : [canonical(about)]
+
+const writtenBy = ({ workload }: TestPlan, operation: Operation): ReadonlyArray<string> =>
+  (workloads[workload].written?.(operation) ?? []).map(({ key, value }) =>
+    canonical(key === undefined ? value : [key, value])
+  )
+
+/** The last read that returned the value of an anomaly from the node that lacks it in the proof. */
+const lastRead = ({ options }: TestPlan, history: History, { about, operations }: Anomaly): Operation | undefined => {
+  const lacking = operations.findLast(isClientOperation)
+  return (
+    lacking &&
+    completions(history).findLast(
+      (each) =>
+        each.index < lacking.index &&
+        nodeName(each, options) === nodeName(lacking, options) &&
+        Array.isArray(each.value) &&
+        each.value.includes(about)
+    )
+  )
 }
 
 /** Whether a future fails like the run, and when its history began. */
@@ -35,10 +77,13 @@ export const tryFuture = Effect.fn("tryFuture")(
   function* (plan: TestPlan, failure: Failure, future?: Future) {
     const { options, strict, workload } = plan
     const record = yield* execute(plan, { future })
+    const { about, name, readNanos } = failure
     const fails = problemsOf({ ...judge(workload, options, record, { strict }), strict }).some(
       (anomaly) =>
-        anomaly.name === failure.name &&
-        (failure.about.length === 0 || aboutOf(workload, anomaly).some((value) => failure.about.includes(value)))
+        anomaly.name === name &&
+        (about.length === 0 || aboutOf(plan, anomaly).some((value) => about.includes(value))) &&
+        // A node that still returns the value later has lost it on another occasion.
+        (readNanos === undefined || (lastRead(plan, record.history, anomaly)?.time ?? 0) <= readNanos)
     )
     return { fails, originNanos: record.originNanos }
   },

@@ -7,6 +7,8 @@ import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
 export interface Shown<in out P> {
   readonly initial: P
   readonly describe: (progress: P) => string
+  /** Shows the first progress at once, because it says how long to wait. */
+  readonly isEager?: boolean
 }
 
 export const ofTest: Shown<Progress> = {
@@ -23,7 +25,7 @@ export const ofTest: Shown<Progress> = {
  */
 export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   title: string,
-  { describe, initial }: Shown<P>,
+  { describe, initial, isEager = false }: Shown<P>,
   test: (progress: SubscriptionRef.SubscriptionRef<P>) => Effect.Effect<A, E, R>,
   isSilent = false
 ) {
@@ -34,10 +36,10 @@ export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   const terminal = yield* Terminal.Terminal
   const isLive = yield* (yield* Stdio.Stdio).stdoutIsTerminal
   const intervalMillis = isLive ? 100 : 5000
-  let nextMillis = (yield* Clock.currentTimeMillis) + intervalMillis
+  let nextMillis = (yield* Clock.currentTimeMillis) + (isEager ? 0 : intervalMillis)
   const show = Effect.fnUntraced(function* (now: P) {
     const nowMillis = yield* Clock.currentTimeMillis
-    if (nowMillis >= nextMillis) {
+    if (nowMillis >= nextMillis && now !== initial) {
       nextMillis = nowMillis + intervalMillis
       const text = `${title}: ${describe(now)}`
       yield* isLive ? Effect.ignore(terminal.display(`${lineStart}${text}`)) : Console.log(text)

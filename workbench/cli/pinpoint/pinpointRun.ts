@@ -1,8 +1,10 @@
 /** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
-import { Clock, Console, Effect, FileSystem, Option, Path, SubscriptionRef } from "effect"
+import { Clock, Console, Effect, FileSystem, Number, Option, Path, SubscriptionRef } from "effect"
 import { fileName } from "../../pages/report/PageData.ts"
 import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import { maxFutures } from "../../runner/pinpoint.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
+import { mainProblem } from "../../runner/TestReport.ts"
 import { failureOf } from "../../runner/tryFuture.ts"
 import * as TurningPoint from "../../runner/TurningPoint.ts"
 import * as HistoryFile from "../../engine/history/HistoryFile.ts"
@@ -14,11 +16,8 @@ import * as ThreadPool from "../thread/ThreadPool.ts"
 import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** Most searches end after so many futures. */
-const usual = 60
-
 /** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
-export const pinpointRun = Effect.fn("pinpointRun")(function* ({ json, run: name }: Input<typeof parameters>) {
+export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, run: name }: Input<typeof parameters>) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(name), (): ReadonlyArray<string> => [])
@@ -27,8 +26,8 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ json, run: name
   }
   const stored = yield* Replay.read(name)
   const { file, plan, report } = stored
-  const failure = failureOf(report)
-  if (failure === undefined) {
+  const problem = mainProblem(report)
+  if (problem === undefined) {
     yield* json ? Console.log("null") : Effect.void
     return yield* Console.error(
       `glomers: ${name} has no anomaly (${ReportTable.title(report)}), so there is nothing to find`
@@ -47,13 +46,17 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ json, run: name
   const folder = path.dirname(file)
   const history = yield* Effect.mapError(HistoryFile.load(path.join(folder, "history.jsonl")), CannotRun.because)
   const journal = Option.getOrElse(yield* StoredRun.messages(folder, history), () => [])
-  const { future, size: concurrency } = yield* ThreadPool.makeFor(Number.POSITIVE_INFINITY)
+  const failure = failureOf(plan, history, problem)
+  const { future, size: concurrency } = yield* ThreadPool.makeFor(Infinity)
   const { fails, originNanos } = yield* future(plan, failure)
   if (!fails) {
     return yield* cannotRun(`${name} does not fail in this way again: its program may have changed`)
   }
 
   const beganMillis = yield* Clock.currentTimeMillis
+  // The futures run on other threads, so this is the CPU time of the whole process.
+  const beganUsage = process.cpuUsage()
+  const usedShare = () => Number.sumAll(Object.values(process.cpuUsage(beganUsage))) / (atMost * 1e6)
   const print = (point: TurningPoint.TurningPoint) =>
     Console.log(json ? JSON.stringify(point) : TurningPoint.lines(point, report.smallest?.steps).join("\n"))
   let tried = 0
@@ -70,15 +73,17 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ json, run: name
         }),
       {
         concurrency,
+        isTimeUp: () => usedShare() >= 1,
         onFound: Effect.fnUntraced(function* (point) {
           soFar = point
-          const secondsEach = ((yield* Clock.currentTimeMillis) - beganMillis) / 1000 / tried
-          const left = Math.ceil(Math.max(usual - tried, 1) * secondsEach)
-          yield* SubscriptionRef.set(progress, `${tried} futures tried, about ${left} s left`)
+          // The search ends at the latest when its futures or its CPU time are used up.
+          const done = Math.min(1, Math.max(tried / maxFutures, usedShare()))
+          const left = ((((yield* Clock.currentTimeMillis) - beganMillis) / 1000) * (1 - done)) / done
+          yield* SubscriptionRef.set(progress, `${tried} replays so far, at most ${Math.ceil(left)} s left`)
         })
       }
     )
-  const shown = { initial: "", describe: (text: string) => text }
+  const shown = { initial: "", describe: (text: string) => text, isEager: true }
   const point = yield* ProgressLine.showing(`${name}, ${failure.name}`, shown, search, json).pipe(
     Effect.onInterrupt(() =>
       soFar === undefined ? Effect.void : Effect.andThen(Console.error("glomers: interrupted, so far:"), print(soFar))

@@ -108,7 +108,7 @@ export const make = (data: PageData, evidence: Evidence, isProblem: boolean): St
  */
 const sinceTurn = (
   events: ReadonlyArray<Event>,
-  { from, text, to }: TurningPoint,
+  { causes: [cause] = [], from, text, to }: TurningPoint,
   nodes: ReadonlyArray<string>
 ): ReadonlyArray<Event> => {
   const later = events.filter(({ at, took = 0 }) => (at + took) * 1e6 >= from)
@@ -116,10 +116,10 @@ const sinceTurn = (
     return later
   }
   const sentence = text[1]
-  if (sentence === undefined) {
+  if (cause === undefined || sentence === undefined) {
     return events
   }
-  const node = nodes.find((node) => sentence.split(/\W/).includes(node)) ?? nodes[0]!
+  const node = ("fault" in cause ? cause.fault.nodes[0] : cause.transfer.message.dest) ?? nodes[0]!
   const body = { type: "", text: sentence }
   return [{ kind: "turn", at: from / 1e6, took: undefined, src: "", dest: "", body, links: [[node, node]] }, ...later]
 }

@@ -185,7 +185,8 @@ export const pinpoint = Effect.fn("NodeRun.pinpoint")(function* (
   return yield* planned(test, (plan) =>
     Effect.gen(function* () {
       const record = yield* execute(plan)
-      const failure = failureOf(reportOf(plan, record))
+      const problem = TestReport.mainProblem(reportOf(plan, record))
+      const failure = problem && failureOf(plan, record.history, problem)
       return failure === undefined
         ? undefined
         : yield* TurningPoint.find(

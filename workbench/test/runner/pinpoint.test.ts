@@ -1,8 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
-import type { Body } from "../../../src/protocol/Message.ts"
+import { type Body, MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { execute, reportOf } from "../../runner/execute.ts"
 import { pinpoint } from "../../runner/pinpoint.ts"
+import type { TestPlan } from "../../runner/TestPlan.ts"
+import { mainProblem } from "../../runner/TestReport.ts"
+import { failureOf, tryFuture } from "../../runner/tryFuture.ts"
 import * as TurningPoint from "../../runner/TurningPoint.ts"
 import { pair } from "../../engine/evidence/Transfers.ts"
 import type { JournalEntry, NumberedMessage } from "../../engine/network/Journal.ts"
@@ -23,6 +27,8 @@ const searched = (seed: string, [before, after]: readonly [number, number], turn
     Effect.sync(() => Draw.chance(Seeds.random(seed, `${fromNanos} ${luck}`), fromNanos <= turn ? before : after))
   return (concurrency: number) => pinpoint(times, fails, { concurrency, onFound: () => Effect.void })
 }
+
+const failsLate = ({ fromNanos }: Seeds.Future) => Effect.succeed(fromNanos > 1e9)
 
 describe("the search for the moment at which a run went wrong", () => {
   it.effect.each(sweep(50))("finds it to the millisecond with seed %s, whatever the number of cores", (seed) =>
@@ -59,6 +65,18 @@ describe("the search for the moment at which a run went wrong", () => {
         Effect.sync(() => Draw.chance(Seeds.random(seed, String(fromNanos)), fromNanos / times.at(-1)!))
       const found = yield* pinpoint(times, fails, { concurrency: 4, onFound: () => Effect.void })
       assert.strictEqual(found.verdict, "nowhere")
+      assert.isAtMost(
+        found.shares.reduce((sum, { of }) => sum + of, 0),
+        120
+      )
+    })
+  )
+
+  it.effect("is marked as cut off if its CPU time is used up first", () =>
+    Effect.gen(function* () {
+      const options = { concurrency: 1, onFound: () => Effect.void }
+      assert.isTrue((yield* pinpoint(times, failsLate, { ...options, isTimeUp: () => true })).isCutOff)
+      assert.notProperty(yield* pinpoint(times, failsLate, options), "isCutOff")
     })
   )
 })
@@ -76,9 +94,9 @@ describe("a broadcast that loses one of two hundred messages for good", () => {
       assert.isTrue(at >= from && at <= to, `${from} ${at} ${to}`)
       assert.match(
         text[0]!,
-        /^It went wrong between \S+ s and \S+ s: before, \d+ of \d+ futures fail in the same way \(lost, \d+\)/
+        /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays from before that point \w+ lost the same value; of \d+ from after it, \w+ did\.$/
       )
-      assert.match(text[1]!, /^n\d never received share from n\d\.$/)
+      assert.match(text[1]!, /^The share message from n\d to n\d at \S+ s was lost\.$/)
       assert.deepStrictEqual(TurningPoint.decode(TurningPoint.encode(point)), Option.some(point))
     })
   )
@@ -96,7 +114,10 @@ describe("a run that may have gone wrong before its first request", () => {
       { verdict: "stretch", low, high, shares: [low, high] },
       run
     )
-    assert.match(text[0]!, /^It went wrong between the setup and 0\.0040 s: before, 3 of 16 futures/)
+    assert.match(
+      text[0]!,
+      /^The run went wrong between the setup and 0\.004 s\. Of 16 replays from before that point 3 /
+    )
   })
 })
 
@@ -132,9 +153,83 @@ describe("a run that went wrong with a request", () => {
       ).text[1]
     assert.strictEqual(
       causeIn([...sent, entry(9, "recv", gossip)]),
-      "n0 was asked to broadcast 7 while gossip from n1 to n0 was under way."
+      "n0 was asked to broadcast 7 while the gossip message from n1 to n0 was in flight."
     )
     assert.strictEqual(causeIn(sent), "n0 was asked to broadcast 7.")
+  })
+})
+
+describe("a run that was bound to lose a value before the value was written", () => {
+  it.effect("went wrong with the write, and blames the lost message that carried the value", () =>
+    Effect.gen(function* () {
+      const write = message(0, "c1", { type: "broadcast", message: 7 })
+      const toPeer = (id: number, body: Body) => ({ ...message(id, "n0", body), dest: NodeId.make("n1") })
+      const journal = [
+        entry(0, "send", toPeer(1, { type: "hello" })),
+        entry(600, "send", write),
+        entry(600, "recv", write),
+        entry(700, "send", toPeer(2, { type: "hello", msg_id: MessageId.make(7) })),
+        entry(800, "send", toPeer(3, { type: "share", values: [7] }))
+      ]
+      const { causes, from, text } = yield* TurningPoint.find(
+        { name: "lost", about: ["7"], writtenNanos: 600e6 },
+        { ...TestOptions.make({}), history: [], journal, originNanos: 0 },
+        ({ fromNanos }) => Effect.succeed(fromNanos > 100e6),
+        { concurrency: 1, onFound: () => Effect.void }
+      )
+      assert.strictEqual(from, 600e6)
+      assert.deepStrictEqual(
+        causes!.map(({ kind }) => kind),
+        ["lost", "asked"]
+      )
+      assert.strictEqual(text[1], "The share message from n0 to n1 at 0.800 s was lost.")
+    })
+  )
+})
+
+/** A single node that loses its values in a crash at the given time. */
+const crashingAt = (seconds: number): TestPlan => {
+  const nodes = [NodeId.make("n0")]
+  const interventions = [
+    { what: "crash", seconds, nodes },
+    { what: "restart", seconds: seconds + 0.1, nodes }
+  ] as const
+  const options = TestOptions.make({ nodeCount: 1, concurrency: 1, rate: 50, timeLimit: "2 seconds", interventions })
+  const flood = { kind: "layer", strategy: "flood" } as const
+  return { challenge: "3b", workload: "broadcast", nodes: flood, seed: 0, options, limits: null, strict: false }
+}
+
+describe("a value that its node returned before it lost it", () => {
+  it.effect("is not lost in the same way by a run that returns it for longer", () =>
+    Effect.gen(function* () {
+      const plan = crashingAt(0.5)
+      const record = yield* execute(plan)
+      const failure = failureOf(plan, record.history, mainProblem(reportOf(plan, record))!)
+      assert.isAbove(failure.readNanos!, failure.writtenNanos!)
+      assert.isAtMost(failure.readNanos!, 0.5e9)
+      assert.isTrue((yield* tryFuture(plan, failure)).fails)
+      assert.isFalse((yield* tryFuture(crashingAt(1.5), failure)).fails)
+      assert.isTrue((yield* tryFuture(crashingAt(1.5), { name: failure.name, about: failure.about })).fails)
+    })
+  )
+})
+
+describe("a result that was stored without causes", () => {
+  it("is read with its text", () => {
+    const stored = {
+      format: { name: "pinpoint", version: 1, since: "0.3.0" },
+      failure: { name: "lost", about: ["0"] },
+      verdict: "stretch",
+      from: 0,
+      to: 2e7,
+      shares: [],
+      text: ["It went wrong between 0.0000 s and 0.0200 s.", "Then n0 crashed."],
+      events: []
+    }
+    assert.deepStrictEqual(
+      TurningPoint.lines(Option.getOrThrow(TurningPoint.decode(JSON.stringify(stored)))),
+      stored.text
+    )
   })
 })
 
@@ -145,9 +240,9 @@ describe("a run that always fails", () => {
     const run = { ...TestOptions.make({}), history: [], journal: [], originNanos: 0 }
     const said = (options: Partial<TurningPoint.Run>) =>
       TurningPoint.make({ name: "lost", about: ["7"] }, found, { ...run, ...options }).text[0]!.split(":")[0]
-    assert.strictEqual(said({}), "This program always does this")
-    assert.strictEqual(said({ operations: [] }), "With these operations and faults, this program always does this")
-    assert.strictEqual(said({ schedule: [] }), "With its messages in this order, this program always does this")
+    assert.strictEqual(said({}), "This program always fails")
+    assert.strictEqual(said({ operations: [] }), "With these operations and faults, this program always fails")
+    assert.strictEqual(said({ schedule: [] }), "With its messages in this order, this program always fails")
   })
 })
 
@@ -172,7 +267,7 @@ describe("a broadcast that takes an overtaken message for a copy", () => {
         [from, to],
         [low, high].map(({ atNanos }) => atNanos - record.originNanos)
       )
-      assert.match(text[1]!, new RegExp(`^news from ${src} to ${dest} was held back for \\d+ ms\\.$`))
+      assert.match(text[1]!, new RegExp(`^The news message from ${src} to ${dest} was held back for \\d+ ms\\.$`))
       assert.isTrue(events.some((event) => event.includes(`${src} → ${dest}`)))
     })
   )

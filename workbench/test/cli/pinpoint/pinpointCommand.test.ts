@@ -18,7 +18,10 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
       const [, stored] = / {2}When it went wrong: .* pinpoint (\S+)\n/.exec(failed.stdout) ?? []
       const { code, stdout } = yield* run(["pinpoint", stored!])
       assert.strictEqual(code, 0)
-      assert.match(stdout, /^It went wrong between \S+ s and \S+ s: before, \d+ of \d+ futures fail in the same way/m)
+      assert.match(
+        stdout,
+        /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays .* lost the same value; of \d+/m
+      )
       assert.match(yield* fileSystem.readFileString(`${stored}/pinpoint.json`), /"verdict":"stretch"/)
       assert.deepStrictEqual(lines((yield* run(["pinpoint", stored!])).stdout), lines(stdout))
 
@@ -36,13 +39,13 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
   it.effect("prints the best stretch so far if it is interrupted", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      const flags = "--strategy flood --nemesis partition --time-limit 300 --no-shrink --json".split(" ")
+      const flags = "--strategy flood --nemesis partition --time-limit 60 --no-shrink --json".split(" ")
       const { stored } = JSON.parse((yield* run(["test", "3b", ...flags, "--out", out])).stdout)
       const search = yield* start(["pinpoint", stored])
-      assert.match(yield* search.line, /: \d+ futures tried, about \d+ s left$/)
+      assert.match(yield* search.line, /: \d+ replays so far, at most \d+ s left$/)
       yield* search.signal("SIGINT")
       const rest = yield* search.output
-      assert.match(rest, /^(It went wrong between|This program always does this|No moment stands out)/m)
+      assert.match(rest, /^The run went wrong between .* The search was cut off before it could narrow this down\.$/m)
       const { code, stderr } = yield* search.ending
       assert.strictEqual(code, 130)
       assert.include(stderr, "interrupted, so far:")
@@ -112,4 +115,4 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
 })
 
 /** The answer without the progress of the search. */
-const lines = (text: string) => text.split("\n").filter((line) => !line.includes("futures tried"))
+const lines = (text: string) => text.split("\n").filter((line) => !line.includes("replays so far"))

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import { execute, Programs, reportOf } from "../../../runner/execute.ts"
 import type { TestPlan } from "../../../runner/TestPlan.ts"
+import { mainProblem } from "../../../runner/TestReport.ts"
 import { failureOf, tryFuture } from "../../../runner/tryFuture.ts"
 import * as TurningPoint from "../../../runner/TurningPoint.ts"
 import * as SimulatedTest from "../../../engine/run/SimulatedTest.ts"
@@ -26,7 +27,8 @@ export const firstFailure = Effect.fn("firstFailure")(function* ({ nodes, option
     }
     const found = yield* Effect.gen(function* () {
       const record = yield* execute(plan)
-      const failure = failureOf(reportOf(plan, record))
+      const problem = mainProblem(reportOf(plan, record))
+      const failure = problem && failureOf(plan, record.history, problem)
       return failure === undefined
         ? undefined
         : {

@@ -58,6 +58,12 @@ const endless: Clock.Clock = Object.assign(Object.create(Clock.Clock.defaultValu
   sleep: () => Effect.never
 })
 
+/** The same for the smallest case, without any time to search for the moment at which it went wrong. */
+const onlySmallest = Effect.provideService(
+  Clock.Clock,
+  Object.assign(Object.create(endless), { sleep: () => Effect.void })
+)
+
 /** Shown if this version of Effect has no such fault. */
 const mended = "Effect has mended this: remove it from examples/effect.ts, and from docs/runners.md if it is there"
 
@@ -66,7 +72,7 @@ describe("it.runners", () => {
     Effect.gen(function* () {
       const message = yield* firstFailure(lostMessage.layer, lostMessage.program)
       assert.match(message, /^Smallest case: [\d.]+ stop n\d; inputs \d+$/m, mended)
-      assert.match(message, /^It went wrong between \S+ s and \S+ s: before, \d+ of \d+ futures fail in the same way/m)
+      assert.match(message, /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays .* failed in the same way/m)
       const [, repeated] = /^To run it again: GLOMERS_SEED='([^']+)' npx vitest run test\/account/m.exec(message)!
       const again = (yield* failureOf(lostMessage.layer, lostMessage.program, repeated!))!
       assert.strictEqual(again.replace(/All of it: .*/, ""), message.replace(/All of it: .*/, ""))
@@ -78,24 +84,24 @@ describe("it.runners", () => {
     () =>
       Effect.map(firstFailure(stuckWorkflow.layer, stuckWorkflow.program), (message) =>
         assert.match(message, /^has not ended after 10m[^]*^Smallest case: [\d.]+ (cut|drop) /m)
-      )
+      ).pipe(onlySmallest)
   )
 
   it.live("finds the singleton that Effect runs twice after a pause", () =>
     Effect.map(firstFailure(twoSingletons.layer, twoSingletons.program), (message) =>
       assert.match(message, /^ticks of a singleton[^]*^Smallest case: [\d.]+ pause n\d/m, mended)
-    )
+    ).pipe(onlySmallest)
   )
 
   it.live("finds state that is only in memory", () =>
     Effect.map(firstFailure(forgetful, total), (message) =>
       assert.match(message, /^expected \d+ to equal \d+[^]*^Smallest case: [\d.]+ crash n\d/m)
-    )
+    ).pipe(onlySmallest)
   )
 
   it.live("finds a handler that is not idempotent", () =>
     Effect.map(firstFailure(repeating, total), (message) =>
       assert.match(message, /^expected \d+ to equal \d+[^]*^Smallest case: [\d.]+ crash n\d/m)
-    )
+    ).pipe(onlySmallest)
   )
 })

@@ -5,6 +5,7 @@ import { join } from "node:path"
 import * as RunData from "../../../pages/report/RunData.ts"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
 import { fromCommand } from "../../../runner/Scenario.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { TurningPoint } from "../../../runner/TurningPoint.ts"
 import * as Outcome from "../../../pages/story/Outcome.ts"
 
@@ -102,6 +103,7 @@ node.run()`
         fromCommand("npx glomers test 3b --strategy flood --nemesis crash --nemesis-interval 3 --time-limit 10")!
       )
       const whole = Outcome.make(data).story!
+      const message = { id: 0, src: NodeId.make("c1"), dest: NodeId.make("n1"), body: { type: "read" } }
       const told = (from: number, to: number) => {
         const pinpoint: TurningPoint = {
           failure: { name: "lost", about: [whole.value!] },
@@ -109,7 +111,8 @@ node.run()`
           from,
           to,
           shares: [],
-          text: ["It went wrong between two moments.", "n1 was asked to read."],
+          causes: [{ kind: "asked", transfer: { sent: from, message } }],
+          text: ["The run went wrong between two moments.", "n1 was asked to read."],
           events: []
         }
         return Outcome.make({ ...data, summary: { ...data.summary, pinpoint } }).story!
