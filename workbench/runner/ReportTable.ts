@@ -1,6 +1,7 @@
 /** Prints reports: a table with one row for each run, and below it why runs are not valid. */
 import { Duration } from "effect"
 import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
+import * as Finding from "../engine/findings/Finding.ts"
 import * as RunResults from "../engine/run/RunResults.ts"
 import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
 import {
@@ -25,7 +26,11 @@ const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   outcome.strategy ?? "-",
   ...(outcome instanceof RunFailed
     ? ["could not run", ...header.slice(3, -1).map(() => "-")]
-    : [verdict(outcome), ...allFigures(outcome).map(({ text }) => text), (outcome.wallMillis / 1000).toFixed(2)]),
+    : [
+        verdict(outcome),
+        ...allFigures(RunResults.figures(outcome.workload, outcome.results), outcome.limits).map(({ text }) => text),
+        (outcome.wallMillis / 1000).toFixed(2)
+      ]),
   String(outcome.seed ?? "-")
 ]
 
@@ -42,34 +47,42 @@ export const titleOfPlan = ({ nodes, ...plan }: Omit<TestPlan, "seed"> & Pick<Te
 /** A key figure of a run: messages between servers per operation, a latency, or the share of successful operations. */
 export interface Figure {
   readonly name: string
-  readonly value: number | undefined
+  readonly value: number
+  readonly unit: "messages" | "ms" | "share"
+  /** The value must stay below it. */
+  readonly limit?: number
   /** The value, compared with its limit if it has one. */
   readonly text: string
 }
 
 /** The key figures of a run, without those that its workload does not have. */
-export const figures = (report: Measured): ReadonlyArray<Figure> =>
-  allFigures(report).filter(({ value }) => value !== undefined)
+export const figures = ({
+  limits,
+  results,
+  workload
+}: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
+  keyFigures(RunResults.figures(workload, results), limits)
+
+/** The same for a run whose workload may be unknown here. */
+export const keyFigures = (measured: RunResults.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>
+  allFigures(measured, limits).filter((figure): figure is Figure => figure.value !== undefined)
 
 /** A number to four decimal places, without trailing zeros. */
 export const number = (value: number | undefined): string =>
   value === undefined ? "-" : String(Number(value.toFixed(4)))
 
-/** The part of a report that its figures are computed from. */
-type Measured = Pick<TestReport, "limits" | "results" | "workload">
-
-const allFigures = ({ limits, results, workload }: Measured): ReadonlyArray<Figure> => {
-  const { okFraction, serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(workload, results)
-  const figure = (name: string, value: number | undefined, limit?: RunResults.LimitId): Figure => {
+const allFigures = (measured: RunResults.Figures, limits: TestReport["limits"]) => {
+  const { okFraction, serverMessagesPerOperation, stableLatencyMillis } = measured
+  const figure = (name: string, unit: Figure["unit"], value: number | undefined, limit?: RunResults.LimitId) => {
     const checked = limits.find(({ id }) => id === limit)
     const text = checked === undefined ? number(value) : `${number(value)} ${checked.ok ? "<" : "≥"} ${checked.limit}`
-    return { name, value, text }
+    return { name, value, unit, text, ...(checked !== undefined && { limit: checked.limit }) }
   }
   return [
-    figure("msgs/op", serverMessagesPerOperation, "serverMessagesPerOperation"),
-    figure("median ms", stableLatencyMillis?.median, "medianLatencyMillis"),
-    figure("max ms", stableLatencyMillis?.maximum, "maximumLatencyMillis"),
-    figure("available", okFraction)
+    figure("msgs/op", "messages", serverMessagesPerOperation, "serverMessagesPerOperation"),
+    figure("median ms", "ms", stableLatencyMillis?.median, "medianLatencyMillis"),
+    figure("max ms", "ms", stableLatencyMillis?.maximum, "maximumLatencyMillis"),
+    figure("available", "share", okFraction)
   ]
 }
 
@@ -88,24 +101,28 @@ export const failure = (failed: RunFailed): string =>
  * glomers in a shell.
  */
 export const details = (report: TestReport, program: ReadonlyArray<string> = ["npx", "glomers"]): string => {
-  const { anomalies, warnings, limits, stored, strict, valid } = report
+  const { anomalies, warnings, limits, stored, strict, traffic, valid } = report
   const missed = limits.filter(({ ok }) => !ok)
   const faults = untouched(report)
+  const proofs = valid ? [] : anomalies.flatMap(EvidenceText.lines)
+  const warned =
+    strict || warnings.length === 0
+      ? warnings.flatMap(EvidenceText.lines)
+      : [
+          "  Warnings (Maelstrom accepts these; --strict fails on them):",
+          ...warnings.map((warning) => `    warning: ${EvidenceText.headline(warning)}${EvidenceText.more(warning)}`)
+        ]
   const sections = [
     ...quiet(report),
     ...(faults === undefined ? [] : [`  faults: ${faults}.`]),
-    ...missed.map(
-      ({ id, limit, measured }) => `  limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`
+    ...missed.map(({ id, limit, measured }) =>
+      [
+        `  limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`,
+        ...(id === "serverMessagesPerOperation" && traffic?.cause ? [Finding.explanation(traffic)] : [])
+      ].join(" ")
     ),
-    ...(valid ? [] : anomalies.flatMap(EvidenceText.lines)),
-    ...(warnings.length === 0
-      ? []
-      : strict
-        ? warnings.flatMap(EvidenceText.lines)
-        : [
-            "  What Maelstrom lets through (--strict makes it count):",
-            ...warnings.map((warning) => `    warning: ${EvidenceText.headline(warning)}${EvidenceText.more(warning)}`)
-          ])
+    // Replies that clients cannot use come before the losses that follow from them.
+    ...(warnings.some((warning) => warning === Finding.first(report)) ? [...warned, ...proofs] : [...proofs, ...warned])
   ]
   return sections.length === 0
     ? ""
@@ -114,7 +131,7 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
         ...sections,
         ...(report.smallest === undefined ? toShrink(report, program) : smallest(report.smallest, stored, program)),
         ...toPinpoint(report, program),
-        ...(stored === undefined ? [] : [`  All of it: ${stored}`])
+        ...(stored === undefined ? [] : [`  Files of this run: ${stored}`])
       ].join("\n")
 }
 
@@ -141,7 +158,7 @@ const quiet = ({ options, recoveryMillis = Number.POSITIVE_INFINITY }: TestRepor
   options?.silence === undefined || recoveryMillis >= Duration.toMillis(options.recovery)
     ? []
     : [
-        `  quiet: nodes fell silent, and were asked for the last time after ${(recoveryMillis / 1000).toFixed(1)} s ` +
+        `  note: the cluster was idle, so final reads began after ${(recoveryMillis / 1000).toFixed(1)} s ` +
           `(--recovery ${Duration.toSeconds(options.recovery)} waits as long as Maelstrom does).`
       ]
 

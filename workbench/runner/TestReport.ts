@@ -63,6 +63,8 @@ const reportOf = (workload: WorkloadName) =>
     warnings: Schema.Array(Evidence),
     /** Why the run is invalid. */
     anomalies: Schema.Array(Evidence),
+    /** Which messages the nodes sent, if they exceeded the limit. */
+    traffic: Schema.optionalKey(Evidence),
     /** The smallest run that fails in the same way, stored in `smallestFolder`; absent if none was searched for. */
     smallest: Schema.optionalKey(SmallestRun),
     /** Faults of the nemesis that had no effect; absent for a saved history and for Maelstrom's runs. */
@@ -120,7 +122,7 @@ export const planOf = (report: TestReport): TestPlan | undefined => {
 
 /** Names the faults of a run that had no effect; `undefined` if there were none. */
 export const idle = ({ idleFaults = [] }: TestReport): string | undefined =>
-  idleFaults.length === 0 ? undefined : `${idleFaults.join(", ")} touched nothing`
+  idleFaults.length === 0 ? undefined : `${idleFaults.join(", ")} had no effect`
 
 /** What makes a run invalid: its anomalies, and with `strict` its warnings too. */
 export const problemsOf = <A>({

@@ -36,8 +36,8 @@ export const execute = Effect.fn("execute")(function* <E = never>(
 })
 
 /**
- * Runs the plan of a guest again, and returns its record with what the nodes held. Returns the record as it is for other
- * nodes, for a long run, and if the program behaves differently under watch.
+ * Runs the plan of a guest again, and returns its record with what the nodes held. Returns the record as it is for
+ * other nodes, for a long run, and if the program behaves differently under watch.
  */
 export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: TestRecord) {
   if (plan.nodes.kind !== "guest" || record.journal.length > maxWatchedEntries) {
@@ -62,7 +62,7 @@ export const Programs = Context.Reference<
 /** Judges the record of a plan, and selects the evidence. `wallMillis` is how long the run took. */
 export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport => {
   const { challenge, limits, nodes, options, seed, strict, workload } = plan
-  const { anomalies, result, warnings } = judged(workloads[workload], options, record, {
+  const { result, ...evidence } = judged(workloads[workload], options, record, {
     limits: limits ?? undefined,
     strict
   })
@@ -76,8 +76,7 @@ export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): Te
     results: result.results,
     limits: result.limits,
     strict,
-    warnings,
-    anomalies,
+    ...evidence,
     idleFaults: idleFaults(record.history),
     ...(record.recoveryMillis !== undefined && { recoveryMillis: record.recoveryMillis }),
     nodes,

@@ -128,7 +128,7 @@ describe("the sources", () => {
   })
 
   it("know no more of a workload than it says itself", () => {
-    const others = /^(?!engine\/workloads\/)(engine|runner|cli)\//
+    const others = /^(?!engine\/(workloads|findings)\/)(engine|runner|cli)\//
     const ofOneWorkload = imports.filter(
       ({ file, target }) => others.test(file) && /^engine\/workloads\/(?!Workloads?\.ts$)/.test(target)
     )

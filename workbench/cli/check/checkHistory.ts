@@ -6,7 +6,6 @@ import type { Validity } from "../../engine/checkers/Verdict.ts"
 import { textOf } from "../../../src/services/Files.ts"
 import { load } from "../../engine/history/HistoryFile.ts"
 import * as Evidence from "../../engine/evidence/Evidence.ts"
-import { endless, failedAfterCrash } from "../../engine/evidence/Reason.ts"
 import { clientOperations, type History, type Operation } from "../../engine/history/History.ts"
 import * as Edn from "../../engine/json/Edn.ts"
 import { canonical } from "../../engine/json/JsonValue.ts"
@@ -96,7 +95,7 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
   // The history of a run that was stopped does not show why.
   const stored = yield* Effect.orElseSucceed(StoredRun.report(path.dirname(run.history)), Option.none)
   const stopped = Option.getOrUndefined(stored)?.anomalies.find(
-    ({ name }) => name === endless || name === failedAfterCrash
+    ({ name }) => name === "endless-messages" || name === "failed-after-crash"
   )
   const report: TestReport.TestReport = {
     challenge: null,

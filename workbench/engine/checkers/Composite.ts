@@ -4,6 +4,7 @@
  */
 import { Predicate, Schema } from "effect"
 import { catalogue } from "../../../src/protocol/RpcError.ts"
+import { found } from "../findings/Finding.ts"
 import {
   type Call,
   calls,
@@ -115,7 +116,7 @@ export const checkStats = (
     wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
   const futile = functions
     .filter(([f, operations]) => !neverSucceed.includes(f) && operations.every(({ type }) => type !== "ok"))
-    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(f, operations, isDisturbed) }))
+    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations, isDisturbed) }))
   return Verdict.make(
     {
       ...counts(ended),
@@ -123,38 +124,23 @@ export const checkStats = (
       byF: Object.fromEntries(functions.map(([f, operations]) => [f, counts(operations)]))
     },
     {
-      anomalies: futile.map(({ excuse, f, operations }) => ({
-        name: "never-succeeded",
-        message: `No ${f} operation succeeded${excuse === undefined ? commonReason(operations) : `, but ${excuse}`}.`,
-        operations
-      })),
-      warnings:
-        ended.length > 0
-          ? []
-          : [{ name: "no-operations", message: "No operation ended, so that nothing was tested.", operations: [] }]
+      anomalies: futile.map(({ excuse, f, operations }) => {
+        const problem = operations.every(isMalformed) ? problemIn(operations[0]!) : undefined
+        return found({ kind: "never-succeeded", f, count: operations.length, excuse, problem }, operations)
+      }),
+      warnings: ended.length > 0 ? [] : [found({ kind: "no-operations" })]
     }
   )
 }
 
 /** Why it says nothing of the nodes that all these operations failed, if so. */
 const excuseFor = (
-  f: string,
   operations: ReadonlyArray<ClientOperation>,
   isDisturbed: (operation: ClientOperation) => boolean
-): string | undefined => {
-  if (operations.every(isDisturbed)) {
-    return `a fault was in force during each, so ${f} was not tested. A longer test or fewer faults would help`
-  }
-  return areTooFew(operations.filter((operation) => !isDisturbed(operation)))
-    ? `${operations.length} are too few to say anything. A longer test would help`
-    : undefined
+) => {
+  const undisturbed = operations.filter((operation) => !isDisturbed(operation))
+  return undisturbed.length === 0 ? ("disturbed" as const) : areTooFew(undisturbed) ? ("few" as const) : undefined
 }
-
-/** What was wrong with the reply to the first operation, if the replies to all of them were malformed. */
-const commonReason = (operations: ReadonlyArray<ClientOperation>): string =>
-  operations.every((operation) => operation.exception === true && exceptionKind(operation) === malformedReply)
-    ? reason(operations[0]!)
-    : ""
 
 /**
  * Whether a right node may have failed all operations without a fault: because of the values of keys, or while the
@@ -235,18 +221,19 @@ const shortfall = (
   goal: CheckOptions["availability"],
   unsuccessful: ReadonlyArray<Call>,
   history: History
-): Verdict.Anomaly => ({
-  name: "unavailable",
-  message:
-    `${unsuccessful.length} of ${calls(history).length} operations did not succeed, where ` +
-    (goal === "total" ? "all should." : `a fraction of ${goal} should.`) +
-    (FaultsInForce.crashes(history).size === 0
-      ? ""
-      : " Requests fail while their node is down: --availability 0 accepts that."),
-  operations: (goal === "total" ? unsuccessful.slice(0, 1) : unsuccessful)
-    .flatMap(entries)
-    .toSorted((left, right) => left.index - right.index)
-})
+): Verdict.Anomaly =>
+  found(
+    {
+      kind: "unavailable",
+      count: unsuccessful.length,
+      of: calls(history).length,
+      goal,
+      hasCrashes: FaultsInForce.crashes(history).size > 0
+    },
+    (goal === "total" ? unsuccessful.slice(0, 1) : unsuccessful)
+      .flatMap(entries)
+      .toSorted((left, right) => left.index - right.index)
+  )
 
 /** The shortest decimal number that rounds to the given single-precision number. */
 const shortest = (single: number): number => {
@@ -281,19 +268,24 @@ export const checkExceptions = (history: History, options: CheckOptions): Verdic
     { validity: true, ...(kinds.length > 0 && { exceptions: kinds }) },
     {
       warnings: exceptions
-        .filter((operation) => exceptionKind(operation) === malformedReply)
-        .map((operation) => ({
-          name: "malformed-reply",
-          message: `A reply of ${nodeName(operation, options)} to ${operation.f} is malformed${reason(operation)}.`,
-          operations: [counterparts.get(operation) ?? [], operation].flat()
-        }))
+        .filter(isMalformed)
+        .map((reply) =>
+          found(
+            { kind: "malformed-reply", node: nodeName(reply, options), f: reply.f, problem: problemIn(reply) },
+            [counterparts.get(reply) ?? [], reply].flat()
+          )
+        )
     }
   )
 }
 
 /** What is wrong with the reply. In Maelstrom's histories this takes many lines and is left out. */
-const reason = ({ error }: ClientOperation): string =>
-  Array.isArray(error) && Predicate.isString(error[1]) ? `: ${error[1]}` : ""
+export const problemIn = ({ error }: ClientOperation): string | undefined =>
+  Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
+
+/** Whether the client rejected the reply to an operation. */
+export const isMalformed = (operation: ClientOperation): boolean =>
+  operation.exception === true && exceptionKind(operation) === malformedReply
 
 const malformedReply = "malformed-rpc-response"
 
@@ -343,7 +335,7 @@ export const refusals = (
   isPunctual = true
 ): ReadonlyArray<Verdict.Anomaly> => {
   const loaded = refusedUnderLoad(history)
-  return withoutCause(history, "refused", "were refused", ({ completion, invocation }) => {
+  return withoutCause(history, "refused", ({ completion, invocation }) => {
     const error = refusalIn(completion)
     const isRight = loaded.has(completion) || (isConditional && error !== undefined && conditions.has(error))
     return isRight || !(isPunctual || completion.time - invocation.time < promptNanos) ? undefined : error
@@ -377,13 +369,13 @@ const promptNanos = 1e8
  * that came at once are reported.
  */
 export const unknownOutcomes = (history: History, isPunctual = true): ReadonlyArray<Verdict.Anomaly> =>
-  withoutCause(history, "unknown-outcome", "had no known outcome", ({ completion, invocation }) =>
+  withoutCause(history, "unknown-outcome", ({ completion, invocation }) =>
     completion.type === "ok" ||
     Predicate.isNullish(completion.error) ||
     refusalIn(completion) !== undefined ||
     !(isPunctual || completion.time === invocation.time)
       ? undefined
-      : `${exceptionKind(completion)}${reason(completion)}`
+      : [exceptionKind(completion), problemIn(completion) ?? []].flat().join(": ")
   )
 
 interface Ended extends Call {
@@ -393,8 +385,7 @@ interface Ended extends Call {
 /** Counts the operations that ended with an error although no fault was in force, unless all began at the start. */
 const withoutCause = (
   history: History,
-  name: string,
-  verb: string,
+  kind: "refused" | "unknown-outcome",
   errorIn: (call: Ended) => string | undefined
 ): ReadonlyArray<Verdict.Anomaly> => {
   const wasFaulty = faultiness(history)
@@ -406,15 +397,8 @@ const withoutCause = (
     )
   return [...Map.groupBy(failed, ({ invocation }) => invocation.f)].flatMap(([f, alike]) => {
     const example = alike.find(({ invocation }) => invocation.time > startNanos)
-    return example === undefined
-      ? []
-      : {
-          name,
-          message:
-            `${alike.length} of ${all.filter(({ invocation }) => invocation.f === f).length} ${f} operations ${verb}, ` +
-            `though no fault was in force, for instance with ${errorIn(example)}.`,
-          operations: entries(example)
-        }
+    const of = all.filter(({ invocation }) => invocation.f === f).length
+    return example ? found({ kind, f, count: alike.length, of, error: errorIn(example)! }, entries(example)) : []
   })
 }
 

@@ -1,5 +1,6 @@
 /** The reads at the end of a test, after faults were healed and the nodes had time to agree. */
 import { Equal } from "effect"
+import { found } from "../findings/Finding.ts"
 import {
   type Call,
   calls,
@@ -31,9 +32,5 @@ export const unansweredFinalReads = (history: History, options: ClientBinding): 
       )
   return reads
     .filter((read, index) => read.completion?.type !== "ok" && !isRepeated(read, index))
-    .map((call) => ({
-      name: "unanswered-final-read",
-      message: `The final read of ${nodeName(call.invocation, options)} did not succeed.`,
-      operations: entries(call)
-    }))
+    .map((call) => found({ kind: "unanswered-final-read", node: nodeName(call.invocation, options) }, entries(call)))
 }

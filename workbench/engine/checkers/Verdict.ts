@@ -1,6 +1,8 @@
 /** Checkers judge histories. A verdict has a validity, key figures, and a proof of every anomaly. */
-import { Schema } from "effect"
+import { Predicate, Schema } from "effect"
 import type { ConsistencyModelName } from "../elle/ConsistencyModel.ts"
+import type { Cause } from "../findings/Cause.ts"
+import type { Finding } from "../findings/kinds.ts"
 import { type ClientBinding, type History, RecordedOperation } from "../history/History.ts"
 
 /** A pure function of a history: it keeps no state. */
@@ -149,18 +151,27 @@ export type Picture = typeof Picture.Type
 /** The picture of one kind. */
 export type PictureOf<Kind extends Picture["kind"]> = Extract<Picture, { readonly kind: Kind }>
 
+/** Text that is only ever shown. It is a string for users of the package, see `pages/sentences.d.ts`. */
+const Sentence = Schema.String as typeof globalThis extends { sentencesAreOpaque: true }
+  ? Schema.Codec<{ toString(): string }, string>
+  : Schema.String
+
 /**
  * A problem, with the operations that prove it.
  *
  * - `name`: its name in the literature or in Maelstrom's results (`lost`, `G1a`).
  * - `message`: one sentence with the values concerned.
+ * - `finding`: its kind and its facts, from which the message was made. Custom workloads need none.
+ * - `cause`: why it happened, if that is certain. The message ends with it.
  * - `operations`: the smallest set of entries that proves it, in history order.
  * - `about`: the value concerned, if no operation in the proof wrote it.
  * - `picture`: a drawing, if it shows more than the message.
  */
 export const Anomaly = Schema.Struct({
   name: Schema.String,
-  message: Schema.String,
+  message: Sentence,
+  finding: Schema.optionalKey(Schema.declare((json): json is Finding => Predicate.hasProperty(json, "kind"))),
+  cause: Schema.optionalKey(Schema.declare((json): json is Cause => Predicate.hasProperty(json, "kind"))),
   operations: Schema.Array(RecordedOperation),
   about: Schema.optionalKey(Schema.Unknown),
   picture: Schema.optionalKey(Picture)

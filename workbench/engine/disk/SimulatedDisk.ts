@@ -28,6 +28,15 @@ export interface FaultyDisk {
 
   /** Calls back once, in the middle of the next sync: the moment at which a crash may do the most harm. */
   duringSync?(then: () => void): void
+
+  /** The crashes since the node first used the disk. */
+  readonly crashes?: ReadonlyArray<Crash>
+}
+
+/** A crash, with the files that lost changes which were not synced, or even synced data that was being overwritten. */
+export interface Crash {
+  readonly timeNanos: number
+  readonly files: ReadonlyArray<{ readonly file: string; readonly lost: "synced" | "unsynced" }>
 }
 
 export type Volume = ReturnType<ReturnType<typeof make>["attach"]>
@@ -54,6 +63,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
   const hanging = new Set<() => void>()
   const awaitingSync: Array<() => void> = []
   const underWay = new Set<() => void>()
+  const crashes: Array<Crash> = []
 
   const syncTo = (file: SimulatedFile | undefined, last: number) => (): true => {
     file?.sync(last)
@@ -214,6 +224,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
 
   const access: FaultyDisk = {
     isUsed: () => isUsed,
+    crashes,
     duringSync: (then) => void awaitingSync.push(then),
     setFault: (next) => {
       fault = next
@@ -241,8 +252,15 @@ export const make = (timeline: Timeline, random: Random.Random) => {
       }
       const before = folder.seen
       folder.lose(random, last)
-      for (const file of new Set([...before.values(), ...folder.seen.values()])) {
-        file.lose(random, last)
+      const losses = new Map(
+        Array.from(new Set([...before.values(), ...folder.seen.values()]), (file) => [file, file.lose(random, last)])
+      )
+      const files = [...before].flatMap(([file, content]) => {
+        const lost = folder.seen.get(file) === content ? losses.get(content) : "unsynced"
+        return lost === undefined ? [] : { file, lost }
+      })
+      if (isUsed) {
+        crashes.push({ timeNanos: timeline.nowNanos(), files })
       }
     }
   }
@@ -285,14 +303,14 @@ export let latestChange = 0
 /** A state as readers see it, and as it is on the platter: changes are only in the page cache until they are synced. */
 class Cached<State, Change> {
   seen: State
-  readonly #platter: State
+  readonly platter: State
   readonly #apply: (state: State, change: Change) => unknown
   readonly #copy: (state: State) => State
   #changes: Array<{ readonly number: number; readonly change: Change }> = []
 
   constructor(initial: State, apply: (state: State, change: Change) => unknown, copy: (state: State) => State) {
     this.seen = copy(initial)
-    this.#platter = initial
+    this.platter = initial
     this.#apply = apply
     this.#copy = copy
   }
@@ -306,7 +324,7 @@ class Cached<State, Change> {
   sync(last: number): void {
     const after = this.#changes.findIndex(({ number }) => number > last)
     for (const { change } of this.#changes.splice(0, after < 0 ? this.#changes.length : after)) {
-      this.#apply(this.#platter, change)
+      this.#apply(this.platter, change)
     }
   }
 
@@ -321,11 +339,11 @@ class Cached<State, Change> {
       const next = kept[count]
       this.sync(kept[count - 1]?.number ?? 0)
       if (next !== undefined && partOf !== undefined) {
-        this.#apply(this.#platter, partOf(next.change, this.#platter))
+        this.#apply(this.platter, partOf(next.change, this.platter))
       }
     }
     this.#changes = []
-    this.seen = this.#copy(this.#platter)
+    this.seen = this.#copy(this.platter)
   }
 }
 
@@ -370,9 +388,16 @@ export class SimulatedFile {
     this.#content.sync(last)
   }
 
-  /** See {@link Cached.lose}. */
-  lose(random: Random.Random, last: number = latestChange): void {
+  /** See {@link Cached.lose}. Returns which data the file lost, if any. */
+  lose(random: Random.Random, last: number = latestChange): "synced" | "unsynced" | undefined {
+    const [written, synced] = [this.#content.seen, this.#content.platter.copy()]
     this.#content.lose(random, last, (write, platter) => torn(write, platter.length, random))
+    const left = this.#content.seen
+    return left.length === written.length && left.startsWith(written)
+      ? undefined
+      : left.startsWith(synced)
+        ? "unsynced"
+        : "synced"
   }
 }
 
@@ -410,6 +435,10 @@ class Bytes {
     this.#buffer.fill(0, Math.min(this.length, size), Math.max(this.length, size))
     this.#buffer.set(bytes, at)
     this.length = size
+  }
+
+  startsWith(other: Bytes): boolean {
+    return other.length <= this.length && other.view(0, other.length).every((byte, at) => byte === this.#buffer[at])
   }
 
   copy(): Bytes {

@@ -6,6 +6,8 @@
  * finds none that has a name.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { found } from "../findings/Finding.ts"
+import type * as Facts from "../findings/transactions.ts"
 import { jepsenOperation } from "../json/JepsenKeys.ts"
 import {
   type AnomalyName,
@@ -24,26 +26,15 @@ import {
   Relation
 } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
-import {
-  type AnomalyCase,
-  entries,
-  name,
-  operation,
-  replaced,
-  state,
-  valueName,
-  versionName,
-  versionRecord,
-  wrote
-} from "./Explanation.ts"
-import { entryOf, type TransactionHistory } from "./Transaction.ts"
+import { among, type AnomalyCase, entries, operation, valueOf, versionOf, versionRecord } from "./Explanation.ts"
+import { entryOf, type Transaction, type TransactionHistory } from "./Transaction.ts"
 
 /** The cycles of each component, and the models that some cycle in it rules out. */
 export const cyclesOf = (graph: Digraph.Digraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> =>
   Digraph.cyclicComponents(graph).flatMap((vertices) => {
     const component = Digraph.induced(graph, vertices)
-    const existing = existingCycles(component).map(([part, found]) => {
-      const transactions = found.map((vertex) => vertices[vertex]!)
+    const existing = existingCycles(component).map(([part, cycle]) => {
+      const transactions = cycle.map((vertex) => vertices[vertex]!)
       return existingCycleCase(graph, part, transactions, dependencies)
     })
     return namedCycles(component, vertices, dependencies).concat(existing)
@@ -64,11 +55,11 @@ const namedCycles = (
   for (const { additional, suffix } of additionalOrders(dependencies.order)) {
     for (const shape of shapes) {
       const anomaly: CycleName = `${shape}${suffix}`
-      const found = implied.has(anomaly) ? undefined : findCycle(explained, shape, additional)
-      if (found === undefined) {
+      const cycle = implied.has(anomaly) ? undefined : findCycle(explained, shape, additional)
+      if (cycle === undefined) {
         continue
       }
-      cycles.push(cycleCase(dependencies.history, stepsOf(found, explained, vertices, dependencies)))
+      cycles.push(cycleCase(dependencies.history, stepsOf(cycle, explained, vertices, dependencies)))
       for (const general of generalizations([anomaly])) {
         implied.add(general)
       }
@@ -117,17 +108,18 @@ const cycleCase = (history: TransactionHistory, steps: ReadonlyArray<Dependency>
 
 /** Adya's name for the data dependencies of a cycle, with the additional order that it needs. */
 export const anomalyOf = (steps: ReadonlyArray<Dependency>): CycleName => {
+  const has = (order: string): boolean => steps.some(({ relation }) => relation === order)
+  return `${shapeOf(steps)}${has("realtime") ? "-realtime" : has("process") ? "-process" : ""}`
+}
+
+const shapeOf = (steps: ReadonlyArray<Dependency>): Shape => {
   const relations = steps.map(({ relation }) => relation)
   const antiDependencies = relations.filter((relation) => relation === "rw").length
   const adjacent = relations.some((relation, index) => relation === "rw" && relations.at(index - 1) === "rw")
-  const suffix = relations.includes("realtime") ? "-realtime" : relations.includes("process") ? "-process" : ""
   if (antiDependencies === 0) {
-    return `${relations.includes("wr") ? "G1c" : "G0"}${suffix}`
+    return relations.includes("wr") ? "G1c" : "G0"
   }
-  if (antiDependencies === 1) {
-    return `G-single-item${suffix}`
-  }
-  return `${adjacent ? "G2-item" : "G-nonadjacent-item"}${suffix}`
+  return antiDependencies === 1 ? "G-single-item" : adjacent ? "G2-item" : "G-nonadjacent-item"
 }
 
 const stepRecord = (history: TransactionHistory, { relation, from, to, version, next }: Dependency) => {
@@ -148,36 +140,32 @@ export const explainCycle = (
   anomaly: AnomalyName,
   steps: ReadonlyArray<Dependency>
 ): Anomaly => {
-  const introduced = steps.map(({ from }, index) => name(index + 1, from)).join(", ")
-  const reasons = steps.map((step, index) =>
-    reason(history, step, `T${index + 1}`, `T${((index + 1) % steps.length) + 1}`)
+  const transactions = steps.map(({ from }) => from)
+  return among(
+    transactions,
+    { kind: shapeOf(steps), name: anomaly, steps: steps.map((step) => factsOf(history, step, transactions)) },
+    entries(transactions, beginnings(steps)),
+    { picture: picture(history, steps) }
   )
-  const subject = steps.length === 1 ? "it" : "each of them"
-  return {
-    name: anomaly,
-    message: `${introduced}: ${reasons.join("; ")}; so ${subject} would have to come before itself.`,
-    operations: entries(
-      steps.map(({ from }) => from),
-      // A transaction that began after another had ended is proved by its invocation.
-      steps.flatMap(({ relation, to }) => (relation === "realtime" ? [to.invocation] : []))
-    ),
-    picture: picture(history, steps)
-  }
 }
 
-export const reason = (history: TransactionHistory, step: Dependency, first: string, second: string): string => {
-  const { relation, from, next, version } = step
-  if (version === undefined) {
-    return relation === "realtime"
-      ? `${first} had ended before ${second} began`
-      : `process ${entryOf(from).process} ran ${first} before ${second}`
+/** The invocations that prove that a transaction began after another had ended. */
+export const beginnings = (steps: ReadonlyArray<Dependency>) =>
+  steps.flatMap(({ relation, to }) => (relation === "realtime" ? [to.invocation] : []))
+
+/** The facts of a dependency between two of the transactions T1, T2, … */
+export const factsOf = (
+  history: TransactionHistory,
+  { from, next, relation, to, version }: Dependency,
+  transactions: ReadonlyArray<Transaction>
+): Facts.Dependency => {
+  const ends = { from: transactions.indexOf(from) + 1, to: transactions.indexOf(to) + 1 }
+  if (relation === "realtime") {
+    return { ...ends, relation }
   }
-  if (relation === "wr") {
-    return `${first} ${wrote(history, version)}, which ${second} read`
-  }
-  const before = relation === "ww" ? wrote(history, version) : `read ${state(history, version)}`
-  const after = next === undefined ? valueName(history, history.initial) : versionName(history, next)
-  return `${first} ${before} before ${second} ${replaced(history)} ${after}`
+  return relation === "process" || version === undefined
+    ? { ...ends, relation: "process", process: Number(entryOf(from).process) }
+    : { ...ends, relation, ...versionOf(history, version), next: next === undefined ? null : valueOf(history, next) }
 }
 
 /**
@@ -275,9 +263,9 @@ const existingCycles = (component: Digraph.Digraph): ReadonlyArray<readonly [Acy
   const existing: Array<readonly [AcyclicPart, ReadonlyArray<number>]> = []
   const ruledOut = new Set<CanonicalModelName>()
   for (const part of acyclicParts) {
-    const found = ruledOut.has(part.model) ? undefined : smallestCyclic(component, part)
-    if (found !== undefined) {
-      existing.push([part, found])
+    const cycle = ruledOut.has(part.model) ? undefined : smallestCyclic(component, part)
+    if (cycle !== undefined) {
+      existing.push([part, cycle])
       for (const stronger of strongerModels([part.model])) {
         ruledOut.add(stronger)
       }
@@ -354,10 +342,10 @@ const existingCycleCase = (
       // For snapshot isolation there is no example, since this does not consider which anti-dependencies are adjacent.
       const example = antiDependencyHops ? undefined : Digraph.plainCycle(part)
       return example === undefined
-        ? {
-            message: `${vertices.length} transactions depend on each other in a cycle that ${friendlyName(model)} does not allow.`,
-            operations: entries(transactions)
-          }
+        ? found(
+            { kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) },
+            entries(transactions)
+          )
         : explainCycle(history, anomaly, stepsOf(example, part, vertices, dependencies))
     }
   }

@@ -6,8 +6,9 @@
  */
 import { Record } from "effect"
 import type { PictureOf } from "../checkers/Verdict.ts"
+import { label } from "../json/JsonValue.ts"
 import * as Digraph from "./Digraph.ts"
-import { keyName, versionName } from "./Explanation.ts"
+import { versionName, versionOf } from "./Explanation.ts"
 import {
   type Accesses,
   entryOf,
@@ -162,7 +163,7 @@ export const picture = (history: TransactionHistory, steps: ReadonlyArray<Depend
     from: entryOf(from).index,
     to: entryOf(to).index,
     ...(version !== undefined && {
-      key: keyName(history, history.versions.first(version)),
+      key: label(versionOf(history, version).key),
       version: versionName(history, version)
     }),
     ...(next !== undefined && { next: versionName(history, next) })

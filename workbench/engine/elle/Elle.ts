@@ -21,7 +21,7 @@
  *    `Digraph.ts` has the graph algorithms.
  * 6. `ConsistencyModel.ts`: which models exist, and which anomalies each of them forbids.
  *
- * This file puts the steps together, and `Explanation.ts` puts anomalies into words. The checkers of the workloads
+ * This file puts the steps together, and `Explanation.ts` makes findings of anomalies. The checkers of the workloads
  * `txn-rw-register` and `txn-list-append` use them.
  *
  * Elle looks only at external reads and writes: the value that a key had before the transaction wrote it, and the last
@@ -38,6 +38,7 @@
  */
 import { Schema } from "effect"
 import * as Verdict from "../checkers/Verdict.ts"
+import { found } from "../findings/Finding.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import {
   type AnomalyName,
@@ -49,7 +50,7 @@ import {
 } from "./ConsistencyModel.ts"
 import { acyclicParts, cyclesOf, nameOf } from "./Cycles.ts"
 import { type AdditionalOrder, type Dependencies, dependencyGraph } from "./DependencyGraph.ts"
-import { type AnomalyCase, entries, name, state, wrote } from "./Explanation.ts"
+import { type AnomalyCase, among, versionOf } from "./Explanation.ts"
 import { abortedReads, inconsistentReads, intermediateReads, lostUpdates } from "./ReadAnomalies.ts"
 import type { TransactionHistory } from "./Transaction.ts"
 import type { AmbiguousVersion } from "./Versions.ts"
@@ -79,11 +80,7 @@ const emptyGraph: AnomalyCase = {
   anomaly: nothingTested,
   size: 0,
   record: true,
-  explain: () => ({
-    message:
-      "No transaction depends on any other, so nothing was tested. A longer test, fewer keys or fewer faults would help.",
-    operations: []
-  })
+  explain: () => found({ kind: "empty-transaction-graph" })
 }
 
 /** What a history must not show: the anomalies that the models forbid, and an empty graph. */
@@ -171,16 +168,12 @@ export const undecided = (
   { version, writers: [first, second] }: AmbiguousVersion,
   warnings: ReadonlyArray<Verdict.Anomaly>
 ): Verdict.Verdict<Results> => {
-  const what = history.over === "lists" ? wrote(history, version) : `written ${state(history, version)}`
-  const message =
-    `${name(1, first)} and ${name(2, second)} both claim to have ${what}, ` +
-    "so that nobody can tell whose write was read."
-  const anomaly = { name: "duplicate-write", message, operations: entries([first, second]) }
-  return Verdict.make({ validity: "unknown", error: message }, { anomalies: [anomaly], warnings })
+  const anomaly = among([first, second], { kind: "duplicate-write", ...versionOf(history, version) })
+  return Verdict.make({ validity: "unknown", error: anomaly.message }, { anomalies: [anomaly], warnings })
 }
 
 export const explained = (cases: ReadonlyArray<AnomalyCase>): ReadonlyArray<Verdict.Anomaly> =>
   cases
     .toSorted((left, right) => left.size - right.size)
     .slice(0, 1)
-    .map(({ anomaly, explain }): Verdict.Anomaly => Object.assign({ name: anomaly }, explain()))
+    .map(({ explain }) => explain())

@@ -4,23 +4,22 @@
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
+import type { Finding } from "../findings/Finding.ts"
 import { type Dependency, picture } from "./DependencyGraph.ts"
 import {
+  among,
   type AnomalyCase,
   content,
   entries,
-  keyName,
-  name,
   operation,
   plain,
-  replaced,
-  state,
+  valueOf,
   versionName,
+  versionOf,
   versionRecord,
-  written,
-  wrote
+  written
 } from "./Explanation.ts"
-import type { MicroOperation, Transaction, TransactionHistory } from "./Transaction.ts"
+import { entryOf, type MicroOperation, type Transaction, type TransactionHistory } from "./Transaction.ts"
 import { lastWriters, type ListOrder, listReads, type Writers } from "./Versions.ts"
 
 /**
@@ -30,14 +29,7 @@ import { lastWriters, type ListOrder, listReads, type Writers } from "./Versions
 export const abortedReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
   const aborted = lastWriters(history, ["fail"])
   return dirtyReads(history, aborted, ({ elements, version }) => elements ?? [version]).map((found) =>
-    dirtyReadCase(
-      history,
-      "G1a",
-      found,
-      () =>
-        `${name(1, found.writer)} ${wrote(history, found.version)} and was aborted, ` +
-        `but ${name(2, found.reader)} read this ${history.over === "lists" ? "element" : "value"}.`
-    )
+    dirtyReadCase(history, found, { kind: "G1a", ...versionOf(history, found.version) })
   )
 }
 
@@ -68,19 +60,12 @@ export const intermediateReads = (history: TransactionHistory): ReadonlyArray<An
     }
   }
   return dirtyReads(history, intermediate, ({ version }) => [version], own).map((found) =>
-    dirtyReadCase(
-      history,
-      "G1b",
-      found,
-      () =>
-        (own.has(found.version)
-          ? `${name(1, found.writer)} ${wrote(history, found.version)} and then ${replaced(history)} ` +
-            written(history, found.writer, found.read.key)
-          : `${name(1, found.writer)} was asked to write ${state(history, found.version)} and then to change it, and its ` +
-            "answer does not have both writes") +
-        `, but ${found.reader === found.writer ? "it" : name(2, found.reader)} read ` +
-        `${history.over === "lists" ? "the list as it was in between" : "the intermediate value"}.`
-    )
+    dirtyReadCase(history, found, {
+      kind: "G1b",
+      ...versionOf(history, found.version),
+      last: own.has(found.version) ? written(history, found.writer, found.read.key) : undefined,
+      isOwn: found.reader === found.writer
+    })
   )
 }
 
@@ -118,11 +103,10 @@ const dirtyReads = (
 
 const dirtyReadCase = (
   history: TransactionHistory,
-  anomaly: "G1a" | "G1b",
   { reader, read, version, writer }: DirtyRead,
-  message: () => string
+  finding: Extract<Finding, { kind: "G1a" | "G1b" }>
 ): AnomalyCase => ({
-  anomaly,
+  anomaly: finding.kind,
   size: 2,
   record: {
     op: operation(reader),
@@ -130,11 +114,10 @@ const dirtyReadCase = (
     writer: operation(writer),
     ...(history.over === "lists" && { element: versionRecord(history, version).value })
   },
-  explain: () => ({
-    message: message(),
-    operations: entries([writer, reader]),
-    picture: picture(history, [{ relation: "wr", from: writer, to: reader, version }])
-  })
+  explain: () =>
+    among([writer, reader], { ...finding, entry: entryOf(reader).index }, entries([writer, reader]), {
+      picture: picture(history, [{ relation: "wr", from: writer, to: reader, version }])
+    })
 })
 
 /**
@@ -180,16 +163,13 @@ export const internalInconsistencies = (
 export const explainInternal = (
   history: TransactionHistory,
   { transaction, read, expected }: InternalInconsistency
-): Anomaly => ({
-  name: "internal",
-  message:
-    `${name(1, transaction)} ` +
-    (expected.kind === "w"
-      ? wrote(history, expected.version)
-      : `read key ${keyName(history, expected.key)} = ${content(history, expected)}`) +
-    `, but then read ${content(history, read)} there.`,
-  operations: entries([transaction])
-})
+): Anomaly =>
+  among([transaction], {
+    kind: "internal",
+    ...versionOf(history, expected.version),
+    before: expected.kind === "w" ? undefined : content(history, expected),
+    read: content(history, read)
+  })
 
 // Transactions that access each key once, or only to write what they have read, cannot contradict themselves.
 const contradictions = (
@@ -307,22 +287,20 @@ const explainLostUpdate = (
   history: TransactionHistory,
   version: number,
   transactions: ReadonlyArray<Transaction>
-): Omit<Anomaly, "name"> => {
+): Anomaly => {
   const key = history.versions.first(version)
   const [first, second] = transactions as readonly [Transaction, Transaction]
   const missed = (from: Transaction, to: Transaction): Dependency => {
     const next = to.externalWrites.find((write) => write.key === key)!.version
     return { relation: "rw", from, to, version, next }
   }
-  return {
-    message:
-      `${name(1, first)} and ${name(2, second)} both read ${state(history, version)} and ` +
-      `${history.over === "lists" ? "appended to it," : "replaced it, by"} ` +
-      `${written(history, first, key)} and ${written(history, second, key)}, ` +
-      `so that one of them did not see the other's update.`,
-    operations: entries([first, second]),
-    picture: picture(history, [missed(first, second), missed(second, first)])
-  }
+  const both = [first, second]
+  return among(
+    both,
+    { kind: "lost-update", ...versionOf(history, version), written: both.map((each) => written(history, each, key)) },
+    entries(both),
+    { picture: picture(history, [missed(first, second), missed(second, first)]) }
+  )
 }
 
 /** The anomalies that only lists show, given the order of each list. After `elle.list-append`. */
@@ -339,13 +317,13 @@ const incompatibleOrders = (history: TransactionHistory, { incompatible }: ListO
     anomaly: "incompatible-order",
     size: 2,
     record: { key: history.keys.values[key], values: [first, second].map(({ read }) => plain(history, read)[2]) },
-    explain: () => ({
-      message:
-        `${name(1, first.reader)} read key ${keyName(history, key)} as ${content(history, first.read)}, and ` +
-        `${name(2, second.reader)} as ${content(history, second.read)}, which does not begin like it: ` +
-        "elements were lost, or changed places.",
-      operations: entries([first.reader, second.reader])
-    })
+    explain: () =>
+      among([first.reader, second.reader], {
+        kind: "incompatible-order",
+        ...versionOf(history, first.read.version),
+        read: content(history, first.read),
+        other: content(history, second.read)
+      })
   }))
 
 /** A read of a list that contains an element twice. */
@@ -364,12 +342,12 @@ const duplicateElements = (history: TransactionHistory): ReadonlyArray<AnomalyCa
         mop: plain(history, read),
         duplicates: Object.fromEntries(copies.map(([element, same]) => [versionName(history, element), same.length]))
       },
-      explain: () => ({
-        message:
-          `${name(1, reader)} read key ${keyName(history, read.key)} as ${content(history, read)}, ` +
-          `but ${versionName(history, copies[0]![0])} was appended only once.`,
-        operations: entries([reader])
-      })
+      explain: () =>
+        among([reader], {
+          kind: "duplicate-elements",
+          ...versionOf(history, copies[0]![0]),
+          read: content(history, read)
+        })
     })
   }
   return cases
@@ -409,12 +387,8 @@ const dirtyUpdate = (
     values: [aborted, committed].map((version) => versionRecord(history, version).value),
     txns: transactions.map(operation)
   },
-  explain: () => ({
-    message:
-      `${name(1, transactions[0])} ${wrote(history, aborted)} and was aborted, but ` +
-      `${name(2, transactions[1])} appended ${versionName(history, committed)} behind it.`,
-    operations: entries(transactions)
-  })
+  explain: () =>
+    among(transactions, { kind: "dirty-update", ...versionOf(history, aborted), next: valueOf(history, committed) })
 })
 
 /** A read of an element that the same transaction appended only later. Each transaction has at most one case. */
@@ -436,12 +410,7 @@ const futureReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
         anomaly: "future-read",
         size: 1,
         record: { op: operation(reader), mop: plain(history, read), element },
-        explain: () => ({
-          message:
-            `${name(1, reader)} read ${element} in the list of key ${keyName(history, read.key)} ` +
-            "before it appended that itself.",
-          operations: entries([reader])
-        })
+        explain: () => among([reader], { kind: "future-read", ...versionOf(history, version), isOwn: true })
       }
     ]
   })

@@ -22,16 +22,17 @@
  * own causes.
  */
 import { getOrInsert } from "../collections/MultiMap.ts"
+import type { Miss } from "../findings/transactions.ts"
 import * as Digraph from "./Digraph.ts"
-import { keyName, state, versionName } from "./Explanation.ts"
+import { valueOf, versionOf } from "./Explanation.ts"
 import type { MicroOperation, Transaction, TransactionHistory } from "./Transaction.ts"
 
 export type Guarantee = "monotonicReads" | "readYourWrites" | "monotonicWrites" | "writesFollowReads"
 
-/** Transactions that contradict what a model promises, and why, given a name for each of them. */
+/** Transactions that contradict what a model promises, and why, given a number for each of them. */
 export interface Contradiction {
   readonly transactions: ReadonlyArray<Transaction>
-  readonly reasons: (nameOf: (transaction: Transaction) => string) => ReadonlyArray<string>
+  readonly misses: (numberOf: (transaction: Transaction) => number) => ReadonlyArray<Miss>
 }
 
 /** The contradictions between a history and the guarantees. */
@@ -53,17 +54,15 @@ export const brokenSessions = (
     }))
     return {
       transactions: successions.flatMap(({ through }) => through),
-      reasons: (nameOf) =>
-        successions.map(({ after, before, through }) => {
-          const { key, version } = before.operation
-          const detour = through.slice(1, -1).map(nameOf)
-          return (
-            `${nameOf(through.at(-1)!)} ${after.operation.kind === "r" ? "read" : "wrote"} ` +
-            `${state(history, after.operation.version)} where ${nameOf(through[0]!)}'s ` +
-            `${versionName(history, version)} of key ${keyName(history, key)} was to be seen` +
-            (detour.length > 0 ? `, through ${detour.join(", ")}` : "")
-          )
-        })
+      misses: (numberOf) =>
+        Array.from(successions, ({ after, before, through }) => ({
+          ...versionOf(history, after.operation.version),
+          reader: numberOf(through.at(-1)!),
+          verb: after.operation.kind === "r" ? "read" : "wrote",
+          writer: numberOf(through[0]!),
+          written: valueOf(history, before.operation.version),
+          through: through.slice(1, -1).map(numberOf)
+        }))
     }
   }
   const toNull = new Map(
@@ -75,13 +74,7 @@ export const brokenSessions = (
     ...[...toNull.values()].map((candidate) => broken([candidate])),
     ...cyclesOfVersions(successions).map(broken),
     ...(guarantees.includes("writesFollowReads") ? Digraph.cyclicComponents(graph) : []).map(
-      (vertices): Contradiction => {
-        const transactions = ownersOf(vertices)
-        return {
-          transactions,
-          reasons: (nameOf) => [`each of ${transactions.map(nameOf).join(", ")} read what came of it`]
-        }
-      }
+      (vertices): Contradiction => ({ transactions: ownersOf(vertices), misses: () => [] })
     )
   ]
 }

@@ -18,8 +18,9 @@
 import { Function } from "effect"
 import { Groups, IntList } from "../collections/IntList.ts"
 import { append, getOrInsert } from "../collections/MultiMap.ts"
+import { found } from "../findings/Finding.ts"
 import * as Digraph from "./Digraph.ts"
-import { type AnomalyCase, entries, keyName, versionName, versionRecord } from "./Explanation.ts"
+import { type AnomalyCase, entries, valueOf, versionRecord } from "./Explanation.ts"
 import {
   type Accesses,
   allAccesses,
@@ -97,26 +98,16 @@ const cyclicVersionsCase = (
   sources: ReadonlyArray<string>
 ): AnomalyCase => {
   const isConcerned = ({ version }: MicroOperation) => versions.includes(version)
+  const { key } = versionRecord(history, versions[0]!)
+  const values = versions.map((version) => valueOf(history, version))
+  const isProof = ({ externalReads, externalWrites, status }: Transaction) =>
+    status === "ok" && (externalReads.some(isConcerned) || externalWrites.some(isConcerned))
   return {
     anomaly: "cyclic-versions",
     size: versions.length,
-    record: {
-      key: versionRecord(history, versions[0]!).key,
-      scc: versions.map((version) => versionRecord(history, version).value),
-      sources
-    },
-    explain: () => ({
-      message:
-        `The values ${versions.map((version) => versionName(history, version)).join(", ")} of key ` +
-        `${keyName(history, history.versions.first(versions[0]!))} would each have to come before the others ` +
-        `(as told by ${sources.join(", ")}).`,
-      operations: entries(
-        history.transactions.filter(
-          ({ status, externalReads, externalWrites }) =>
-            status === "ok" && (externalReads.some(isConcerned) || externalWrites.some(isConcerned))
-        )
-      )
-    })
+    record: { key, scc: values, sources },
+    explain: () =>
+      found({ kind: "cyclic-versions", key, values, sources }, entries(history.transactions.filter(isProof)))
   }
 }
 

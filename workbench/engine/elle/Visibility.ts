@@ -8,7 +8,7 @@
 import { Function } from "effect"
 import type { AnomalyName } from "./ConsistencyModel.ts"
 import * as Digraph from "./Digraph.ts"
-import { type AnomalyCase, entries, name, operation, state, versionName } from "./Explanation.ts"
+import { among, type AnomalyCase, operation, valueOf, versionOf } from "./Explanation.ts"
 import { brokenSessions, type Contradiction, type Guarantee, recentWrites } from "./SessionGuarantees.ts"
 import { externalAccesses, type Transaction, type TransactionHistory } from "./Transaction.ts"
 import { lastWriters, type Writers } from "./Versions.ts"
@@ -32,7 +32,7 @@ const atomicityCases = (
   anomalies: ReadonlySet<AnomalyName>
 ): ReadonlyArray<AnomalyCase> => {
   const cases = ([anomaly, extent]: (typeof atomicity)[number]) =>
-    fracturedReads(history, extent).map((found) => visibilityCase(anomaly, found))
+    fracturedReads(history, extent).map((found) => visibilityCase("fractured-read", anomaly, found))
   const chosen = atomicity.filter(([anomaly]) => anomalies.has(anomaly))
   const strongest = chosen.slice(-1).flatMap(cases)
   // A write missed throughout is also missed transitively. `thereafter` considers other reads.
@@ -43,7 +43,7 @@ const atomicityCases = (
 // If a combination of guarantees holds, so does each of them.
 const sessionCases = (history: TransactionHistory, anomalies: ReadonlySet<AnomalyName>): ReadonlyArray<AnomalyCase> => {
   const cases = ([anomaly, guarantees]: readonly [AnomalyName, ReadonlyArray<Guarantee>]) =>
-    brokenSessions(history, guarantees).map((found) => visibilityCase(anomaly, found))
+    brokenSessions(history, guarantees).map((found) => visibilityCase("broken-session", anomaly, found))
   const [strongest, ...weaker] = together.filter(([anomaly]) => anomalies.has(anomaly))
   const all = strongest && cases(strongest)
   if (all?.length === 0) {
@@ -74,18 +74,18 @@ const together = [
 ] as const
 
 /** Messages call the transactions T1, T2, … in the order of the history. */
-const visibilityCase = (anomaly: AnomalyName, { reasons, transactions: unordered }: Contradiction): AnomalyCase => {
+const visibilityCase = (
+  kind: "fractured-read" | "broken-session",
+  anomaly: AnomalyName,
+  { misses, transactions: unordered }: Contradiction
+): AnomalyCase => {
   const transactions = [...new Set(unordered)].toSorted((left, right) => left.index - right.index)
   return {
     anomaly,
     size: transactions.length,
     record: { type: anomaly, txns: transactions.map(operation) },
-    explain: () => ({
-      message:
-        `${transactions.map((transaction, index) => name(index + 1, transaction)).join(", ")}: ` +
-        `${reasons((transaction) => `T${transactions.indexOf(transaction) + 1}`).join("; ")}.`,
-      operations: entries(transactions)
-    })
+    explain: () =>
+      among(transactions, { kind, name: anomaly, misses: misses((each) => transactions.indexOf(each) + 1) })
   }
 }
 
@@ -128,13 +128,15 @@ const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyAr
         ...cycle.map(({ source }) => history.transactions[source]!),
         ...missed.flatMap(({ reader, seen, through }) => [seen, ...through, reader])
       ],
-      reasons: (nameOf) =>
-        missed.map(
-          ({ reader, seen, through, version, written }) =>
-            `${nameOf(reader)} saw what ${nameOf(seen)} wrote` +
-            `${through.length > 0 ? `, through ${through.map(nameOf).join(", ")},` : ""} but read ` +
-            `${state(history, version)} and not its ${versionName(history, written)}`
-        )
+      misses: (numberOf) =>
+        Array.from(missed, ({ reader, seen, through, version, written }) => ({
+          ...versionOf(history, version),
+          reader: numberOf(reader),
+          verb: "read",
+          writer: numberOf(seen),
+          written: valueOf(history, written),
+          through: through.map(numberOf)
+        }))
     }
   }
   const steps = stepsOf(misses, writers)

@@ -5,35 +5,28 @@
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
 import { type ClientBinding, isClientOperation, nodeIndex, type Operation } from "../history/History.ts"
-import { canonical, same } from "../json/JsonValue.ts"
+import { same } from "../json/JsonValue.ts"
 import * as Digraph from "./Digraph.ts"
-import { entries, keyName, name, state, versionName } from "./Explanation.ts"
+import { among, entries, valueOf, versionOf } from "./Explanation.ts"
 import { type InternalInconsistency, internalInconsistencies } from "./ReadAnomalies.ts"
 import { entryOf, realtimeOrder, type Spanning, type Transaction, type TransactionHistory } from "./Transaction.ts"
 import { writersOf, writesFollowReads } from "./Versions.ts"
 
-/**
- * Committed transactions whose replies do not match their requests. Maelstrom only looks at the reply.
- *
- * - `changed-transaction`: the number of micro-operations differs, or the function or key of one of them.
- * - `changed-write`: a write has another value.
- */
+/** Committed transactions whose replies do not match their requests. Maelstrom only looks at the reply. */
 export const changedTransactions = ({ transactions }: TransactionHistory): ReadonlyArray<Anomaly> =>
   transactions.flatMap((transaction) => {
     const change = changeOf(transaction)
     const [invocation, reply] = [transaction.invocation, entryOf(transaction)]
     return change === undefined
       ? []
-      : {
-          name: change,
-          message:
-            `${name(1, transaction)} was asked for as ${canonical(invocation.value)} ` +
-            `and came back as ${canonical(reply.value)}.`,
-          operations: [invocation, reply]
-        }
+      : among([transaction], { kind: change, asked: invocation.value, answered: reply.value }, [invocation, reply])
   })
 
-const changeOf = ({ status, invocation, completion }: Transaction): string | undefined => {
+const changeOf = ({
+  status,
+  invocation,
+  completion
+}: Transaction): "changed-transaction" | "changed-write" | undefined => {
   const asked = invocation.value
   const answered = completion?.value
   if (status !== "ok" || !Array.isArray(asked)) {
@@ -42,7 +35,7 @@ const changeOf = ({ status, invocation, completion }: Transaction): string | und
   if (!Array.isArray(answered) || answered.length !== asked.length) {
     return "changed-transaction"
   }
-  let change: string | undefined
+  let change: "changed-write" | undefined
   for (const [index, request] of asked.entries()) {
     const reply: unknown = answered[index]
     if (!Array.isArray(request)) {
@@ -97,27 +90,14 @@ const impossibleRead = (
   version: number,
   reader: Transaction,
   writer: Transaction | undefined
-): Anomaly => {
-  const [what, never, first] =
-    history.over === "lists"
-      ? [
-          `${versionName(history, version)} in the list of key ${keyName(history, history.versions.first(version))}`,
-          "which no client ever appended",
-          "which appended it"
-        ]
-      : [state(history, version), "a value that no client ever wrote", "the first to write this value"]
-  const observed = `${name(1, reader)} read ${what}`
-  return writer === undefined
-    ? { name: "garbage-read", message: `${observed}, ${never} there.`, operations: entries([reader]) }
-    : {
-        name: "future-read",
-        message:
-          writer === reader
-            ? `${observed} before it wrote this value itself.`
-            : `${observed} before ${name(2, writer)}, ${first}, had begun.`,
-        operations: entries([reader], [writer.invocation])
-      }
-}
+): Anomaly =>
+  writer === undefined
+    ? among([reader], { kind: "garbage-read", ...versionOf(history, version) })
+    : among(
+        [reader, writer],
+        { kind: "future-read", ...versionOf(history, version), isOwn: writer === reader },
+        entries([reader], [writer.invocation])
+      )
 
 /**
  * Reads of registers that return an older value than the transaction itself wrote there before.
@@ -219,23 +199,16 @@ const goesBack = (history: TransactionHistory, { overwrites, staleToInitial }: C
 
 const dirtyWrite = (history: TransactionHistory, cycle: ReadonlyArray<{ readonly overwrite: Overwrite }>): Anomaly => {
   const writers = cycle.map(({ overwrite: [{ writer }] }) => writer)
-  const nameOf = (writer: Transaction) => `T${writers.indexOf(writer) + 1}`
-  const steps = cycle.map(
-    ({ overwrite: [earlier, later] }) =>
-      `key ${keyName(history, history.versions.first(earlier.version))} went from ${nameOf(earlier.writer)}'s ` +
-      `${versionName(history, earlier.version)}, in place at entry ${earlier.completion.index}, to ` +
-      `${nameOf(later.writer)}'s ${versionName(history, later.version)}, current at entry ${later.invocation.index}`
-  )
-  return {
-    name: "G0",
-    message:
-      `${writers.map((writer, index) => name(index + 1, writer)).join(", ")}: ${steps.join("; ")}; ` +
-      "so their writes were interleaved.",
-    operations: entries(
-      writers,
-      cycle.flatMap(({ overwrite: [earlier, later] }) => [earlier.completion, later.invocation])
-    )
-  }
+  const steps = cycle.map(({ overwrite: [earlier, later] }) => ({
+    ...versionOf(history, earlier.version),
+    from: writers.indexOf(earlier.writer) + 1,
+    since: earlier.completion.index,
+    to: writers.indexOf(later.writer) + 1,
+    next: valueOf(history, later.version),
+    until: later.invocation.index
+  }))
+  const times = cycle.flatMap(({ overwrite: [earlier, later] }) => [earlier.completion, later.invocation])
+  return among(writers, { kind: "interleaved-writes", steps }, entries(writers, times))
 }
 
 /**

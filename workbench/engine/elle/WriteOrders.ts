@@ -14,20 +14,22 @@
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { type Groups, PairIndex } from "../collections/IntList.ts"
 import { append } from "../collections/MultiMap.ts"
+import * as Finding from "../findings/Finding.ts"
 import { choose, type Constraint, contradiction, independent } from "./Choices.ts"
 import { type AnomalyName, friendlyName, weakerModels } from "./ConsistencyModel.ts"
 import {
   type AcyclicPart,
   acyclicParts,
   anomalyOf,
+  beginnings,
   explainCycle,
+  factsOf,
   nameOf,
-  nonadjacentProduct,
-  reason
+  nonadjacentProduct
 } from "./Cycles.ts"
 import { type Dependency, Relation } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
-import { entries, keyName, name, versionName } from "./Explanation.ts"
+import { among, entries, valueOf, versionOf } from "./Explanation.ts"
 import {
   type Accesses,
   allAccesses,
@@ -71,13 +73,8 @@ export const impossibleOrders = (
   return found
 }
 
-const undecided = ({ model }: AcyclicPart): Anomaly => ({
-  name: "undecided",
-  message:
-    `There are too many possible orders of the writes to find out whether one of them satisfies ${friendlyName(model)}. ` +
-    "A shorter test, or fewer writes to each key, would help.",
-  operations: []
-})
+const undecided = ({ model }: AcyclicPart): Anomaly =>
+  Finding.found({ kind: "undecided-writes", model: friendlyName(model) })
 
 const explain = (history: TransactionHistory, { model }: AcyclicPart, cycles: ReadonlyArray<Cycle>): Anomaly => {
   const [first, second] = cycles
@@ -85,29 +82,14 @@ const explain = (history: TransactionHistory, { model }: AcyclicPart, cycles: Re
     return explainCycle(history, anomalyOf(first), first)
   }
   const transactions = [...new Set(cycles.flat().flatMap(({ from }) => from))].toSorted((a, b) => a.index - b.index)
-  const numbers = new Map(transactions.map((transaction, index) => [transaction, `T${index + 1}`]))
-  const cases = cycles.map((cycle) => {
-    const assumed = cycle.flatMap(({ assumes }) =>
-      assumes === undefined
-        ? []
-        : [
-            `key ${keyName(history, history.versions.first(assumes[0]))} got ` +
-              assumes.map((version) => versionName(history, version)).join(" before ")
-          ]
-    )
-    const steps = cycle.map((step) => reason(history, step, numbers.get(step.from)!, numbers.get(step.to)!))
-    return ` If ${[...new Set(assumed)].join(" and ")}: ${steps.join("; ")}.`
-  })
-  return {
-    name: nameOf(model),
-    message:
-      `${transactions.map((transaction, index) => name(index + 1, transaction)).join(", ")} depend on each other in a ` +
-      `cycle, whatever the order of their writes.${cases.join("")}`,
-    operations: entries(
-      transactions,
-      cycles.flat().flatMap(({ relation, to }) => (relation === "realtime" ? [to.invocation] : []))
-    )
-  }
+  const cases = cycles.map((cycle) => ({
+    assumed: cycle.flatMap(({ assumes }) =>
+      assumes ? { ...versionOf(history, assumes[0]), next: valueOf(history, assumes[1]) } : []
+    ),
+    steps: cycle.map((step) => factsOf(history, step, transactions))
+  }))
+  const finding = { kind: "cycle-in-every-order", name: nameOf(model), cycles: cases } as const
+  return among(transactions, finding, entries(transactions, beginnings(cycles.flat())))
 }
 
 /** A dependency that may only hold if one version came before another. */

@@ -1,12 +1,10 @@
 /** Formats evidence as text: an anomaly, the operations that prove it, and the messages between them. */
 import { truncate } from "../../../src/protocol/Text.ts"
+import { fate } from "../findings/fates.ts"
 import type { Operation } from "../history/History.ts"
-import { canonical, label } from "../json/JsonValue.ts"
-import { type FaultInForce, list } from "../nemesis/FaultsInForce.ts"
-import { isClient } from "../network/Network.ts"
+import type { FaultInForce } from "../nemesis/FaultsInForce.ts"
 import type { Evidence } from "./Evidence.ts"
 import type { Transfer } from "./Transfers.ts"
-import { ValueLife } from "./ValueLife.ts"
 
 /**
  * The lines for one problem: what is wrong, the operations that prove it, the faults in force, the messages that led to
@@ -23,7 +21,7 @@ export const lines = (evidence: Evidence): Array<string> => {
     ...leftOut(faultsLeftOut, "faults"),
     ...(messages.length > 0 ? [`    Messages about it${without(messagesLeftOut)}:`] : []),
     ...messages.map((transfer) => `      ${transferLine(transfer)}`),
-    ...(life === undefined ? [] : [`    ${lastWord(life, messages)}`])
+    ...(life === undefined ? [] : [`    ${fate(life, messages)}`])
   ]
 }
 
@@ -31,7 +29,7 @@ export const headline = (evidence: Evidence): string => `${evidence.name}: ${sen
 
 /** The checker's message, with truncated lines because it can quote values of any length. */
 export const sentence = ({ message }: Evidence): string =>
-  message
+  `${message}`
     .split("\n")
     .map((line) => truncate(line, longestLine))
     .join("\n")
@@ -45,13 +43,13 @@ export const more = ({ count, life }: Evidence): string =>
 /** What became of a value that nodes lack, if that is known, and the first fault of each kind that was in force. */
 export const background = (evidence: Evidence): string => {
   const { faults = [], faultsLeftOut = 0, life, messages } = evidence
-  const fate = life === undefined || life.fate === "everywhere" ? "" : ` ${lastWord(life, messages)}`
+  const lack = life === undefined || life.fate === "everywhere" ? "" : ` ${fate(life, messages)}`
   const named = [...Map.groupBy(faults, ({ name }) => name).values()].map(([first]) => first!)
   const more = faults.length - named.length + faultsLeftOut
   const said = named.map((fault) => `${fault.description} (${when(fault)})`)
   return named.length === 0
-    ? fate
-    : `${fate} ${isOver(evidence) ? "Before that" : "Meanwhile"} ${[...said, ...(more > 0 ? [`and ${more} more ${more > 1 ? "faults" : "fault"}`] : [])].join(", ")}.`
+    ? lack
+    : `${lack} ${isOver(evidence) ? "Before that" : "Meanwhile"} ${[...said, ...(more > 0 ? [`and ${more} more ${more > 1 ? "faults" : "fault"}`] : [])].join(", ")}.`
 }
 
 /** Whether all faults had ended before the first operation began, as they have in the final phase. */
@@ -101,53 +99,3 @@ const json = (value: unknown): string => JSON.stringify(value) ?? "null"
 const brief = (text: string): string => truncate(text.replaceAll("\n", "\\n"), widest)
 
 const widest = 160
-
-/** A sentence on what became of a value, given the messages that carried it. */
-export const lastWord = (life: ValueLife, messages: ReadonlyArray<Transfer>): string => {
-  const { fate, had, key, lacked, value } = life
-  const what = key === undefined ? canonical(value) : `${canonical(value)} of key ${label(key)}`
-  const holders = had.map(([node]) => node)
-  switch (fate) {
-    case "kept": {
-      const stores = storesCalled(life, messages)
-      return `${list(holders)} never sent ${what} to another node${stores.length > 0 ? `, but called ${list(stores)}` : ""}.`
-    }
-    case "lost": {
-      const losses = messages.filter(
-        ({ message: { dest }, received }) => received === undefined && lacked.includes(dest)
-      )
-      const destinations = new Set<string>(losses.map(({ message }) => message.dest))
-      const isOnce = destinations.size === losses.length && !holders.some((node) => destinations.has(node))
-      return `${isOnce ? "What was lost was never sent again" : "It was not sent again often enough"}: ${lack(life, "never had", what)}.`
-    }
-    case "forgotten":
-      return `${list(holders)} alone had ${what}, and crashed.`
-    case "partial":
-      return `${lack(life, "never received", what)}.`
-    case "everywhere": {
-      const last = `${(Math.max(...had.map(([, since]) => since)) / 1e9).toFixed(3)} s after the test began`
-      return holders.length === 1
-        ? `${list(holders)} was sent ${what} ${last}.`
-        : `Every node was sent ${what}, the last one ${last}.`
-    }
-  }
-}
-
-/** The services that the nodes with a value called. The value may be there, in a form that {@link ValueLife} misses. */
-const storesCalled = ({ had, lacked }: ValueLife, messages: ReadonlyArray<Transfer>): ReadonlyArray<string> => {
-  const holders = new Set(had.map(([node]) => node))
-  const nodes = new Set<string>([...holders, ...lacked])
-  const calls = messages.filter(({ message: { dest, src } }) => holders.has(src) && !nodes.has(dest) && !isClient(dest))
-  return [...new Set(calls.map(({ message }) => message.dest))]
-}
-
-/** The nodes that never received a value, and those that had it only before a crash. */
-const lack = ({ had, lacked }: ValueLife, never: string, what: string): string => {
-  const holders = new Set(had.map(([node]) => node))
-  const without = lacked.filter((node) => !holders.has(node))
-  const crashed = lacked.filter((node) => holders.has(node))
-  return [
-    ...(without.length > 0 ? [`${list(without)} ${never} ${what}`] : []),
-    ...(crashed.length > 0 ? [`${list(crashed)} had ${without.length > 0 ? "it" : what} only before a crash`] : [])
-  ].join(", and ")
-}

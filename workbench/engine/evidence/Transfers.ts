@@ -5,18 +5,32 @@ import { AnyBody, Init } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { append, getOrInsert } from "../collections/MultiMap.ts"
 import { type Call, type ClientBinding, nodeName } from "../history/History.ts"
-import type { Journal, NumberedMessage } from "../network/Journal.ts"
+import { type Journal, type Loss, type NumberedMessage, SentMessage } from "../network/Journal.ts"
 import { isClient } from "../network/Network.ts"
 
 /**
+ * The part that a message plays in a proof:
+ *
+ * - `request`, `reply`: of a client's operation. A reply that cannot be right is `wrong`.
+ * - `carrier`: it has the value in question.
+ * - `cause`: the cause names it.
+ * - `call`: a node asked a store or a peer during a wrong operation whose cause is unknown, or that is the answer.
+ * - `context`: none of these.
+ */
+const Role = Schema.Literals(["request", "reply", "wrong", "carrier", "cause", "call", "context"])
+export type Role = typeof Role.Type
+
+/**
  * A message in transit. Times are nanoseconds of the history's time. `received` is absent if it did not arrive, and
- * `lostTo` names the fault to which it was lost, if that is known.
+ * `lostTo` names the fault to which it was lost, if that is known. `transaction` is 1 for the messages of T1.
  */
 export const Transfer = Schema.Struct({
   sent: Schema.Number,
   message: Schema.Struct({ id: Schema.Int, src: NodeId, dest: NodeId, body: AnyBody }),
   received: Schema.optionalKey(Schema.Number),
-  lostTo: Schema.optionalKey(Schema.String)
+  lostTo: Schema.optionalKey(Schema.String),
+  role: Schema.optionalKey(Role),
+  transaction: Schema.optionalKey(Schema.Int)
 })
 export interface Transfer extends Schema.Schema.Type<typeof Transfer> {}
 
@@ -25,7 +39,15 @@ export interface RawTransfer {
   readonly sent: number
   readonly received?: number
   readonly message: NumberedMessage
+  readonly loss?: Loss
 }
+
+export const isBetweenServers = ({ message: { dest, src } }: RawTransfer): boolean => !isClient(src) && !isClient(dest)
+
+export const isAnsweredBy = ({ message: asked }: RawTransfer, reply: RawTransfer | undefined): boolean =>
+  reply !== undefined && reply.message.dest === asked.src && reply.message.body.in_reply_to === asked.body.msg_id
+
+export const sentOf = ({ message: { body, dest, src } }: RawTransfer) => ({ src, dest, body })
 
 /** The transfers of a journal in order of sending. `originNanos` is the journal's time at which the history began. */
 export const pair = (journal: Journal, originNanos: number): ReadonlyArray<RawTransfer> => {
@@ -35,7 +57,8 @@ export const pair = (journal: Journal, originNanos: number): ReadonlyArray<RawTr
   for (const { event, message, timeNanos } of journal) {
     const time = Math.round(timeNanos - originNanos)
     if (event === "send") {
-      const transfer = { sent: time, message }
+      const loss = message instanceof SentMessage ? message.loss : undefined
+      const transfer = { sent: time, message, ...(loss && { loss: { ...loss, nanos: loss.nanos - originNanos } }) }
       byId[message.id] = transfer
       transfers.push(transfer)
       continue
@@ -51,7 +74,10 @@ export const pair = (journal: Journal, originNanos: number): ReadonlyArray<RawTr
 }
 
 /** The transfer in the form in which it is stored and shown. */
-export const parsed = ({ message: { body, dest, id, src }, ...times }: RawTransfer, lostTo?: string): Transfer => ({
+export const parsed = (
+  { loss: _loss, message: { body, dest, id, src }, ...times }: RawTransfer,
+  lostTo?: string
+): Transfer => ({
   ...times,
   message: { id, src, dest, body },
   ...(lostTo !== undefined && { lostTo })
@@ -140,16 +166,14 @@ export const exchanges = ({
 }
 
 /**
- * The requests that the node of an operation sent to other nodes meanwhile.
- *
- * - `answered`: if the operation succeeded, those that were answered before it ended, each with its reply.
- * - `unanswered`: if it did not, the first ones that never were, each with its lost reply, if it has one. The node
- *   probably waited for these.
+ * The requests that the node of an operation sent to other nodes meanwhile. If the operation succeeded, those
+ * that were answered before it ended, each with its reply. Otherwise the first ones that never were, each with its lost
+ * reply: the node probably waited for these.
  */
 export const requestsToPeers = (
   call: Call,
   { nodes, transfers, ...binding }: Pick<ExchangesSetting, "transfers" | "nodes" | keyof ClientBinding>
-): { readonly answered: ReadonlyArray<RawTransfer>; readonly unanswered: ReadonlyArray<RawTransfer> } => {
+): ReadonlyArray<RawTransfer> => {
   const node = nodeName(call.invocation, binding)
   const peers = new Set(nodes.filter((peer) => peer !== node))
   const open = new Map<string, Array<RawTransfer>>()
@@ -171,9 +195,7 @@ export const requestsToPeers = (
       }
     }
   }
-  return call.completion?.type === "ok"
-    ? { answered, unanswered: [] }
-    : { answered: [], unanswered: [...open.values()].slice(0, maxUnanswered).flat() }
+  return call.completion?.type === "ok" ? answered : [...open.values()].slice(0, maxUnanswered).flat()
 }
 
 /** A node may repeat its request often. */

@@ -4,14 +4,14 @@
  * This works for all kinds of nodes, without knowledge of their messages. A message carries a value if it contains the
  * value anywhere and its sender had it by then.
  */
-import { Predicate, Schema } from "effect"
+import { Function, Predicate, Schema } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { append, getOrInsert } from "../collections/MultiMap.ts"
 import { isExactNumber } from "../json/ExactNumber.ts"
 import { untyped } from "../json/JsonValue.ts"
 import { isClient } from "../network/Network.ts"
 import type { Written } from "../workloads/Workload.ts"
-import type { RawTransfer } from "./Transfers.ts"
+import { isBetweenServers, type RawTransfer } from "./Transfers.ts"
 
 /**
  * Why nodes lacked a value in the end:
@@ -39,10 +39,17 @@ export const ValueLife = Schema.Struct({
 })
 export interface ValueLife extends Schema.Schema.Type<typeof ValueLife> {}
 
-/** A life with the messages that show it, in order of sending. */
+/**
+ * A life with the messages that show it, in order of sending: `carriers` to servers, and `replies` to clients. `forgot`
+ * has the nodes that crashed between the last time that they showed the value and the end of the life.
+ */
 export interface Told extends ValueLife {
   readonly carriers: ReadonlyArray<RawTransfer>
+  readonly replies: ReadonlyArray<RawTransfer>
+  readonly forgot: ReadonlyArray<{ readonly node: string; readonly since: number; readonly until: number }>
 }
+
+export const stored = ({ carriers: _carriers, forgot: _forgot, replies: _replies, ...life }: Told): ValueLife => life
 
 /** A value, with the request that brought it to a node. */
 export interface Born extends Written {
@@ -57,16 +64,28 @@ export interface Setting {
   readonly crashes: ReadonlyMap<string, ReadonlyArray<number>>
 }
 
-/** Follows each value through the messages. */
+/** Follows each value through the messages between servers. */
 export const tell = (values: ReadonlyArray<Born>, setting: Setting): ReadonlyArray<Told> => {
-  const carriers = holding(values, setting.transfers)
-  return values.map((value, index) => lifeOf(value, carriers.get(index) ?? [], setting))
+  const carriers = holding(values, setting.transfers, isBetweenServers)
+  return values.map((value, index) => lifeOf(value, carriers.get(index) ?? [], setting, Number.POSITIVE_INFINITY))
+}
+
+/**
+ * Like {@link tell}, but also reads the replies to clients, and ignores crashes after `until`. If a node returned a
+ * value that no message seems to have brought it, the value travels in an unknown form, and its life is left out.
+ */
+export const verified = (values: ReadonlyArray<Born>, setting: Setting, until: number): ReadonlyArray<Told> => {
+  const carriers = holding(values, setting.transfers, ({ message }) => !isClient(message.src))
+  return values
+    .map((value, index) => lifeOf(value, carriers.get(index) ?? [], setting, until))
+    .filter(({ had, replies }) => replies.every(({ message }) => had.some(([node]) => node === message.src)))
 }
 
 const lifeOf = (
   { key, request, value }: Born,
   candidates: ReadonlyArray<RawTransfer>,
-  { crashes, nodes }: Setting
+  { crashes, nodes }: Setting,
+  until: number
 ): Told => {
   const since = new Map<string, number>()
   const learn = ({ message: { dest }, received }: RawTransfer) => {
@@ -75,20 +94,26 @@ const lifeOf = (
     }
   }
   learn(request)
-  const carriers = candidates.filter((transfer) => {
+  const carriers = candidates.filter(isBetweenServers).filter((transfer) => {
     const isCarrier = (since.get(transfer.message.src) ?? Number.POSITIVE_INFINITY) <= transfer.sent
     if (isCarrier) {
       learn(transfer)
     }
     return isCarrier
   })
-  // A node that it reached only before a crash may have lost it.
-  const lastReached = new Map<string, number>()
-  for (const { message, received } of [request, ...carriers]) {
-    lastReached.set(message.dest, Math.max(received ?? 0, lastReached.get(message.dest) ?? 0))
+  const replies = candidates.filter((transfer) => !isBetweenServers(transfer))
+  // A node that sent or received the value only before a crash may have lost it.
+  const last = new Map<string, number>()
+  for (const { message, received = 0, sent } of [
+    request,
+    ...carriers,
+    ...replies.filter(({ sent }) => sent <= until)
+  ]) {
+    last.set(message.dest, Math.max(received, last.get(message.dest) ?? 0))
+    last.set(message.src, Math.max(sent, last.get(message.src) ?? 0))
   }
-  const forgot = nodes.filter((node) => since.has(node) && crashes.get(node)?.some((at) => at > lastReached.get(node)!))
   const had = nodes.filter((node) => since.has(node))
+  const forgot = had.filter((node) => crashes.get(node)?.some((at) => last.get(node)! < at && at <= until))
   const lacked = nodes.filter((node) => !since.has(node) || forgot.includes(node))
   return {
     ...(key !== undefined && { key }),
@@ -96,7 +121,9 @@ const lifeOf = (
     had: had.map((node) => [node, since.get(node)!] as const),
     lacked,
     fate: fateOf(carriers, { forgot, had, lacked }),
-    carriers: [request, ...carriers]
+    carriers: [request, ...carriers],
+    replies,
+    forgot: forgot.map((node) => ({ node, since: last.get(node)!, until }))
   }
 }
 
@@ -118,39 +145,56 @@ const fateOf = (
     : "partial"
 }
 
-/** The messages between servers that contain each value, by its index. */
-const holding = (values: ReadonlyArray<Born>, transfers: ReadonlyArray<RawTransfer>) => {
-  const numbers = new Map<unknown, Array<number>>()
-  for (const [number, { value }] of values.entries()) {
-    append(numbers, value, number)
-  }
-  const from = Math.min(...values.map(({ request }) => request.sent))
-  const hasKeys = values.every(({ key }) => key !== undefined)
-  const withoutValues = hasKeys ? new Set<string>() : fieldsWithoutValues(transfers)
-  const found = new Map<number, Set<RawTransfer>>()
-  for (const transfer of transfers) {
+/** The messages that contain each value, by its index. */
+const holding = (
+  values: ReadonlyArray<Born>,
+  transfers: ReadonlyArray<RawTransfer>,
+  isExamined: (transfer: RawTransfer) => boolean
+): ReadonlyMap<number, ReadonlyArray<RawTransfer>> => {
+  const from = values.reduce((first, { request }) => Math.min(first, request.sent), Number.POSITIVE_INFINITY)
+  const valuesIn = valueFinder(values, transfers)
+  const found = new Map<number, Array<RawTransfer>>()
+  /** The key of each request, which is also that of its reply. */
+  const asked = new Map<string, unknown>()
+  for (const transfer of values.length === 0 ? [] : transfers.filter(isExamined)) {
     const { body, dest, src } = transfer.message
-    if (transfer.sent < from || isClient(src) || isClient(dest)) {
-      continue
+    const key = body["key"] ?? asked.get(`${dest} ${src} ${body.in_reply_to}`)
+    if (key !== undefined && body.msg_id !== undefined) {
+      asked.set(`${src} ${dest} ${body.msg_id}`, key)
     }
+    for (const index of transfer.sent < from || body.type === "error" ? [] : valuesIn(body, key)) {
+      if (transfer.sent >= values[index]!.request.sent) {
+        append(found, index, transfer)
+      }
+    }
+  }
+  return found
+}
+
+/** Returns a function that finds the indexes of the values that a body contains, given the key that it is about. */
+export const valueFinder = (values: ReadonlyArray<Written>, transfers: ReadonlyArray<RawTransfer>) => {
+  const indexes = Map.groupBy(values.keys(), (index) => values[index]!.value)
+  const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(transfers)
+  return (body: Body, about?: unknown): ReadonlyArray<number> => {
+    const found = new Set<number>()
     visit(body, (value, path) => {
-      for (const number of numbers.get(value) ?? []) {
-        const { hasOffset = false, key } = values[number]!
-        const isOfKey = key === undefined ? !withoutValues.has(fieldOf(body, path)) : isNear(path, untyped(key))
-        if (isOfKey && !(hasOffset && isOffset(path.at(-1)!))) {
-          getOrInsert(found, number, () => new Set()).add(transfer)
+      for (const index of indexes.get(value) ?? []) {
+        const { hasOffset = false, key } = values[index]!
+        const isOfKey = key === undefined ? !withoutValues?.has(fieldOf(body, path)) : isNear(path, untyped(key), about)
+        if (isOfKey && !(hasOffset && isOffset(path))) {
+          found.add(index)
         }
       }
     })
+    return [...found]
   }
-  return new Map([...found].map(([number, held]) => [number, [...held]]))
 }
 
 /**
  * The fields with numbers that are no values, such as the number of a round or the length of a list. Nodes sent them
  * without having received them.
  */
-const fieldsWithoutValues = (transfers: ReadonlyArray<RawTransfer>): ReadonlySet<string> => {
+const fieldsWithoutValues = Function.memoize((transfers: ReadonlyArray<RawTransfer>): ReadonlySet<string> => {
   const invented = new Map<string, Set<number>>()
   const since = new Map<string, Map<number, number>>()
   for (const { message, received = Number.POSITIVE_INFINITY, sent } of transfers) {
@@ -182,7 +226,7 @@ const fieldsWithoutValues = (transfers: ReadonlyArray<RawTransfer>): ReadonlySet
     })
   }
   return new Set([...invented].flatMap(([field, { size }]) => (size > fewInvented ? [field] : [])))
-}
+})
 
 /** A field with more such numbers does not hold values. */
 const fewInvented = 2
@@ -229,25 +273,42 @@ const visit = (
   enter(rest)
 }
 
-/** Whether a value is the first element of a pair. */
-const isOffset = ({ name, within }: Step): boolean => Array.isArray(within) && within.length === 2 && name === 0
+/** Whether a number is the first element of a pair, or is in a field for offsets. */
+const isOffset = (path: ReadonlyArray<Step>): boolean => {
+  const { name, within } = path.at(-1)!
+  return Array.isArray(within)
+    ? within.length === 2 && name === 0 && Array.isArray(path.at(-2)?.within)
+    : path.some((step) => /offset/i.test(String(step.name)))
+}
 
 /**
- * Whether a key appears next to a value: as the name of an object that contains it, or as a value beside it. In a list,
- * the key must come first. If the closest object that has a field for keys names another one, the value is of that key.
+ * Whether a value belongs to a key. The closest object that has a field for keys decides, or else the key that the
+ * message is `about`. Otherwise the key must be the name of an object that contains the value, or a value beside it. In
+ * a list, the key must come first, and a list of numbers in a field holds values only.
  */
-const isNear = (path: ReadonlyArray<Step>, key: string): boolean => {
+const isNear = (path: ReadonlyArray<Step>, key: string, about: unknown): boolean => {
+  const { name: field, within: parent } = path.at(-1)!
+  const fields = Array.isArray(parent) ? [] : Object.keys(parent)
+  if (isKeyField(String(field)) || (fields.some(isValueField) && !isValueField(String(field)))) {
+    return false
+  }
   const named = path.findLast(({ within }) => !Array.isArray(within) && Object.keys(within).some(isKeyField))
   if (named !== undefined) {
     return Object.entries(named.within).some(([name, other]) => isKeyField(name) && untyped(other) === key)
   }
-  return path.some(({ name, within }) => {
-    const beside: ReadonlyArray<unknown> = Array.isArray(within) ? within.slice(0, Number(name)) : Object.values(within)
-    return (
-      (name === key && !Array.isArray(within)) ||
-      beside.some((other) => !Predicate.isObjectOrArray(other) && untyped(other) === key)
-    )
-  })
+  if (about !== undefined) {
+    return untyped(about) === key
+  }
+  const isKey = (other: unknown) => !Predicate.isObjectOrArray(other) && untyped(other) === key
+  return path.some(({ name, within }, depth) =>
+    Array.isArray(within)
+      ? (Array.isArray(path[depth - 1]?.within) || !within.every(Predicate.isNumber)) &&
+        within.slice(0, Number(name)).some(isKey)
+      : name === key ||
+        Object.entries(within).some(([other, beside]) => other !== name && !/^\d+$/.test(other) && isKey(beside))
+  )
 }
 
 const isKeyField = (name: string): boolean => /^(key|k)$/i.test(name)
+
+const isValueField = (name: string): boolean => /^(value|val|v|msg|message|to)$/i.test(name)

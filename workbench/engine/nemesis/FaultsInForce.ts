@@ -8,6 +8,7 @@ import { Predicate, Schema } from "effect"
 import { append } from "../collections/MultiMap.ts"
 import type { History, Operation } from "../history/History.ts"
 import type { Faults } from "../network/Fate.ts"
+import type { Loss } from "../network/Journal.ts"
 import type { Grudge } from "./Targets.ts"
 
 /**
@@ -31,6 +32,8 @@ export interface Span {
   readonly from: number
   readonly to: number
   readonly nodes: ReadonlySet<string>
+  /** Selects faults, given what they did to nodes, such as `isolated` or `paused`. */
+  readonly mayMatter?: (fault: FaultInForce, effect: unknown) => boolean
 }
 
 /**
@@ -39,24 +42,29 @@ export interface Span {
  */
 export const make = (history: History, constant?: Faults): ((span: Span) => ReadonlyArray<FaultInForce>) => {
   const all = [...always(constant), ...periods(history)]
-  return ({ from, nodes, to }) =>
+  return ({ from, mayMatter = () => true, nodes, to }) =>
     all
       .filter((fault) => fault.from <= to && (fault.to ?? Number.POSITIVE_INFINITY) >= from)
-      .map((fault) => inWords(fault, nodes))
+      .flatMap((period) => {
+        const fault = inWords(period, nodes)
+        return mayMatter(fault, effectOf(period)) ? fault : []
+      })
 }
 
 /**
  * Returns a function that finds the fault due to which a message between two servers was lost. Undefined if no fault
- * explains it.
+ * explains it. Without the network's own record of the loss, the times of the faults decide.
  */
 export const culprits = (
   history: History,
   constant?: Faults
-): ((src: string, dest: string, sent: number) => FaultInForce | undefined) => {
+): ((src: string, dest: string, sent: number, loss?: Loss) => FaultInForce | undefined) => {
   const all = [...always(constant), ...periods(history)]
-  return (src, dest, sent) => {
+  return (src, dest, sent, loss) => {
+    const [earliest, latest] = loss === undefined ? [sent, sent + longestWay] : [loss.nanos - 1, loss.nanos + 1]
     const cause = all
-      .filter(({ from, to }) => from <= sent + longestWay && (to ?? Number.POSITIVE_INFINITY) >= sent)
+      .filter(({ from, to }) => from <= latest && (to ?? Number.POSITIVE_INFINITY) >= earliest)
+      .filter((fault) => loss === undefined || (effectOf(fault) === "isolated") === (loss.by === "cut"))
       .toSorted((left, right) => left.from - right.from)
       .findLast((fault) => stops(fault, src, dest, sent))
     return cause && inWords(cause, new Set([src, dest]))
@@ -101,11 +109,7 @@ interface Period extends Omit<FaultInForce, "description"> {
 const always = ({ loss }: Faults = { loss: 0, duplicate: 0, reorder: 0 }): ReadonlyArray<Period> =>
   loss === 0 ? [] : [{ name: "loss", struck: loss, nodes: [], from: 0 }]
 
-export const isPartition = ({ description }: FaultInForce): boolean => / (cut off from|deaf to) /.test(description)
-
-/** Whether nothing but messages was held up or lost by a fault, as by a partition or a pause. */
-export const isOfMessages = (fault: FaultInForce): boolean =>
-  isPartition(fault) || fault.description.endsWith(" paused")
+const effectOf = ({ struck }: Period): unknown => (Array.isArray(struck) ? struck[0] : undefined)
 
 const periods = (history: History): ReadonlyArray<Period> => {
   const found: Array<Period> = []

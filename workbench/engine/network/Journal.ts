@@ -29,6 +29,12 @@ export interface NumberedMessage extends Message {
   readonly id: number
 }
 
+/** How the simulated network lost a message: by chance when it was sent, or later at a cut link. */
+export interface Loss {
+  readonly by: "chance" | "cut"
+  readonly nanos: number
+}
+
 export type BodyText = string | ListText
 
 /** A message whose body is kept as text. Each access to `body` parses it again, so no two receivers share an object. */
@@ -37,12 +43,22 @@ export class SentMessage implements NumberedMessage {
   readonly src: NodeId
   readonly dest: NodeId
   readonly content: BodyText
+  #loss: Loss | undefined
 
   constructor(id: number, src: NodeId, dest: NodeId, content: BodyText) {
     this.id = id
     this.src = src
     this.dest = dest
     this.content = content
+  }
+
+  /** What the network recorded if it lost the message. Stored journals do not have it. */
+  get loss(): Loss | undefined {
+    return this.#loss
+  }
+
+  set loss(loss: Loss) {
+    this.#loss = loss
   }
 
   get text(): string {

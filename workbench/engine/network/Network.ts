@@ -118,6 +118,15 @@ export const make = (
   const isCut = (src: NodeId, dest: NodeId) =>
     dropped.get(dest)?.has(src) === true || network.interference?.isCut(src, dest) === true
 
+  /** Drops a message if its link is cut now, and returns whether it did. */
+  const drops = (message: SentMessage): boolean => {
+    const isDropped = isCut(message.src, message.dest)
+    if (isDropped) {
+      message.loss = { by: "cut", nanos: timeline.nowNanos() }
+    }
+    return isDropped
+  }
+
   const deliver = (message: SentMessage) => {
     journal.push({ timeNanos: timeline.nowNanos(), event: "recv", message, size: message.content.length })
     const { dest, id, src } = message
@@ -125,13 +134,12 @@ export const make = (
   }
 
   const carriers: { readonly [M in Model | "tcp"]: (message: SentMessage, delayNanos: number) => void } = {
-    ideal: (message, delayNanos) =>
-      timeline.after(delayNanos, () => isCut(message.src, message.dest) || deliver(message)),
+    ideal: (message, delayNanos) => timeline.after(delayNanos, () => drops(message) || deliver(message)),
     maelstrom: (message, delayNanos) => {
       const { dest, src } = message
-      const inbox = getOrInsert(inboxes, dest, () => makeInbox(timeline, (src) => isCut(src, dest)))
+      const inbox = getOrInsert(inboxes, dest, () => makeInbox(timeline, drops))
       const isInTransit = transitNanos !== undefined && network.latencyMillis === 0 && !isClient(src) && !isClient(dest)
-      inbox(src, delayNanos, isInTransit ? transitNanos() : 0, () => deliver(message))
+      inbox(message, delayNanos, isInTransit ? transitNanos() : 0, () => deliver(message))
     },
     tcp: (message, delayNanos) => {
       const { dest, src } = message
@@ -160,12 +168,16 @@ export const make = (
         return undefined
       }
       const drawn = Fate.draw(random, network.faults, latencyDistribution, network.latencyMillis)
-      for (const millis of network.interference?.fateOf(src, dest, drawn) ?? drawn) {
+      const fate = network.interference?.fateOf(src, dest, drawn) ?? drawn
+      if (fate.length === 0) {
+        message.loss = { by: "chance", nanos: timeline.nowNanos() }
+      }
+      for (const millis of fate) {
         if (order === undefined) {
           carry(message, millis * 1_000_000)
         } else {
           const isOfCall = body.msg_id !== undefined || body.in_reply_to !== undefined
-          order.carry(message, () => isCut(src, dest) || deliver(message), isOfCall)
+          order.carry(message, () => drops(message) || deliver(message), isOfCall)
         }
       }
       return undefined
@@ -218,7 +230,7 @@ const makeStream = (timeline: Timeline, isCut: () => boolean) => {
  *
  * The transit time of a message delays its delivery, and leaves its place in the queue unchanged.
  */
-const makeInbox = (timeline: Timeline, isCutOff: (src: NodeId) => boolean) => {
+const makeInbox = (timeline: Timeline, drops: (message: SentMessage) => boolean) => {
   const queue = EventQueue.make()
   /** The number of messages in the queue, plus the one being waited for. */
   let inFlight = 0
@@ -229,7 +241,7 @@ const makeInbox = (timeline: Timeline, isCutOff: (src: NodeId) => boolean) => {
       timeline.after(0, take)
     }
   }
-  return (src: NodeId, delayNanos: number, transitNanos: number, receive: () => void): void => {
+  return (message: SentMessage, delayNanos: number, transitNanos: number, receive: () => void): void => {
     const dueNanos = timeline.nowNanos() + delayNanos
     const arrive = () => {
       receive()
@@ -237,7 +249,7 @@ const makeInbox = (timeline: Timeline, isCutOff: (src: NodeId) => boolean) => {
     }
     queue.add(dueNanos, () => {
       const leftNanos = dueNanos + transitNanos - timeline.nowNanos()
-      if (isCutOff(src)) {
+      if (drops(message)) {
         done()
       } else if (leftNanos > 0) {
         timeline.after(leftNanos, arrive)

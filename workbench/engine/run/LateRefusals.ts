@@ -6,6 +6,7 @@ import type { Body } from "../../../src/protocol/Message.ts"
 import { fromBody } from "../../../src/protocol/RpcError.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { exchanges, pair } from "../evidence/Transfers.ts"
+import { because } from "../findings/Finding.ts"
 import { allNodes, type Call, calls, entries, type History, nodeName } from "../history/History.ts"
 import { isClient } from "../network/Network.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
@@ -27,13 +28,12 @@ export const anomalies = (
   }
   const alone = refused.find((call) => anomalyWithout([call]) !== undefined)
   const { invocation } = alone ?? refused[0]!
-  const others = alone === undefined ? `, as nodes did with ${refused.length - 1} other operations` : ""
-  const refusal =
-    `${nodeName(invocation, options)} refused ${invocation.f} ${JSON.stringify(invocation.value)} after its client had ` +
-    `given up${others}. A refused operation must never take place.`
+  const { f, value } = invocation
+  const others = alone === undefined ? refused.length - 1 : 0
+  const explained = because(anomaly, { kind: "late-refusal", node: nodeName(invocation, options), f, value, others })
   const shown = new Set(anomaly.operations.map(({ index }) => index))
   const own = alone === undefined ? [] : entries(alone).filter(({ index }) => !shown.has(index))
-  return [{ ...anomaly, message: `${anomaly.message} ${refusal}`, operations: [...own, ...anomaly.operations] }]
+  return [{ ...explained, operations: [...own, ...anomaly.operations] }]
 }
 
 /** The operations that timed out and whose only reply was a definite error. */

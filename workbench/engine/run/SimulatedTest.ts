@@ -2,7 +2,7 @@
 import { Data, Effect, Logger, Option, SubscriptionRef } from "effect"
 import { excerpt } from "../../../src/protocol/Text.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { endless } from "../evidence/Reason.ts"
+import { found } from "../findings/Finding.ts"
 import { calls, entries, type History } from "../history/History.ts"
 import type { Journal } from "../network/Journal.ts"
 import { isClient } from "../network/Network.ts"
@@ -116,11 +116,7 @@ const notReady = (journal: Journal, messages: number): NodeFailed => {
 /** The anomaly of nodes that sent messages without end, with the first request that was under way then. */
 const neverQuiet = (history: History, messages: number): Anomaly => {
   const open = calls(history).find(({ completion }) => completion === undefined) ?? calls(history).at(-1)
-  return {
-    name: endless,
-    message: `The nodes sent ${messages} messages within a second, and the test was stopped.`,
-    operations: open === undefined ? [] : entries(open)
-  }
+  return found({ kind: "endless-messages", count: messages }, open && entries(open))
 }
 
 /** Nodes sent messages without end. */

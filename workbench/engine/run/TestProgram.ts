@@ -7,7 +7,8 @@ import { Duration, Effect, Option, Schedule, Schema, SubscriptionRef } from "eff
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import * as Client from "../clients/Client.ts"
-import { failedAfterCrash } from "../evidence/Reason.ts"
+import type { Crash } from "../disk/SimulatedDisk.ts"
+import { found } from "../findings/Finding.ts"
 import type { DeliveryOrder } from "../search/DeliveryOrder.ts"
 import { isClientOperation, nodeName, type History } from "../history/History.ts"
 import * as Recorder from "../history/Recorder.ts"
@@ -40,6 +41,10 @@ export interface TestRecord {
   readonly complaints?: { readonly [node: string]: string }
   /** Everything that the nemesis did to nodes and links, as interventions that repeat it. */
   readonly drawnFaults?: ReadonlyArray<Intervention>
+  /** What the crashes of each node did to its disk, if that is simulated. */
+  readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
+  /** The ids of the writes that a simulated store acknowledged without applying them to its newest state. */
+  readonly unapplied?: ReadonlySet<number>
   /** Why the test ended early, if it did. The run is then judged by this alone. */
   readonly stopped?: Anomaly
   /** The duration of the quiet time before the final operations. Missing without final operations. */
@@ -103,6 +108,7 @@ export const make = ({
   }
   const disconnect = (id: NodeId) => Effect.sync(() => connect.disconnect(id))
   const restarted = new Set<NodeId>()
+  let unapplied: ReadonlySet<number> = new Set()
   let begun: Recorder.Recorder | undefined
   let soFar: Effect.Effect<Option.Option<TestRecord>> = Effect.succeedNone
   const chosen = options.interventions ?? []
@@ -171,6 +177,8 @@ export const make = ({
         journal: network.journal,
         originNanos,
         drawnFaults: nemesis.done,
+        disks: Object.fromEntries(nodes.flatMap(({ disk, id }) => (disk?.crashes ? [[id, disk.crashes]] : []))),
+        unapplied,
         logs,
         complaints: Object.fromEntries(complaints.flat())
       }
@@ -223,7 +231,7 @@ export const make = ({
      * stops everything. Fails like {@link Cluster.run}, unless the test has crashed the node before: that is a result.
      */
     run: Effect.suspend((): Effect.Effect<TestRecord, NodeFailed> => {
-      Services.attach(network, random, options)
+      unapplied = Services.attach(network, random, options)
       network.faults = options.faults
       return Cluster.run({ ids, host: nodeHost, network, connect }, testOf).pipe(
         Effect.catch(
@@ -262,13 +270,12 @@ const hasFaultyDisk = (node: NodeId, history: History): boolean => {
 }
 
 /** The anomaly of a node that has failed since the test crashed and restarted it. Its proof is the latest crash. */
-const failureAfterCrash = ({ log, message, node }: NodeFailed, history: History): Anomaly => {
+const failureAfterCrash = ({ log, node, text }: NodeFailed, history: History): Anomaly => {
   const crashed = FaultsInForce.crashes(history).get(node)?.at(-1)
-  return {
-    name: failedAfterCrash,
-    message: [`${message}. The test had crashed and restarted it.`, ...lastLines(log)].join("\n    "),
-    operations: history.filter(({ process, time }) => process === "nemesis" && time === crashed)
-  }
+  return found(
+    { kind: "failed-after-crash", node, problem: text, log: lastLines(log) },
+    history.filter(({ process, time }) => process === "nemesis" && time === crashed)
+  )
 }
 
 /** As in Maelstrom, or longer on a slow network, where the request waits behind messages between nodes. */

@@ -3,6 +3,7 @@ import { Duration } from "effect"
 import { composite, type CompositeResults, type Net, refusals, unknownOutcomes } from "../checkers/Composite.ts"
 import type { Anomaly, CheckerResults } from "../checkers/Verdict.ts"
 import { unmatchedReplies } from "../clients/Replies.ts"
+import { found } from "../findings/Finding.ts"
 import { calls, entries, nodeName, type Call, type ClientBinding } from "../history/History.ts"
 import { statistics } from "../network/Statistics.ts"
 import type { Workload } from "../workloads/Workload.ts"
@@ -71,7 +72,7 @@ export const judgeBy = <Results extends CheckerResults>(
   const results = { ...checked, net: { ...statistics(record.journal, record.history), validity: true } }
   const limitResults = limits === undefined ? [] : checkLimits(limits, figuresOf(workload, results))
   if (record.stopped !== undefined) {
-    // What is missing is missing because the test was stopped.
+    // Other anomalies are ignored: a stopped test has an incomplete history.
     const anomalies = [record.stopped]
     return { valid: false, results: { ...results, validity: false }, limits: limitResults, anomalies, warnings: [] }
   }
@@ -98,32 +99,21 @@ const isPunctual = (options: TestOptions): boolean =>
 /** Clients wait at least a hundred times as long for a reply. */
 const shortDelay = Duration.millis(10)
 
-/**
- * Warnings about clients that received no answer:
- *
- * - `unmatched-reply`: the node sent a reply that belongs to no request of the client.
- * - `unfinished-output`: the node has printed an incomplete message.
- */
+/** Warnings about clients that received no answer, because a reply matched no request or was never finished. */
 export const unanswered = (
   { complaints = {}, history, journal, originNanos }: TestRecord,
   binding: ClientBinding
 ): ReadonlyArray<Anomaly> => {
   const unanswered = Map.groupBy(calls(history).filter(isUnanswered), ({ invocation }) => nodeName(invocation, binding))
   return [
-    ...unmatchedReplies(journal).map(({ node, text, timeNanos }) => ({
-      name: "unmatched-reply",
-      message: `${text}.`,
-      operations: (unanswered.get(node) ?? [])
-        .filter((call) => isUnderWay(call, timeNanos - originNanos))
+    ...unmatchedReplies(journal).map(({ node, text, timeNanos }) => {
+      const call = unanswered.get(node)?.find((call) => isUnderWay(call, timeNanos - originNanos))
+      return found({ kind: "unmatched-reply", node, problem: text }, call && entries(call))
+    }),
+    ...Object.entries(complaints).flatMap(([node, problem]) =>
+      (unanswered.get(node) ?? [])
         .slice(0, 1)
-        .flatMap(entries)
-    })),
-    ...Object.entries(complaints).flatMap(([node, complaint]) =>
-      (unanswered.get(node) ?? []).slice(0, 1).map((call) => ({
-        name: "unfinished-output",
-        message: `${node} ${complaint}.`,
-        operations: entries(call)
-      }))
+        .map((call) => found({ kind: "unfinished-output", node, problem }, entries(call)))
     )
   ]
 }

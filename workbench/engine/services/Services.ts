@@ -7,7 +7,7 @@
  * service throws an exception and its sender waits in vain; ours answers with an error that says what is wrong.
  */
 import { HashMap, Option, Predicate, type Random, Record, type Schema } from "effect"
-import type { Body } from "../../../src/protocol/Message.ts"
+import type { Body, Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyDoesNotExist, NotSupported, PreconditionFailed, toBody } from "../../../src/protocol/RpcError.ts"
 import { KeyValue, type ServiceName, services, Timestamp } from "../../../src/protocol/Services.ts"
@@ -24,21 +24,24 @@ export const names: ReadonlyArray<ServiceName> = Record.keys(services)
 export const staleness = ["maelstrom", "stale"] as const
 export type Staleness = (typeof staleness)[number]
 
-/** Attaches the services to the network, all of them empty. `random` returns a separate source for each service. */
+/**
+ * Attaches the services to the network, all of them empty. `random` returns a separate source for each service. Returns
+ * the ids of the writes that were acknowledged and took place in the past, where they changed nothing.
+ */
 export const attach = (
   network: Network,
   random: (service: ServiceName) => Random.Random,
   { kv = "maelstrom" }: { readonly kv?: Staleness } = {}
-): void => {
+): ReadonlySet<number> => {
   serve(network, "lin-kv", linearizable(keyValueStore))
-  serve(network, "seq-kv", kv === "stale" ? stalest(keyValueStore) : sequential(keyValueStore, random("seq-kv")))
   serve(network, "lww-kv", lastWriteWins(random("lww-kv")))
   serve(network, "lin-tso", linearizable(timestampOracle))
+  return serve(network, "seq-kv", kv === "stale" ? stalest(keyValueStore) : sequential(keyValueStore, random("seq-kv")))
 }
 
 export interface Service {
-  /** Executes a request of `client`, whose type is one of the service's calls. */
-  handle(client: NodeId, request: Body): Answer
+  /** Executes a request of `client`, whose type the service knows. Calls `inPast` if an old state answers. */
+  handle(client: NodeId, request: Body, inPast?: () => void): Answer
 }
 
 /**
@@ -51,21 +54,25 @@ const serve = (network: Network, name: ServiceName, service: Service) => {
   const id = NodeId.make(name)
   const types: ReadonlyArray<string> = services[name].calls.map(({ type }) => type)
 
-  const answer = (client: NodeId, body: Body): Answer => {
+  const unapplied = new Set<number>()
+
+  const answer = ({ body, id = -1, src }: Message): Answer => {
     if (types.includes(body.type)) {
-      return service.handle(client, body)
+      return service.handle(src, body, () => body.type === KeyValue.read.type || unapplied.add(id))
     }
     // A node may send anything, even a body without a type.
     const requested = Predicate.hasProperty(body, "type") ? String(body.type) : "request without a type"
     return toBody(new NotSupported({ text: `${name} knows no ${requested}, only ${types.join(", ")}` }))
   }
 
-  network.attach(id, ({ body, src }) => {
+  network.attach(id, (request) => {
+    const { body, src } = request
     // The id is returned unchanged, even if it is no integer: only the sender uses it.
     const in_reply_to = (body.msg_id ?? null) as NonNullable<Body["in_reply_to"]>
     // Sending cannot fail, since the sender of the request is on the network.
-    network.send({ src: id, dest: src, body: { ...answer(src, body), in_reply_to } })
+    network.send({ src: id, dest: src, body: { ...answer(request), in_reply_to } })
   })
+  return unapplied
 }
 
 /**
@@ -116,12 +123,15 @@ export const sequential = <State>(
   const state = (number: number) => states[number % remembered]!
 
   return {
-    handle: (client, request) => {
+    handle: (client, request, inPast) => {
       const oldest = Math.max(lastSeen.get(client) ?? 0, newest - remembered + 1)
       const seen = oldest + Math.floor(random.nextDoubleUnsafe() * (newest - oldest + 1))
       const [after, answer] = machine.step(state(seen), request)
       if (after === state(seen)) {
         lastSeen.set(client, seen)
+        if (seen < newest) {
+          inPast?.()
+        }
         return answer
       }
       const [next, answerOfNewest] = machine.step(state(newest), request)

@@ -11,6 +11,7 @@ import { type Anomaly, type CheckOptions, Validity } from "../checkers/Verdict.t
 import * as Verdict from "../checkers/Verdict.ts"
 import { accepting, guarded } from "../clients/Replies.ts"
 import * as IntegerRanges from "../collections/IntegerRanges.ts"
+import { found } from "../findings/Finding.ts"
 import {
   type ClientOperation,
   clientOperations,
@@ -90,6 +91,8 @@ const counter = (
 
   finalGenerator: finalRead,
 
+  added: ({ f, value }) => (f === "add" ? Number(value) : undefined),
+
   isUnsettled: (history) => {
     const operations = clientOperations(history)
     const answers = new Set(operations.filter(isFinalRead).map(({ value }) => canonical(value)))
@@ -119,7 +122,10 @@ const counter = (
         acceptable
       },
       {
-        anomalies: errors.map((read) => unacceptable(read, acceptable, options)),
+        // A proof would need every addition. The read alone shows what is wrong.
+        anomalies: errors.map((read) =>
+          found({ kind: "final-read-unacceptable", ...totalOf(read, options), expected: acceptable }, [read])
+        ),
         warnings: warnings(history, new Set(errors), options)
       }
     )
@@ -147,32 +153,15 @@ const possibleSums = (operations: ReadonlyArray<ClientOperation>): IntegerRanges
     .reduce((sums, add) => IntegerRanges.withShifted(sums, deltaOf(add)), IntegerRanges.of(acknowledged))
 }
 
-// A proof would need every addition. The read alone shows what is wrong.
-const unacceptable = (
-  read: ClientOperation,
-  acceptable: IntegerRanges.IntegerRanges,
-  options: CheckOptions
-): Anomaly => ({
-  name: "final-read-unacceptable",
-  message: `The final read of ${nodeName(read, options)} is ${canonical(read.value)}, where ${described(acceptable)} is right.`,
-  operations: [read]
+const totalOf = (read: ClientOperation, options: CheckOptions) => ({
+  node: nodeName(read, options),
+  returned: read.value
 })
-
-const described = (ranges: IntegerRanges.IntegerRanges): string =>
-  ranges.map(([lower, upper]) => (lower === upper ? `${lower}` : `${lower} to ${upper}`)).join(" or ")
 
 /** Finds bugs, except for those of reads in `known`, which the verdict already calls wrong. */
 type Search = (history: History, known: ReadonlySet<ClientOperation>, options: CheckOptions) => ReadonlyArray<Anomaly>
 
-/**
- * Bugs that the acceptable sums do not show:
- *
- * - `impossible-read`: no selection of the additions begun so far has this sum.
- * - `went-back`: a node whose counter only grows returned less than before.
- * - `final-reads-disagree`: final reads of acceptable values, each of which was still read after the other. If one
- *   value only replaced the other, an addition of unknown outcome may have appeared meanwhile.
- * - `unanswered-final-read`: a final read that did not succeed.
- */
+/** Bugs that the acceptable sums do not show. */
 const warnings: Search = (history, known, options) => {
   const onlyGrows = invocations(history).every((operation) => deltaOf(operation) >= 0)
   return [
@@ -191,19 +180,18 @@ const maxRanges = 1000
 
 const impossibleReads: Search = (history, known, options) => {
   const counterparts = pairs(history)
-  const found: Array<Anomaly> = []
+  const anomalies: Array<Anomaly> = []
   let possible = IntegerRanges.of(0)
   for (const operation of clientOperations(history)) {
     if (operation.type === "invoke" && counterparts.get(operation)?.type !== "fail") {
       possible = coarsened(IntegerRanges.withShifted(possible, deltaOf(operation)))
     } else if (operation.f === "read" && operation.type === "ok" && !known.has(operation)) {
       if (!IntegerRanges.contains(possible, operation.value)) {
-        const message = `${nodeName(operation, options)} returned ${canonical(operation.value)}, which no additions begun until then sum up to.`
-        found.push({ name: "impossible-read", message, operations: [operation] })
+        anomalies.push(found({ kind: "impossible-read", ...totalOf(operation, options) }, [operation]))
       }
     }
   }
-  return found
+  return anomalies
 }
 
 const coarsened = (ranges: IntegerRanges.IntegerRanges): IntegerRanges.IntegerRanges => {
@@ -216,7 +204,7 @@ const setbacks: Search = (history, known, options) => {
   const counterparts = pairs(history)
   const greatest = new Map<string, NumericRead>()
   const before = new Map<Operation, NumericRead>()
-  const found = new Map<NumericRead, Anomaly>()
+  const anomalies = new Map<NumericRead, Anomaly>()
   for (const operation of clientOperations(history).filter(({ f }) => f === "read")) {
     const node = nodeName(operation, options)
     const highest = greatest.get(node)
@@ -228,18 +216,20 @@ const setbacks: Search = (history, known, options) => {
     }
     const invocation = counterparts.get(operation)
     const earlier = invocation && before.get(invocation)
-    if (invocation !== undefined && earlier !== undefined && operation.value < earlier.value && !found.has(earlier)) {
-      found.set(earlier, {
-        name: "went-back",
-        message: `${node} returned ${operation.value} after it had returned ${earlier.value}, though nothing was subtracted.`,
-        operations: [earlier, invocation, operation]
-      })
+    if (
+      invocation !== undefined &&
+      earlier !== undefined &&
+      operation.value < earlier.value &&
+      !anomalies.has(earlier)
+    ) {
+      const finding = { kind: "went-back", node, returned: operation.value, before: earlier.value } as const
+      anomalies.set(earlier, found(finding, [earlier, invocation, operation]))
     }
     if (highest === undefined || operation.value > highest.value) {
       greatest.set(node, operation)
     }
   }
-  return [...found.values()]
+  return [...anomalies.values()]
 }
 
 type NumericRead = ClientOperation & { readonly value: number }
@@ -247,6 +237,7 @@ type NumericRead = ClientOperation & { readonly value: number }
 const isNumericRead = (operation: ClientOperation): operation is NumericRead =>
   operation.f === "read" && operation.type === "ok" && Predicate.isNumber(operation.value)
 
+// If one total only replaced the other, an addition of unknown outcome may have appeared meanwhile.
 const disagreements: Search = (history, known, options) => {
   const counterparts = pairs(history)
   const reads = clientOperations(history).filter((operation) => isFinalRead(operation) && !known.has(operation))
@@ -259,8 +250,6 @@ const disagreements: Search = (history, known, options) => {
       values.some((other) => one.first.index < other.lastBegan && other.first.index < one.lastBegan && one !== other)
     )
     .map(({ first }) => first)
-  const said = operations.map((read) => `${nodeName(read, options)} says ${canonical(read.value)}`)
-  return operations.length === 0
-    ? []
-    : [{ name: "final-reads-disagree", message: `The final reads disagree: ${said.join(", ")}.`, operations }]
+  const totals = operations.map((read) => totalOf(read, options))
+  return operations.length === 0 ? [] : [found({ kind: "totals-disagree", reads: totals }, operations)]
 }

@@ -8,9 +8,10 @@ import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { type Anomaly, type CheckOptions, Validity } from "../checkers/Verdict.ts"
 import * as Verdict from "../checkers/Verdict.ts"
 import { accepting, anything } from "../clients/Replies.ts"
+import { found } from "../findings/Finding.ts"
 import { type Call, calls as callsOf, entries, nodeName, type Operation } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
-import { canonical, same } from "../json/JsonValue.ts"
+import { same } from "../json/JsonValue.ts"
 import * as Draw from "../simulation/Draw.ts"
 import { withErrors } from "./Completions.ts"
 import type { Completion, Generator, Invocation, Workload } from "./Workload.ts"
@@ -62,11 +63,9 @@ export const workload: Workload<EchoInvocation, Generator<EchoInvocation>, Resul
         ])
       },
       {
-        anomalies: wrong.map((call) => ({
-          name: "wrong-echo",
-          message: `${requestPhrase(call, options)} was answered with ${replyPhrase(call)}.`,
-          operations: entries(call)
-        })),
+        anomalies: wrong.map((call) =>
+          found({ kind: "wrong-echo", ...requestOf(call, options), reply: replyOf(call) }, entries(call))
+        ),
         warnings: callsOf(history).flatMap((call) => warningOf(call, options))
       }
     )
@@ -79,36 +78,28 @@ const isWrong = ({ invocation, completion }: Call): boolean =>
 const echoOf = ({ value }: Operation): unknown => (Predicate.isObject(value) ? value["echo"] : undefined)
 
 /**
- * Warnings about requests of unknown outcome, which Maelstrom does not check:
- *
- * - `unanswered`: a request had no reply.
- * - `error-reply`: a request had an indefinite error as its reply.
- *
- * Malformed replies are reported for every workload, see `checkers/Composite.ts`.
+ * Warnings about requests of unknown outcome, which Maelstrom does not check. Malformed replies are reported for every
+ * workload, see `checkers/Composite.ts`.
  */
 const warningOf = (call: Call, options: CheckOptions): ReadonlyArray<Anomaly> => {
   const { completion } = call
   if (completion !== undefined && (completion.type !== "info" || completion.exception === true)) {
     return []
   }
-  const request = requestPhrase(call, options)
-  return [
-    completion === undefined || completion.error === "net-timeout"
-      ? { name: "unanswered", message: `${request} was never answered.`, operations: entries(call) }
-      : {
-          name: "error-reply",
-          message: `${request} was answered with ${replyPhrase(call)}.`,
-          operations: entries(call)
-        }
-  ]
+  const request = requestOf(call, options)
+  return completion === undefined || completion.error === "net-timeout"
+    ? [found({ kind: "unanswered", ...request }, entries(call))]
+    : [found({ kind: "error-reply", ...request, error: completion.error }, entries(call))]
 }
 
-const requestPhrase = ({ invocation }: Call, options: CheckOptions): string =>
-  `The request to ${nodeName(invocation, options)} to echo ${canonical(invocation.value)}`
+const requestOf = ({ invocation }: Call, options: CheckOptions) => ({
+  node: nodeName(invocation, options),
+  value: invocation.value
+})
 
-const replyPhrase = ({ completion }: Call): string => {
-  if (completion?.type !== "ok") {
-    return `the error ${canonical(completion?.error)}`
-  }
-  return Predicate.hasProperty(completion.value, "echo") ? canonical(completion.value.echo) : "no echo"
-}
+const replyOf = ({ completion }: Call) =>
+  completion?.type !== "ok"
+    ? { error: completion?.error ?? null }
+    : Predicate.hasProperty(completion.value, "echo")
+      ? { echo: completion.value.echo ?? null }
+      : {}

@@ -5,20 +5,16 @@
  * so Maelstrom accepts nodes that diverge or that store nothing. These checks only give warnings.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { content, entries, keyName, name, state } from "../elle/Explanation.ts"
+import { among, content, entries, versionOf } from "../elle/Explanation.ts"
 import type { MicroOperation, Transaction, TransactionHistory } from "../elle/Transaction.ts"
 import { writersOf } from "../elle/Versions.ts"
+import { found } from "../findings/Finding.ts"
 import { type ClientBinding, isClientOperation, nodeName } from "../history/History.ts"
 
 /**
  * Diverged replicas. Replicas that never agree lack eventual consistency: total propagation and consistent ordering
  * (Terry et al., "Session Guarantees for Weakly Consistent Replicated Data", 1994).
- *
- * - `final-reads-disagree`: two nodes return different values for a key, neither of which may have appeared while the
- *   final reads ran.
- * - `unheard-writes`: a node that disagrees has never returned a write that another node acknowledged.
- *
- * Empty if the history has no final reads.
+ * The result is empty if the history has no final reads.
  */
 export const divergence = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<Anomaly> => {
   const nodeOf = nodesOf(binding)
@@ -36,16 +32,12 @@ export const divergence = (history: TransactionHistory, binding: ClientBinding):
   const [key, reads] = first
   const { writers } = writersOf(history)
   const disputing = new Set(reads.flatMap(({ read }) => writers[read.version] ?? []))
-  const said = reads.map(({ read, reader }) => `${nodeOf(reader)} says ${content(history, read)}`)
+  const answers = reads.map(({ read, reader }) => ({ node: nodeOf(reader), read: content(history, read) }))
+  const facts = { over: history.over, key: history.keys.values[key], count: disputed.length, of: byKey.size }
+  // With the writes, messages show how each value came about.
+  const operations = entries([...disputing, ...reads.map(({ reader }) => reader)])
   return [
-    {
-      name: "final-reads-disagree",
-      message:
-        `The final reads disagree on ${disputed.length} of ${byKey.size} keys: ` +
-        `of key ${keyName(history, key)}, ${said.join(", ")}.`,
-      // With the writes, messages show how each value came about.
-      operations: entries([...disputing, ...reads.map(({ reader }) => reader)])
-    },
+    found({ kind: "copies-disagree", ...facts, reads: answers }, operations),
     ...unheardWrites(
       history,
       disputed.flatMap(([, reads]) => reads),
@@ -81,29 +73,24 @@ const unheardWrites = (
       }
     }
   }
-  const found: Array<Anomaly> = []
+  const anomalies: Array<Anomaly> = []
   for (const { read, reader } of disputed) {
     const node = nodeOf(reader)
+    // Earlier writes may have been replaced before they were sent on.
     const other = hearing.has(node)
       ? -1
-      : writers.findIndex(
+      : writers.findLastIndex(
           (writer, version) =>
             writer !== undefined && history.versions.first(version) === read.key && nodeOf(writer) !== node
         )
     const writer = writers[other]
     if (writer !== undefined) {
       hearing.add(node)
-      found.push({
-        name: "unheard-writes",
-        message:
-          `No read at ${node} ever showed what another node wrote: ${name(1, writer)} wrote ` +
-          `${state(history, other)} at ${nodeOf(writer)}, and in the end ${name(2, reader)} read ` +
-          `${content(history, read)} there.`,
-        operations: entries([writer, reader])
-      })
+      const facts = { ...versionOf(history, other), read: content(history, read), node, origin: nodeOf(writer) }
+      anomalies.push(among([writer, reader], { kind: "unheard-writes", ...facts }))
     }
   }
-  return found
+  return anomalies
 }
 
 /** A key's value in a final transaction. */

@@ -8,6 +8,7 @@ import { unansweredFinalReads } from "../checkers/FinalReads.ts"
 import * as Verdict from "../checkers/Verdict.ts"
 import { type Anomaly, type CheckOptions, type PictureOf, Validity, worst } from "../checkers/Verdict.ts"
 import { append } from "../collections/MultiMap.ts"
+import * as Finding from "../findings/Finding.ts"
 import { type Call, calls, entries, type History, type Operation } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import { JepsenOperation } from "../json/JepsenKeys.ts"
@@ -71,7 +72,7 @@ export const check = (history: History, options: CheckOptions): Verdict.Verdict<
         outcome.verdict === "not-linearizable"
           ? [explain("nonlinearizable", key, outcome, values)]
           : outcome.verdict === "unknown"
-            ? [undecided(key)]
+            ? [Finding.found({ kind: "undecided-register", key })]
             : []
       ),
       warnings: warnings(
@@ -184,34 +185,25 @@ const pair = (value: unknown): ReadonlyArray<unknown> => (Array.isArray(value) ?
  * Explains why no order of a key's operations is right: the operation that fits nowhere, and for each possible value of
  * the key before it, the operation that wrote this value.
  */
-const explain = (name: string, key: unknown, outcome: Misfit, values: ValueIndex): Anomaly => {
+const explain = (
+  kind: "nonlinearizable" | "wrong-refusal",
+  key: unknown,
+  outcome: Misfit,
+  values: ValueIndex
+): Anomaly => {
   const { isShort = false, misfit, possible } = outcome
-  const held = possible.map(({ state }) => (state === "nothing" ? "nothing" : canonical(values.values[state])))
+  const held = possible.map(({ state }) => (state === "nothing" ? [] : [values.values[state]]))
   const before = Math.max(...possible.map(({ order }) => order.length))
   const proof = isShort ? possible.flatMap(({ order }) => order) : possible.slice(0, shownStates).flatMap(writer)
   const operations = [...proof, misfit].flatMap(({ call }) => entries(call))
-  const shown = new Set(operations)
-  return {
-    name,
-    message:
-      `On key ${canonical(key)}, ${describe(misfit)} fits nowhere (${misfit.ended?.at}): ` +
-      (before === 0
-        ? "the key held nothing yet."
-        : `${before === 1 ? "after the operation" : `in whatever order the ${before} operations`} ` +
-          `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${alternatives(held)}.`),
-    operations: [...shown].toSorted((left, right) => left.index - right.index),
-    picture: picture(outcome, values)
-  }
+  const { call, ended, input, value } = misfit
+  const isRefused = call.completion?.type === "fail"
+  return Finding.found(
+    { kind, key, f: input.f, value, isRefused, entry: ended!.at, held, before, isShort },
+    [...new Set(operations)].toSorted((left, right) => left.index - right.index),
+    { picture: picture(outcome, values) }
+  )
 }
-
-/** The result for a key with too many possible orders. */
-const undecided = (key: unknown): Anomaly => ({
-  name: "undecided",
-  message:
-    `Key ${canonical(key)} has too many operations at the same time to find out whether it is linearizable: ` +
-    "there are more ways to order them than fit into memory. Fewer clients or a shorter test would help.",
-  operations: []
-})
 
 /** For how many of the possible values the proof includes the operation that wrote them. */
 const shownStates = 3
@@ -221,23 +213,6 @@ const writer = ({ order, state }: Possibility<Content, RegisterOperation>): Read
   order
     .filter(({ input }) => (input.f === "write" ? input.value : input.f === "cas" ? input.to : undefined) === state)
     .slice(-1)
-
-const describe = ({ call: { completion, invocation }, ended, value }: RegisterOperation): string => {
-  const refused = completion?.type === "fail" ? ", which was refused," : ""
-  switch (invocation.f) {
-    case "read":
-      return ended?.output === "nothing" ? "a read that found nothing" : `a read of ${canonical(value)}`
-    case "cas": {
-      const [from, to] = pair(value)
-      return `a cas from ${canonical(from)} to ${canonical(to)}${refused}`
-    }
-    default:
-      return `a write of ${canonical(value)}`
-  }
-}
-
-const alternatives = (held: ReadonlyArray<string>): string =>
-  held.length <= 1 ? held.join("") : `${held.slice(0, -1).join(", ")} or ${held.at(-1)}`
 
 /** The outcome of a search that found no place for an operation. */
 export type Misfit = Extract<Judgement, { readonly verdict: "not-linearizable" }>
@@ -287,12 +262,7 @@ const what = ({ ended, input }: RegisterOperation, nameOf: (content: Content) =>
   }
 }
 
-/**
- * Bugs that Maelstrom does not report. Refusals are only checked for keys that are linearizable without them.
- *
- * - `wrong-refusal`: a compare-and-set was refused, or a key not found, when that is impossible.
- * - `unanswered-final-read`: a final read that did not succeed.
- */
+/** Bugs that Maelstrom does not report. Refusals are only checked for keys that are linearizable without them. */
 const warnings = (
   history: History,
   linearizable: ReadonlyArray<unknown>,

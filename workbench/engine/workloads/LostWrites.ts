@@ -4,7 +4,7 @@
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
-import { content, entries, keyName, name, state, valueName, wrote } from "../elle/Explanation.ts"
+import { among, content, entries, versionOf } from "../elle/Explanation.ts"
 import { allAccesses, externalAccesses, type Transaction, type TransactionHistory } from "../elle/Transaction.ts"
 import { writersOf } from "../elle/Versions.ts"
 import type { ClientBinding } from "../history/History.ts"
@@ -12,29 +12,32 @@ import { agree, type FinalRead, finalReads, nodesOf } from "./FinalState.ts"
 
 /** The writes that registers lost: as the final reads show, or if there are none, as {@link unreadWrites} does. */
 export const lostWrites = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<Anomaly> =>
-  finalReads(history).size === 0 ? summary(unreadWrites(history, binding), "write") : lostInTheEnd(history, binding)
+  finalReads(history).size === 0 ? summary(history, unreadWrites(history, binding)) : lostInTheEnd(history, binding)
 
 /** The appends that lists lost. */
 export const lostAppends = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<Anomaly> => {
   const final = finalReads(history)
-  return summary(final.size === 0 ? unreadWrites(history, binding) : missingInTheEnd(history, final), "append")
+  return summary(history, final.size === 0 ? unreadWrites(history, binding) : missingInTheEnd(history, final))
 }
 
-/** A lost write, with the transactions that prove it. */
+/** A lost write, with a read that lacks it. */
 interface LostWrite {
-  readonly message: () => string
-  readonly transactions: ReadonlyArray<Transaction>
+  readonly last: FinalRead
+  readonly writer: Transaction
+  readonly version: number
 }
 
 /** A store that forgets does so many times, so only the first case is shown. */
-const summary = (found: ReadonlyArray<LostWrite>, noun: string): ReadonlyArray<Anomaly> => {
-  const count = found.length
-  return found.slice(0, 1).map(({ message, transactions }) => ({
-    name: "lost-write",
-    message: `${message()}${count === 1 ? "" : ` (the first of ${count} lost ${noun}s)`}.`,
-    operations: entries(transactions)
-  }))
-}
+const summary = (history: TransactionHistory, lost: ReadonlyArray<LostWrite>): ReadonlyArray<Anomaly> =>
+  lost.slice(0, 1).map(({ last: { read, reader }, version, writer }) =>
+    among([writer, reader], {
+      kind: "unread-write",
+      ...versionOf(history, version),
+      read: content(history, read),
+      isFinal: reader.invocation.final === true,
+      count: lost.length
+    })
+  )
 
 /** Appends that are missing from all final reads of their key. */
 const missingInTheEnd = (
@@ -44,13 +47,7 @@ const missingInTheEnd = (
   const contained = new Set([...final.values()].flat().flatMap(({ read }) => read.elements ?? []))
   return writersOf(history, allAccesses).writers.flatMap((writer, version) => {
     const [last] = final.get(history.versions.first(version)) ?? []
-    if (writer === undefined || last === undefined || contained.has(version)) {
-      return []
-    }
-    const message = () =>
-      `${name(1, writer)} ${wrote(history, version)} and was acknowledged, but the final reads do not contain it: ` +
-      `${name(2, last.reader)} read ${content(history, last.read)}`
-    return [{ message, transactions: [writer, last.reader] }]
+    return writer === undefined || last === undefined || contained.has(version) ? [] : { last, writer, version }
   })
 }
 
@@ -89,10 +86,7 @@ const unreadWrites = (history: TransactionHistory, binding: ClientBinding): Read
     if (last.newest < acknowledged || (history.over === "registers" && last.read.value !== history.initial)) {
       return []
     }
-    const message = () =>
-      `${name(1, writer)} ${wrote(history, version)} and was acknowledged, but no read returned it: ` +
-      `${name(2, last.reader)} read ${content(history, last.read)} at the same node, which already had later writes`
-    return [{ message, transactions: [writer, last.reader] }]
+    return { last, writer, version }
   })
 }
 
@@ -112,7 +106,7 @@ const lostInTheEnd = (history: TransactionHistory, binding: ClientBinding): Read
   const isLater = (writer: Transaction, kept: Transaction) =>
     kept.completion !== undefined && writer.invocation.index > kept.completion.index && nodeOf(writer) === nodeOf(kept)
 
-  return [...finalReads(history)].flatMap(([key, reads]) => {
+  return [...finalReads(history)].flatMap(([key, reads]): Anomaly | [] => {
     const { read, reader } = reads[0]!
     const kept = writers[read.version]
     // A transaction of unknown outcome may have written last. And if nodes disagree, that is the bug to report.
@@ -124,18 +118,9 @@ const lostInTheEnd = (history: TransactionHistory, binding: ClientBinding): Read
       return []
     }
     const { version, writer } = lost
-    const inTheEnd = `In the end key ${keyName(history, key)} is ${valueName(history, read.value)}`
-    const wrote = `wrote ${state(history, version)}`
+    const finding = { kind: "undone-write", ...versionOf(history, version), read: content(history, read) } as const
     return kept === undefined
-      ? {
-          name: "lost-write",
-          message: `${inTheEnd}, though ${name(1, writer)} ${wrote} and was acknowledged.`,
-          operations: entries([writer, reader])
-        }
-      : {
-          name: "lost-write",
-          message: `${inTheEnd}, which ${name(1, kept)} wrote, though ${name(2, writer)} ${wrote} at the same node after that.`,
-          operations: entries([kept, writer, reader], [writer.invocation])
-        }
+      ? among([writer], finding, entries([writer, reader]))
+      : among([kept, writer], finding, entries([kept, writer, reader], [writer.invocation]))
   })
 }

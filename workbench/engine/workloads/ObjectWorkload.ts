@@ -6,7 +6,7 @@
  */
 import type * as Verdict from "../checkers/Verdict.ts"
 import { append } from "../collections/MultiMap.ts"
-import { canonical } from "../json/JsonValue.ts"
+import { found } from "../findings/Finding.ts"
 import { linearize, type Outcome } from "../linearizability/Linearizability.ts"
 import type { SequentialObject } from "../linearizability/SequentialObject.ts"
 import * as CustomWorkload from "./CustomWorkload.ts"
@@ -49,22 +49,14 @@ const explain = <State, Op extends CustomWorkload.CustomInvocation, Output>(
   if (outcome.verdict === "linearizable") {
     return []
   }
-  const of = name === "" ? "" : ` of ${name}`
   if (outcome.verdict === "unknown") {
-    const message = `The operations${of} have too many possible orders to search through. Fewer clients would help.`
-    return [{ name: CustomWorkload.undecided, message, operations: [] }]
+    return [found({ kind: "undecided-object", object: name })]
   }
   const { misfit, possible } = outcome
   const { ended, input } = misfit
-  const states = possible.map(({ state }) => canonical(state)).join(" or ")
+  const states = possible.map(({ state }) => state)
   const shown = [...possible.slice(0, 3).flatMap(({ order }) => order.slice(-1)), misfit]
-  return [
-    {
-      name: "nonlinearizable",
-      message:
-        `${input.f}${of} with ${canonical(input.value)}, answered with ${canonical(ended?.output)}, fits nowhere ` +
-        `(${ended?.at}): the state before it was ${states}.`,
-      operations: [...new Set(shown.flatMap(({ entries }) => entries))].toSorted((a, b) => a.index - b.index)
-    }
-  ]
+  const facts = { object: name, f: input.f, input: input.value, output: ended?.output, entry: ended!.at, states }
+  const operations = [...new Set(shown.flatMap(({ entries }) => entries))].toSorted((a, b) => a.index - b.index)
+  return [found({ kind: "nonlinearizable-object", ...facts }, operations)]
 }

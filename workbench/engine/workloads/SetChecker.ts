@@ -7,12 +7,13 @@
 import { Schema } from "effect"
 import { Quantiles, quantiles } from "../checkers/Latency.ts"
 import * as Verdict from "../checkers/Verdict.ts"
-import { type Checker, Validity } from "../checkers/Verdict.ts"
+import { type Checker, type CheckOptions, Validity } from "../checkers/Verdict.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
-import { type ClientOperation, type History, pairs } from "../history/History.ts"
+import { found } from "../findings/Finding.ts"
+import { type ClientOperation, type History, nodeName, pairs } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import { JepsenOperation } from "../json/JepsenKeys.ts"
-import { canonical, kind, order, untyped } from "../json/JsonValue.ts"
+import { order, untyped } from "../json/JsonValue.ts"
 import { follow, type Timeline } from "./SetReads.ts"
 
 /**
@@ -26,18 +27,18 @@ export const checker =
     const elements = reads.timelines.map(conclude)
     const results = resultsOf(elements, add)
     return Verdict.make(results, {
-      anomalies: results.validity === "unknown" ? [untested] : losses(history, elements, add),
+      anomalies:
+        results.validity === "unknown" ? [found({ kind: "never-read" })] : losses(history, elements, add, options),
       warnings: reads.warnings((value) => elements[value]!.outcome === "lost")
     })
   }
 
-const untested: Verdict.Anomaly = {
-  name: "never-read",
-  message: "No value was in a read that began after all reads without it, so nothing was tested.",
-  operations: []
-}
-
-const losses = (history: History, elements: ReadonlyArray<SetElement>, add: string): ReadonlyArray<Verdict.Anomaly> => {
+const losses = (
+  history: History,
+  elements: ReadonlyArray<SetElement>,
+  add: string,
+  options: CheckOptions
+): ReadonlyArray<Verdict.Anomaly> => {
   const counterparts = pairs(history)
   const byLooks = new Map<ClientOperation, ReadonlyMap<string, unknown>>()
   /** The element of a read that equals the value except for its JSON type, as `"0"` for `0`. */
@@ -48,18 +49,12 @@ const losses = (history: History, elements: ReadonlyArray<SetElement>, add: stri
       return []
     }
     const read = counterparts.get(lastAbsent)
-    const alike = lookalike(read, value)
-    const proof = known.f === add ? "was acknowledged" : "was read"
-    return [
-      {
-        name: "lost",
-        message:
-          `The value ${canonical(value)} ${proof} (${known.index}), but the read invoked last (${lastAbsent.index}) ` +
-          (alike === undefined ? "lacks it." : `has ${canonical(alike)} for it: ${kind(alike)} for ${kind(value)}.`),
-        operations: [known, lastAbsent, ...(read === undefined ? [] : [read])],
-        about: value
-      }
-    ]
+    const proof = { known: known.index, wasAcknowledged: known.f === add, began: lastAbsent.index }
+    return found(
+      { kind: "lost", node: nodeName(lastAbsent, options), value, ...proof, alike: lookalike(read, value) },
+      [known, lastAbsent, ...(read === undefined ? [] : [read])],
+      { about: value }
+    )
   })
 }
 

@@ -3,8 +3,9 @@ import { isFinalRead, unansweredFinalReads } from "../checkers/FinalReads.ts"
 import type { Anomaly, CheckOptions } from "../checkers/Verdict.ts"
 import { IntList } from "../collections/IntList.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
+import { type Finding, found } from "../findings/Finding.ts"
 import { type ClientOperation, clientOperations, type History, nodeIndex, nodeName, pairs } from "../history/History.ts"
-import { canonical, kind, untyped } from "../json/JsonValue.ts"
+import { canonical, untyped } from "../json/JsonValue.ts"
 import { NumberedLists, ValueIndex } from "../json/JsonValue.ts"
 
 /**
@@ -95,8 +96,8 @@ class SetReads {
     for (let place = 0; place < held.length; place++) {
       const sent = held[place]!
       if (sent === -1 ? strays.get(values[place]) !== undefined : this.#isHeld(sent)) {
-        const text = canonical(sent === -1 ? values[place] : this.#sent.values[sent])
-        this.#report("duplicated", text, `A read of ${node} holds ${text} more than once.`, [completion])
+        const value = sent === -1 ? values[place] : this.#sent.values[sent]
+        this.#report({ kind: "duplicated", node, value }, canonical(value), [completion])
       } else if (sent === -1) {
         strays.add(values[place])
       } else {
@@ -108,11 +109,9 @@ class SetReads {
       const text = canonical(stray)
       const sent = this.#sentUntyped.get(untyped(stray))
       if (sent === undefined) {
-        this.#report("phantom", text, `A read of ${node} holds ${text}, which no client had sent.`, [completion])
+        this.#report({ kind: "phantom", node, value: stray }, text, [completion])
       } else {
-        const original = this.#sent.values[sent]
-        const message = `A read of ${node} holds ${text}, which was sent as ${canonical(original)}: ${kind(stray)} for ${kind(original)}.`
-        this.#report("wrong-type", text, message, [completion])
+        this.#report({ kind: "wrong-type", node, value: stray, sent: this.#sent.values[sent] }, text, [completion])
         this.#lastHeldBy.set(sent, this.#reads)
         mistyped.push(sent)
       }
@@ -138,15 +137,7 @@ class SetReads {
   }
 
   /**
-   * Bugs that Maelstrom's checker does not report:
-   *
-   * - `duplicated`: one read has a value twice.
-   * - `phantom`: a read has a value that no client had sent by then.
-   * - `wrong-type`: a read has a value in another JSON type than it was sent in, such as a string for a number.
-   * - `forgotten`: a node returned a value, and lacks it in a read that began later.
-   * - `final-reads-disagree`: the final read of one node lacks a value that the final read of another has, and that was
-   *   acknowledged or read before. Any other value may have appeared while the final reads ran.
-   * - `unanswered-final-read`: a final read that did not succeed.
+   * Bugs that Maelstrom's checker does not report, see `findings/sets.ts`.
    *
    * Every value is reported once under a name (once for every node that forgot it). If `isLost` holds for the number of
    * a value, the verdict already reports it as missing, and it is not reported as missing again.
@@ -197,9 +188,8 @@ class SetReads {
 
   #forgotten(value: number, seen: ClientOperation, invocation: ClientOperation, completion: ClientOperation): void {
     const node = nodeName(completion, this.#options)
-    const text = canonical(this.#sent.values[value])
-    const message = `${node} returned ${text} (${seen.index}), but a later read of it (${completion.index}) lacks it.`
-    this.#report("forgotten", `${node} ${value}`, message, [seen, invocation, completion], value)
+    const facts = { node, value: this.#sent.values[value], seen: seen.index, entry: completion.index }
+    this.#report({ kind: "forgotten", ...facts }, `${node} ${value}`, [seen, invocation, completion], value)
   }
 
   #compareFinalReads(isLost: (value: number) => boolean): void {
@@ -212,15 +202,19 @@ class SetReads {
     for (const { invocation, read, held } of this.#finalReads) {
       const node = nodeName(read, this.#options)
       for (const [value, other] of firstHolders) {
+        // Any other value may have appeared while the final reads ran.
         const isExpected = this.#knownSince.get(value)! < invocation.index && !isLost(value)
         if (held.has(value) || !isExpected || this.#warnings.has(`forgotten ${node} ${value}`)) {
           continue
         }
-        const text = canonical(this.#sent.values[value])
-        const holder = nodeName(other, this.#options)
-        const message = `The final read of ${node} lacks ${text}, which the final read of ${holder} holds.`
+        const facts = {
+          node,
+          value: this.#sent.values[value],
+          holder: nodeName(other, this.#options),
+          entry: read.index
+        }
         const operations = [read, other].toSorted((left, right) => left.index - right.index)
-        this.#report("final-reads-disagree", `${node} ${value}`, message, operations, value)
+        this.#report({ kind: "sets-disagree", ...facts }, `${node} ${value}`, operations, value)
       }
     }
   }
@@ -230,17 +224,10 @@ class SetReads {
     return this.#lastHeldBy.at(value) === this.#reads
   }
 
-  #report(
-    name: string,
-    subject: string,
-    message: string,
-    operations: ReadonlyArray<ClientOperation>,
-    missing?: number
-  ): void {
-    const about = missing === undefined ? undefined : this.#sent.values[missing]
-    getOrInsert(this.#warnings, `${name} ${subject}`, () => ({
+  #report(finding: Finding, subject: string, operations: ReadonlyArray<ClientOperation>, missing?: number): void {
+    getOrInsert(this.#warnings, `${finding.kind} ${subject}`, () => ({
       missing,
-      anomaly: { name, message, operations, ...(about !== undefined && { about }) }
+      anomaly: found(finding, operations, missing === undefined ? {} : { about: finding.value })
     }))
   }
 }

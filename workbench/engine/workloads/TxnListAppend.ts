@@ -12,7 +12,7 @@ import type { Anomaly, CheckOptions, Verdict } from "../checkers/Verdict.ts"
 import { accepting, anything, list, listOf, must } from "../clients/Replies.ts"
 import { visibilityPromised } from "../elle/ConsistencyModel.ts"
 import * as Elle from "../elle/Elle.ts"
-import { content, entries, name, versionName, wrote } from "../elle/Explanation.ts"
+import { among, content, valueOf, versionOf } from "../elle/Explanation.ts"
 import { isProvedStrictlySerializable } from "../elle/StrictSerializability.ts"
 import { listAnomalies } from "../elle/ReadAnomalies.ts"
 import { allAccesses, type Transaction, transactionHistory, type TransactionHistory } from "../elle/Transaction.ts"
@@ -101,15 +101,8 @@ export const check = (
 }
 
 /**
- * Bugs that Maelstrom does not report:
- *
- * - `changed-transaction`, `changed-write`: a reply has other micro-operations than its request, or another element.
- * - `garbage-read`: a list has an element that no client ever appended.
- * - `future-read`: a list has an element that no client had begun to append.
- * - `torn-transaction`: a list has the appends of a transaction to it incompletely or in another order.
- * - `lost-write`: an acknowledged append disappeared, see `LostWrites.ts`.
- *
- * Final reads that disagree or did not succeed are warnings too, even where a proof makes these searches unnecessary.
+ * Bugs that Maelstrom does not report. Final reads that disagree or did not succeed are warnings too, even where a
+ * proof makes these searches unnecessary.
  */
 const warningsOf = (
   transactions: TransactionHistory,
@@ -146,12 +139,7 @@ const tornTransactions = (history: TransactionHistory, { versions }: ListOrder):
     }
     const [earlier, appender] = previous.get(torn)!
     const { read, reader } = Array.from(listReads(history)).find(({ elements }) => elements.includes(torn))!
-    return {
-      name: "torn-transaction",
-      message:
-        `${name(1, appender)} ${wrote(history, earlier)} before it appended ${versionName(history, torn)}, but ` +
-        `${name(2, reader)} read ${content(history, read)}.`,
-      operations: entries([appender, reader])
-    }
+    const facts = { ...versionOf(history, earlier), next: valueOf(history, torn), read: content(history, read) }
+    return among([appender, reader], { kind: "torn-transaction", ...facts })
   })
 }

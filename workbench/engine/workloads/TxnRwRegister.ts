@@ -196,11 +196,6 @@ const withUsualName = (anomaly: Anomaly): Anomaly =>
  * Bugs that Maelstrom does not report. `forbidden` are the anomalies that the consistency models forbid; `binding`
  * tells which node each client talks to.
  *
- * - `changed-transaction`: a reply has other micro-operations than its request.
- * - `changed-write`: a write came back with another value.
- * - `garbage-read`: a read returned a value that no client ever wrote.
- * - `future-read`: a read returned a value before any client had begun to write it, or before its own transaction wrote
- *   it.
  * - `internal`: a transaction did not see its own write, whatever the models; or a key that it had read as null had a
  *   value later in the same transaction, though the consistency models forbid it.
  * - `G0`: transactions overwrote each other's writes, as their readers saw.

@@ -8,9 +8,10 @@ import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Verdict from "../checkers/Verdict.ts"
 import { accepting, anything } from "../clients/Replies.ts"
+import { found } from "../findings/Finding.ts"
 import { type ClientOperation, completions, invocations, nodeName } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
-import { canonical, label, order } from "../json/JsonValue.ts"
+import { label, order } from "../json/JsonValue.ts"
 import { ValueIndex } from "../json/JsonValue.ts"
 import { withErrors } from "./Completions.ts"
 import type { Completion, Generator, Invocation, Workload } from "./Workload.ts"
@@ -61,8 +62,9 @@ export const workload: Workload<GenerateInvocation, Generator<GenerateInvocation
       .filter(({ type }) => type === "ok")
     const ids = new ValueIndex()
     const duplicates = duplicatesOf(acknowledgements, ids).toSorted(byId)
-    const nodesOf = (operations: ReadonlyArray<ClientOperation>) =>
-      [...new Set(operations.map((operation) => nodeName(operation, options)))].join(", ")
+    const nodesOf = (operations: ReadonlyArray<ClientOperation>) => [
+      ...new Set(operations.map((operation) => nodeName(operation, options)))
+    ]
     return Verdict.make(
       {
         validity: duplicates.length === 0,
@@ -75,19 +77,13 @@ export const workload: Workload<GenerateInvocation, Generator<GenerateInvocation
         range: rangeOf(ids.values)
       },
       {
-        anomalies: duplicates.map(({ id, operations }) => ({
-          name: "duplicated",
-          message: `The id ${canonical(id)} was given out ${operations.length} times; it came from ${nodesOf(operations)}.`,
-          operations: operations.slice(0, 2)
-        })),
+        anomalies: duplicates.map(({ id: value, operations: all }) =>
+          found({ kind: "duplicated-id", value, count: all.length, nodes: nodesOf(all) }, all.slice(0, 2))
+        ),
         // Maelstrom accepts null as an id.
         warnings: acknowledgements
           .filter(({ value }) => value === null)
-          .map((operation) => ({
-            name: "null-id",
-            message: `${nodeName(operation, options)} gave out null as an id.`,
-            operations: [operation]
-          }))
+          .map((operation) => found({ kind: "null-id", node: nodeName(operation, options) }, [operation]))
       }
     )
   }

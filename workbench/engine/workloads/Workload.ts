@@ -152,6 +152,9 @@ export interface Workload<
   /** Like {@link written}, if clients write the same values to a key again and again. */
   readonly rewritten?: (invocation: Invocation) => ReadonlyArray<Written>
 
+  /** The amount that an invocation adds, if the workload is a counter. Other operations return the total. */
+  readonly added?: (invocation: Invocation) => number | undefined
+
   /** The operations of the main phase, for all clients together. `random` is the only source of chance. */
   readonly generator: (options: WorkloadOptions, random: Random.Random) => Main
 

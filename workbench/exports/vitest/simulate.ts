@@ -7,6 +7,7 @@ import * as JudgedTest from "../../engine/run/JudgedTest.ts"
 import { figuresOf } from "../../engine/run/RunResults.ts"
 import type { Nodes } from "../../engine/run/Simulation.ts"
 import { TestOptions } from "../../engine/run/TestOptions.ts"
+import * as ReportTable from "../../runner/ReportTable.ts"
 import { problemsOf } from "../../runner/TestReport.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
@@ -86,12 +87,8 @@ const failure = (lines: ReadonlyArray<string>): Error => {
   return error
 }
 
-const figuresShown = ({ result, workload }: JudgedTest.JudgedTest) => {
-  const { okFraction, serverMessagesPerOperation } = figuresOf(workload, result.results)
-  return Object.entries({ "msgs/op": serverMessagesPerOperation, available: okFraction }).flatMap(([name, value]) =>
-    value === undefined ? [] : [{ name, text: String(Number(value.toFixed(4))) }]
-  )
-}
+const figuresShown = ({ result, workload }: JudgedTest.JudgedTest) =>
+  ReportTable.keyFigures(figuresOf(workload, result.results), [])
 
 /** The results as `glomers test` stores them, so that `glomers check` can read those of Maelstrom's workloads. */
 const resultsOf = (

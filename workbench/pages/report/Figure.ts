@@ -42,9 +42,8 @@ const meanings: { readonly [name: string]: string } = {
   "max ms": "until the slowest value was in every answer"
 }
 
-const measured = ({ name, text }: PageData["summary"]["figures"][number]): ReadonlyArray<Figure> => {
-  const [value, limit] = text.split(/ [<≥] /).map(Number) as [number, number?]
-  const inWords = (figure: number) => (name.endsWith("ms") ? duration(figure) : String(Number(figure.toFixed(2))))
+const measured = ({ limit, name, unit, value }: PageData["summary"]["figures"][number]): ReadonlyArray<Figure> => {
+  const inWords = (figure: number) => (unit === "ms" ? duration(figure) : String(Number(figure.toFixed(2))))
   const meaning = meanings[name]
   return meaning === undefined
     ? []

@@ -4,6 +4,7 @@
  * A run has up to some hundred thousand messages. As columns, compressed, they take a few bytes each.
  */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import type { Figure } from "../../runner/ReportTable.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { FaultInForce } from "../../engine/nemesis/FaultsInForce.ts"
 
@@ -21,11 +22,13 @@ export interface Summary {
   readonly error?: string
   /** The command that repeats the run; absent for runs whose flags are not stored, such as those of Maelstrom. */
   readonly again?: string
-  readonly figures: ReadonlyArray<{ readonly name: string; readonly text: string }>
+  readonly figures: ReadonlyArray<Figure>
   /** Explains whose clock the times are from, if there is more than one. */
   readonly clocks?: string
   readonly anomalies: ReadonlyArray<Evidence>
   readonly warnings: ReadonlyArray<Evidence>
+  /** Which messages the nodes sent, if they exceeded the limit. */
+  readonly traffic?: Evidence
   /** Messages that show what happened, if those of the first problem do not, or if there is none. */
   readonly example?: Evidence
   /** The files beside the page. */

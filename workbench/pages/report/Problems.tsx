@@ -1,11 +1,11 @@
 /** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { lastWord } from "../../engine/evidence/EvidenceText.ts"
+import { fate } from "../../engine/findings/fates.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import * as Story from "../story/Story.ts"
 import { Timetable } from "../story/Timetable.tsx"
 import { Copy } from "./Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
-import { hintsFor } from "./hints.ts"
 import { Linearization } from "./Linearization.tsx"
 import { Log } from "./Log.tsx"
 import type { PageData } from "./PageData.ts"
@@ -17,15 +17,15 @@ export const Problems = ({ data, end }: { readonly data: PageData; readonly end:
   return (
     <>
       {anomalies.map((evidence) => (
-        <Problem key={evidence.message} data={data} end={end} evidence={evidence} />
+        <Problem key={`${evidence.message}`} data={data} end={end} evidence={evidence} />
       ))}
       {warnings.length > 0 && (
         <details class="warnings" open={!isValid && anomalies.length === 0}>
           <summary>
-            What Maelstrom lets through, and <code>--strict</code> does not ({warnings.length})
+            Warnings: Maelstrom accepts these, <code>--strict</code> fails on them ({warnings.length})
           </summary>
           {warnings.map((evidence) => (
-            <Problem key={evidence.message} data={data} end={end} evidence={evidence} />
+            <Problem key={`${evidence.message}`} data={data} end={end} evidence={evidence} />
           ))}
         </details>
       )}
@@ -41,7 +41,7 @@ interface Props {
 
 const Problem = ({ data, end, evidence }: Props) => {
   const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name } = evidence
-  const hints = hintsFor(evidence)
+  const hints = Finding.questions(evidence)
   return (
     <article class="card problem">
       <h2>
@@ -73,7 +73,7 @@ const Problem = ({ data, end, evidence }: Props) => {
       )}
       {life !== undefined && (
         <>
-          <p class="last-word">{lastWord(life, messages)}</p>
+          <p class="last-word">{fate(life, messages)}</p>
           {messages.length > 0 && (
             <Timetable story={Story.make(data, evidence, true)} time={Number.POSITIVE_INFINITY} />
           )}

@@ -14,11 +14,14 @@ export const sequenceDiagram = ({ life, message, messages }: Evidence): string =
     ...[...parties].map((name) => `  participant ${name}`),
     ...messages.map(({ message: { body, dest, src }, received }) => {
       const arrow = received === undefined ? "-x" : "->>"
-      return `  ${src}${arrow}${dest}: ${shortText(JSON.stringify(body)).replaceAll(/[;#]/g, " ")}`
+      return `  ${src}${arrow}${dest}: ${escaped(shortText(JSON.stringify(body)))}`
     }),
-    ...(life === undefined ? [] : [`  Note over ${[...parties][0]}: ${message.replaceAll(/[;#]/g, " ")}`])
+    ...(life === undefined ? [] : [`  Note over ${[...parties][0]}: ${escaped(`${message}`)}`])
   ].join("\n")
 }
+
+/** Removes the characters that end a line of Mermaid. */
+const escaped = (text: string): string => text.replaceAll(/[;#]/g, " ")
 
 /**
  * The messages as a log of ShiViz, in the form that its default parser expects: a host with its vector clock on one

@@ -2,13 +2,13 @@
 import { useSignal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect, useMemo } from "preact/hooks"
+import * as Finding from "../../engine/findings/Finding.ts"
 import * as Outcome from "../story/Outcome.ts"
 import { Charts, Others } from "./Charts.tsx"
 import { Copy } from "./Copy.tsx"
 import { Diagram } from "./Diagram.tsx"
 import * as Figure from "./Figure.ts"
 import type { PageData, Smallest as SmallestRun } from "./PageData.ts"
-import { hintsFor } from "./hints.ts"
 import { Problems } from "./Problems.tsx"
 import { Proof } from "./Proof.tsx"
 import type { Scene } from "./Scene.ts"
@@ -75,7 +75,7 @@ const Figures = ({ data }: { readonly data: PageData }) => (
 /** The question that leads to the cause, and the usual answer. */
 const Hints = ({ summary }: { readonly summary: PageData["summary"] }) => {
   const problem = Outcome.problemOf(summary)
-  const hints = problem === undefined ? [] : hintsFor(problem)
+  const hints = problem === undefined ? [] : Finding.questions(problem)
   return hints.length === 0 ? null : (
     <section>
       <h2>Look here first</h2>

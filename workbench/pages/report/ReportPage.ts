@@ -23,10 +23,11 @@ export const summary = (
   settings: settings(report),
   verdict: TestReport.verdict(report),
   isValid: report.valid,
-  figures: ReportTable.figures(report).map(({ name, text }) => ({ name, text })),
+  figures: ReportTable.figures(report),
   ...(report.nodes?.kind === "cluster" && { clocks: ofObserver }),
   anomalies: report.anomalies,
   warnings: report.warnings,
+  ...(report.traffic !== undefined && { traffic: report.traffic }),
   ...(plane !== undefined && { plane }),
   ...(report.smallest !== undefined &&
     surroundings.again !== undefined && { smallest: smallest(report.smallest, surroundings.again) }),

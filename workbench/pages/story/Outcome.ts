@@ -1,8 +1,8 @@
 /** What a page says first about a run: its verdict in a few words, why, and the story that shows it. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { list } from "../../engine/nemesis/FaultsInForce.ts"
 import * as Figure from "../report/Figure.ts"
-import { isRepeated } from "../report/hints.ts"
 import type { PageData } from "../report/PageData.ts"
 import * as Moment from "./Moment.ts"
 import { duration } from "./Numbers.ts"
@@ -17,21 +17,10 @@ export interface Outcome {
   readonly story?: Story.Story
 }
 
-/**
- * What a run is about: the first anomaly, or else what only a strict check rejects. A malformed reply, or a value in it
- * that no client sent, comes before both: what clients cannot read or recognize is missing as well.
- */
-export const problemOf = ({
-  anomalies,
-  warnings
-}: Pick<PageData["summary"], "anomalies" | "warnings">): Evidence | undefined =>
-  warnings.find(({ name }) => name === "malformed-reply") ??
-  warnings.find(({ name }) => name === "wrong-type" || name === "phantom") ??
-  anomalies[0] ??
-  warnings[0]
+export const problemOf = Finding.first<Evidence>
 
 export const make = (data: PageData): Outcome => {
-  const { error = "Its error is in results.json.", example, figures, isValid, verdict } = data.summary
+  const { error = "Its error is in results.json.", example, figures, isValid, traffic, verdict } = data.summary
   const problem = problemOf(data.summary)
   const evidence = example ?? problem
   const story =
@@ -43,18 +32,18 @@ export const make = (data: PageData): Outcome => {
   if (problem !== undefined) {
     const isLost = spread.some(({ isBad }) => isBad)
     const said = !isLost
-      ? plain(problem.message)
+      ? Finding.lead(problem)
       : problem.name === "lost"
         ? lostInWords(story!.value!, Math.max(Figure.spread(data).missing, problem.count))
         : `The number ${story!.value!} is missing on ${list(story!.lacking)}.`
     return {
       ...rest,
-      headline: isLost ? spread : [{ text: headlineOf(problem), isBad: true }],
+      headline: isLost ? spread : [{ text: Finding.headline(problem), isBad: true }],
       lead: isValid ? `${said} Maelstrom accepts that; --strict does not.` : said
     }
   }
   if (!isValid) {
-    const missed = figures.filter(({ text }) => text.includes("≥"))
+    const missed = figures.filter(({ limit, value }) => limit !== undefined && value >= limit)
     return missed.length === 0
       ? {
           ...rest,
@@ -65,9 +54,11 @@ export const make = (data: PageData): Outcome => {
           ...rest,
           headline: [
             ...spread,
-            { text: missed.some(({ name }) => name.endsWith("ms")) ? "Too late." : "Too many messages.", isBad: true }
+            { text: missed.some(({ unit }) => unit === "ms") ? "Too late." : "Too many messages.", isBad: true }
           ],
-          lead: missed.map(limitInWords).join(" ")
+          lead: missed
+            .map((figure) => (figure.unit === "messages" && traffic ? Finding.lead(traffic) : limitInWords(figure)))
+            .join(" ")
         }
   }
   const { headline, shown } = proofOf(data) ?? {
@@ -88,11 +79,11 @@ export const make = (data: PageData): Outcome => {
 
 /** The figures of a run beside their limits, and the best published result within these. */
 const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string> => {
-  const limited = figures.flatMap(({ name, text }) => {
-    const [measured, limit] = text.split(" < ").map(Number)
-    const unit = name === "msgs/op" ? "messages for each request" : "ms"
-    return limit === undefined ? [] : [`${Number(measured!.toFixed(measured! < 1 ? 2 : 1))} of ${limit} ${unit}`]
-  })
+  const limited = figures.flatMap(({ limit, unit, value }) =>
+    limit === undefined
+      ? []
+      : `${Number(value.toFixed(value < 1 ? 2 : 1))} of ${limit} ${unit === "ms" ? unit : "messages for each request"}`
+  )
   const { latency = 0, messages = 0 } = plane?.limits ?? {}
   const [best] = (plane?.published ?? [])
     .filter((each) => each.latency < latency && each.messages < messages)
@@ -132,23 +123,12 @@ const proofOf = ({ operations }: PageData) => {
 const lostInWords = (value: string, count: number): string =>
   count === 1 ? `Only the number ${value} was lost.` : `The number ${value} is one of ${count} that some node lacks.`
 
-/**
- * The message of a checker without the positions of operations in the history, which this page does not show, and
- * without the type of a malformed reply, whose request the message names.
- */
-const plain = (message: string): string =>
-  message
-    .replaceAll(/ \((entry )?\d+\)| \(the shortest of \d+ cases\)| by process \d+/g, "")
-    .replace(/^T1(, T\d+)+: /, "")
-    .replace(/(?<= is malformed: )\w+ of \w+( to \w+)?: /, "")
-
 /** Milliseconds from the request that brought a value to the arrival at the last node. */
 const spreadMillis = ({ life, messages }: Evidence): number =>
   (Math.max(...life!.had.map(([, since]) => since)) - messages[0]!.sent) / 1e6
 
-/** A limit that was missed, from a figure such as `24.5 ≥ 20`. */
-const limitInWords = ({ name, text }: PageData["summary"]["figures"][number]): string => {
-  const [measured, limit] = text.split(" ≥ ").map(Number) as [number, number]
+/** A limit that was missed. */
+const limitInWords = ({ limit, name, value: measured }: PageData["summary"]["figures"][number]): string => {
   switch (name) {
     case "msgs/op":
       return `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit}).`
@@ -157,55 +137,4 @@ const limitInWords = ({ name, text }: PageData["summary"]["figures"][number]): s
     default:
       return `The slowest took ${measured} ms (limit: ${limit} ms).`
   }
-}
-
-const headlineOf = (problem: Evidence): string => {
-  const { message, name } = problem
-  const [, operation] = (name === "never-succeeded" && /^No (\w+) operation/.exec(message)) || []
-  const known = isRepeated(problem) ? "One number, twice." : headlines[name]
-  return (
-    known ??
-    (operation !== undefined
-      ? `No ${operation} succeeded.`
-      : name.endsWith("-skip")
-        ? "A message was passed over."
-        : name.startsWith("G")
-          ? "Both cannot be right."
-          : "That is not right.")
-  )
-}
-
-/** What an anomaly means, in a few words. */
-const headlines: { readonly [name: string]: string } = {
-  "endless-messages": "They never stop sending.",
-  "failed-after-crash": "One did not survive a crash.",
-  "wrong-echo": "That was another word.",
-  "malformed-reply": "Nobody understands that answer.",
-  refused: "A request was refused.",
-  unanswered: "A request was never answered.",
-  unavailable: "Too many requests failed.",
-  duplicated: "One id, given out twice.",
-  phantom: "Nobody sent that.",
-  "garbage-read": "Nobody sent that.",
-  "wrong-type": "A number became a text.",
-  "final-read-unacceptable": "The total is wrong.",
-  "went-back": "The total went back.",
-  "impossible-read": "No additions make that total.",
-  duplicate: "One message, several offsets.",
-  "inconsistent-offsets": "One offset, several messages.",
-  "lost-write": "A write is gone.",
-  "lost-commit": "A commit is forgotten.",
-  "nonmonotonic-poll": "A log was read twice.",
-  "int-nonmonotonic-poll": "The order has changed.",
-  "hidden-records": "A message is hidden.",
-  "final-reads-disagree": "The nodes disagree.",
-  nonlinearizable: "One answer fits nowhere.",
-  unseen: "A message was never seen.",
-  "unheard-writes": "One never hears the other.",
-  internal: "It forgot its own write.",
-  G0: "Two writes, out of order.",
-  G1a: "That was never written.",
-  G1b: "Read before it was done.",
-  G1c: "Each came before the other.",
-  "lost-update": "Two changed it, one counts."
 }

@@ -4,6 +4,7 @@
  *
  * It is derived from the evidence of the checker, and is plain data: the landing page has its stories from the build.
  */
+import * as Finding from "../../engine/findings/Finding.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import type { ValueLife } from "../../engine/evidence/ValueLife.ts"
@@ -223,10 +224,14 @@ const newsOf = ({ messages, parties }: PageData, { had, value }: ValueLife): Rea
 }
 
 /** The records of a log that a proof is about, and what is wrong with its last answer in a sentence. */
-const recordsOf = ({ message, name, picture }: Evidence): Pick<Subject, "records" | "ending"> => {
+const recordsOf = ({ finding, message, name, picture }: Evidence): Pick<Subject, "records" | "ending"> => {
   if (picture?.kind !== "log") {
-    const [, right] = /, where (\S+) is right\./.exec(message) ?? []
-    return name === "wrong-addition" ? { ending: message } : right === undefined ? {} : { ending: `${right} is right.` }
+    const [right] = finding?.kind === "final-read-unacceptable" && finding.expected.length === 1 ? finding.expected : []
+    return name === "wrong-addition"
+      ? { ending: `${message}` }
+      : right === undefined || right[0] !== right[1]
+        ? {}
+        : { ending: `${right[0]} is right.` }
   }
   const about = picture.records.filter(({ isAbout }) => isAbout).map(({ offset }) => offset)
   const passed = about.filter(
@@ -242,11 +247,13 @@ const recordsOf = ({ message, name, picture }: Evidence): Pick<Subject, "records
 }
 
 /** The log or register that a proof is about. Requests of clients may be about several. */
-const keyOf = ({ life, message, messages, picture }: Evidence): string | undefined => {
+const keyOf = (evidence: Evidence): string | undefined => {
+  const { life, messages, picture } = evidence
   if (picture?.kind === "log") {
     return picture.key
   }
-  const [, register] = (messages.some(isOfTransaction) && /\bkey (\w+)/.exec(message)) || []
+  const [step] = picture?.kind === "dependencies" ? picture.steps.filter(({ key }) => key !== undefined) : []
+  const register = messages.some(isOfTransaction) ? (Finding.subject(evidence).key ?? step?.key) : undefined
   if (register !== undefined) {
     return register
   }
@@ -306,31 +313,15 @@ const exchange = (
       const isAnswered = all.some(({ message }) => message.dest === src && message.body.in_reply_to === body["msg_id"])
       return isProblem || body.in_reply_to !== undefined || isAnswered
     })
-  const names = transactionsOf(evidence)
   const answers = told.filter(({ message: { body, dest } }) => body.in_reply_to !== undefined && isClient(dest))
   const wrong = !isProblem || name === "unseen" ? [] : contradictions.test(name) ? answers : answers.slice(-1)
   return told.map((transfer) => {
-    const { body, dest, src } = transfer.message
+    const { body, src } = transfer.message
     const kind = body.in_reply_to !== undefined ? "reply" : nodes.includes(src) ? "tells" : "request"
-    const transaction = names.get(`${body.type === "txn" ? src : dest} ${body.in_reply_to ?? body["msg_id"]}`)
+    const transaction = transfer.transaction === undefined ? undefined : `T${transfer.transaction}`
     const fate = transfer.received === undefined ? "lost" : wrong.includes(transfer) ? "lacks" : kind
     return eventOf(fate, transfer, transaction)
   })
-}
-
-/** The names that the message of a proof gives to transactions, by their client and the id of its request. */
-const transactionsOf = ({ message, messages, operations }: Evidence): ReadonlyMap<string, string> => {
-  const named = Array.from(message.matchAll(/(T\d+) \(entry (\d+)\)/g), ([, name, entry]) => {
-    const transaction = operations.find(({ index }) => index === Number(entry))
-    return [JSON.stringify(transaction?.value), name!] as const
-  })
-  const names = new Map(named)
-  return new Map(
-    messages.flatMap(({ message: { body, dest } }) => {
-      const name = names.get(JSON.stringify(body["txn"]))
-      return body.type === "txn_ok" && name !== undefined ? [[`${dest} ${body.in_reply_to}`, name] as const] : []
-    })
-  )
 }
 
 /** Anomalies of answers that cannot all be right. In most others, the last answer is wrong. */

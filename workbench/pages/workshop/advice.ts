@@ -179,18 +179,14 @@ const mistakes: {
     "The answers come too late, or never. Does a function wait for something that never happens, or for many answers one after the other?",
   refused: (_, data) => refusalIn(data),
   lost: (_, data) => refusalIn(data, /^no reply from/),
-  phantom: ({ message }) =>
-    message.includes(" holds null,") ? "The list has null in it: what the node adds to it is undefined." : undefined,
-  "final-read-unacceptable": (_, { summary }) =>
-    summary.example?.message.endsWith("too much.") === true
-      ? "An addition counts more than once. Is it sent again when no answer comes? It may have arrived all the same."
-      : undefined,
+  phantom: ({ finding }) =>
+    finding?.value === null ? "The list has null in it: what the node adds to it is undefined." : undefined,
   internal: missingSteps,
   G1b: missingSteps
 }
 
 /** What is wrong with an answer that is no object, is empty, or has a set in it. */
-const formOf = ({ message, messages }: Evidence, code: string): string | undefined => {
+const formOf = ({ messages }: Evidence, code: string): string | undefined => {
   const answer = messages.findLast(({ message: { body } }) => body["in_reply_to"] !== undefined)
   if (answer === undefined) {
     return undefined
@@ -210,7 +206,7 @@ const formOf = ({ message, messages }: Evidence, code: string): string | undefin
   if ("0" in fields) {
     return `The function for “${asked}” returns a text or a list. It has to return an object, as in “What clients send”.`
   }
-  return message.includes("is {}, expected a list")
+  return Object.entries(fields).some(([name, value]) => name === "messages" && JSON.stringify(value) === "{}")
     ? "A Set arrives as {}, since JSON has no sets. [...set] makes a list of it."
     : undefined
 }

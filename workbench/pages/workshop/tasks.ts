@@ -1,7 +1,7 @@
 /** The fourteen tasks of the workshop. `workbench/test/pages/workshop` runs every program here. */
 import type { ServiceName } from "../../../src/protocol/Services.ts"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { hintsFor } from "../report/hints.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 
 export interface Task {
   readonly title: string
@@ -128,7 +128,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
 
 /** What the author of a program should think about: the problem, or else the limit that was missed. */
 export const questionOn = (id: string, problem: Evidence | undefined): string =>
-  (problem === undefined ? tasks[id]!.question : hintsFor(problem)[0]) ??
+  (problem === undefined ? tasks[id]!.question : Finding.questions(problem)[0]) ??
   "Which is the first step that differs from what you expected?"
 
 /** In order: an object has its whole numbers first. */

@@ -7,8 +7,8 @@
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import type { ClientOperation } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
-import { kind, untyped } from "../../json/JsonValue.ts"
-import { type AnomalyCase, keyPhrase, processPhrase, valuePhrase, valuesPhrase } from "./AnomalyCase.ts"
+import { untyped } from "../../json/JsonValue.ts"
+import { type AnomalyCase, clientOf, valuesOf } from "./AnomalyCase.ts"
 import type { Completion, Log, Message, Observations } from "./Observations.ts"
 
 /** `inconsistent-offsets`: several messages at one offset. */
@@ -16,15 +16,15 @@ export const inconsistentOffsets = ({ logs }: Observations): ReadonlyArray<Anoma
   [...logs.values()].flatMap((log) =>
     [...log.placements.entries()]
       .filter(([, placements]) => placements.length > 1)
-      .map(([index, placements]) => {
+      .map(([index, placements]): AnomalyCase => {
         const about = placements.map(({ message }) => message)
         const offset = log.offsets[index]!
         return {
           type: "inconsistent-offsets",
-          details: { key: log.key, offset: Integer.toJson(offset), index, values: about.map(({ value }) => value) },
+          details: { key: log.key, offset: Integer.toJson(offset), index, values: valuesOf(about) },
           about,
           operations: placements.slice(0, 2).map(({ witness }) => witness),
-          describe: () => `Offset ${offset} of ${keyPhrase(log)} holds ${valuesPhrase(about)}`
+          describe: () => ({ kind: "inconsistent-offsets", key: log.key, offset: `${offset}`, values: valuesOf(about) })
         }
       })
   )
@@ -35,22 +35,20 @@ export const duplicates = ({ logs }: Observations): ReadonlyArray<AnomalyCase> =
     const several = log.seen.filter(({ message }) => message.placements.length > 1)
     return [...Map.groupBy(several, ({ message }) => message)]
       .filter(([, placements]) => placements.length > 1)
-      .map(([message, placements]) => {
+      .map(([message, placements]): AnomalyCase => {
         const offsets = placements.map(({ offset }) => offset!).toSorted(Integer.order)
         const sent = placements.find(({ witness }) => witness.f === "send")
         return {
           type: "duplicate",
-          details: {
-            key: log.key,
-            value: message.value,
-            count: offsets.length,
-            offsets: offsets.map(Integer.toJson)
-          },
+          details: { ...recordOf(message), count: offsets.length, offsets: offsets.map(Integer.toJson) },
           about: [message],
           operations: placements.slice(0, 2).map(({ witness }) => witness),
-          describe: () =>
-            `Message ${valuePhrase(message)} of ${keyPhrase(log)} has the offsets ${offsets.join(", ")}` +
-            (sent === undefined ? "" : `: its send returned ${sent.offset}`)
+          describe: () => ({
+            kind: "duplicate",
+            ...recordOf(message),
+            offsets: offsets.map(String),
+            sent: sent && `${sent.offset}`
+          })
         }
       })
   })
@@ -93,30 +91,24 @@ const step = (
   [from, to]: readonly [from: number, to: number]
 ): AnomalyCase => {
   const [{ log }] = about
-  const [first, second] = about.map(valuePhrase)
-  const details = { key: log.key, values: about.map(({ value }) => value), delta: to - from }
-  const subject = `One ${f} by ${processPhrase(operation)}`
+  const details = { key: log.key, values: valuesOf(about), delta: to - from }
+  const facts = { ...clientOf(log, operation), from: about[0].value, to: about[1].value }
   if (to <= from) {
     return {
       type: `int-nonmonotonic-${f}` as const,
       details: { ...details, op: operation.index },
       about,
       operations: [operation],
-      describe: () =>
-        to === from
-          ? `${subject} repeated ${first} of ${keyPhrase(log)}`
-          : `${subject} went back from ${first} to ${second} of ${keyPhrase(log)}, which comes before it in the log`
+      describe: () => ({ kind: `int-nonmonotonic-${f}`, ...facts, isRepeated: to === from })
     }
   }
-  const { messages, witness } = skipped(log, from + 1, to)
+  const { messages, witness, ...skip } = skipped(log, from + 1, to)
   return {
     type: `int-${f}-skip` as const,
-    details: { ...details, skipped: messages.map(({ value }) => value), op: operation.index },
+    details: { ...details, skipped: skip.values, op: operation.index },
     about: messages,
     operations: [operation, witness],
-    describe: () =>
-      `${subject} went from ${first} straight to ${second} of ${keyPhrase(log)} and skipped ${valuesPhrase(messages)}` +
-      (messages.includes(about[1]) ? `, as ${second} has several offsets` : "")
+    describe: () => ({ kind: `int-${f}-skip`, ...facts, ...skip, hasSeveralOffsets: messages.includes(about[1]) })
   }
 }
 
@@ -146,12 +138,7 @@ export const sendOrder = ({
       const [from, to] = [previous?.message, placements[0]!.message]
       if (previous !== undefined && from !== undefined && log.indexOf.get(to)! <= log.indexOf.get(from)!) {
         const cases = previous.unassigned ? across : within
-        cases.push(
-          stepBack("nonmonotonic-send", [previous.operation, operation], [from, to], (first, second) => {
-            const process = processPhrase(operation)
-            return `To ${keyPhrase(log)}, ${process} sent ${first} and then ${second}, which comes before it in the log`
-          })
-        )
+        cases.push(stepBack("nonmonotonic-send", [previous.operation, operation], [from, to]))
       }
       last.set(log, { operation, message: placements.at(-1)!.message, unassigned: false })
     }
@@ -169,8 +156,7 @@ interface LastSend {
 export const stepBack = (
   type: "nonmonotonic-poll" | "nonmonotonic-send",
   operations: readonly [previous: ClientOperation, next: ClientOperation],
-  about: readonly [from: Message, to: Message],
-  describe: (from: string, to: string) => string
+  about: readonly [from: Message, to: Message]
 ): AnomalyCase => {
   const [{ log }] = about
   const [from, to] = about.map((message) => log.indexOf.get(message)!)
@@ -178,13 +164,13 @@ export const stepBack = (
     type,
     details: {
       key: log.key,
-      values: about.map(({ value }) => value),
+      values: valuesOf(about),
       delta: to! - from!,
       ops: operations.map(({ index }) => index)
     },
     about,
     operations,
-    describe: () => describe(valuePhrase(about[0]), valuePhrase(about[1]))
+    describe: () => ({ kind: type, ...clientOf(log, operations[1]), from: about[0].value, to: about[1].value })
   }
 }
 
@@ -192,22 +178,14 @@ export const stepBack = (
  * The messages from index `from` up to, but not including, index `to`. There must be at least one. `witness` sent or
  * polled the first of them, which proves that they exist.
  */
-export const skipped = (
-  { byIndex, placements }: Log,
-  from: number,
-  to: number
-): { readonly messages: ReadonlyArray<Message>; readonly witness: ClientOperation } => ({
+export const skipped = ({ byIndex, offsets, placements }: Log, from: number, to: number) => ({
   messages: byIndex.slice(from, to),
+  values: valuesOf(byIndex.slice(from, to)),
+  offsets: offsets.slice(from, to).map(String),
   witness: placements[from]![0]!.witness
 })
 
-/**
- * Messages that polls should not return:
- *
- * - `G1a` (aborted read): a successful poll returned a message whose send certainly failed.
- * - `garbage-read`: a poll returned a message that no client sent. Maelstrom's checker throws on it.
- * - `precommitted-read`: a transaction polled a message that it sent itself.
- */
+/** `G1a`, `garbage-read` and `precommitted-read`: messages that polls should not return. */
 export const wrongReads = ({ completions }: Observations): ReadonlyArray<AnomalyCase> => {
   const anomalies: Array<AnomalyCase> = []
   for (const { operation, polls, sends } of completions) {
@@ -220,10 +198,15 @@ export const wrongReads = ({ completions }: Observations): ReadonlyArray<Anomaly
             details: { key: log.key, value: message.value, reader: operation.index },
             about: [message],
             operations: [operation],
-            describe: () => `${readPhrase(operation, message)}, which no client sent${lookalike(message)}`
+            describe: () => ({
+              kind: "garbage-record",
+              ...clientOf(log, operation),
+              value: message.value,
+              alike: lookalike(message)
+            })
           })
         } else if (operation.type === "ok" && message.aborted !== undefined) {
-          anomalies.push(misread("G1a", operation, message, [message.aborted, operation], ", whose send failed"))
+          anomalies.push(misread("G1a", operation, message, [message.aborted, operation]))
         }
         if (own?.some((sent) => sent.message === message)) {
           anomalies.push({
@@ -231,9 +214,7 @@ export const wrongReads = ({ completions }: Observations): ReadonlyArray<Anomaly
             details: { key: log.key, value: message.value, op: operation.index },
             about: [message],
             operations: [operation],
-            describe: () =>
-              `A transaction by ${processPhrase(operation)} polled ${valuePhrase(message)} from ${keyPhrase(log)}, ` +
-              "which it sent itself"
+            describe: () => ({ kind: "precommitted-read", ...clientOf(log, operation), value: message.value })
           })
         }
       }
@@ -242,13 +223,12 @@ export const wrongReads = ({ completions }: Observations): ReadonlyArray<Anomaly
   return anomalies
 }
 
-/** Names the message that a client did send and that only differs in its JSON type, as `"5"` for `5`. */
-const lookalike = ({ log, value }: Message): string => {
-  const sent = [...log.messages.values()].find(
-    (other) => other.attempt !== undefined && untyped(other.value) === untyped(value)
-  )
-  return sent === undefined ? "" : `; ${valuePhrase(sent)} was sent: ${kind(value)} for ${kind(sent.value)}`
-}
+/** The value that a client did send and that only differs in its JSON type, as `5` for `"5"`. */
+const lookalike = ({ log, value }: Message): unknown =>
+  [...log.messages.values()].find((other) => other.attempt !== undefined && untyped(other.value) === untyped(value))
+    ?.value
+
+const recordOf = ({ log, value }: Message) => ({ key: log.key, value })
 
 /**
  * `G1c-realtime`: a cycle of dependencies. Sends and polls are single micro-operations here, so such a cycle can only
@@ -264,7 +244,7 @@ export const futureReads = ({ completions }: Observations): ReadonlyArray<Anomal
         const { attempt } = message
         if (attempt !== undefined && attempt.index > operation.index) {
           if (operation.index >= end) {
-            anomalies.push(misread("G1c-realtime", operation, message, [operation, attempt], " before its send began"))
+            anomalies.push(misread("G1c-realtime", operation, message, [operation, attempt]))
           }
           end = Math.max(end, attempt.index)
         }
@@ -278,23 +258,18 @@ const misread = (
   type: "G1a" | "G1c-realtime",
   reader: ClientOperation,
   message: Message,
-  operations: ReadonlyArray<ClientOperation>,
-  problem: string
+  operations: ReadonlyArray<ClientOperation>
 ): AnomalyCase => ({
   type,
-  details: {
-    key: message.log.key,
-    value: message.value,
-    writer: message.writer?.index ?? null,
-    reader: reader.index
-  },
+  details: { ...recordOf(message), writer: message.writer?.index ?? null, reader: reader.index },
   about: [message],
   operations,
-  describe: () => readPhrase(reader, message) + problem
+  describe: () => ({
+    kind: type === "G1a" ? "aborted-record" : "future-record",
+    ...clientOf(message.log, reader),
+    value: message.value
+  })
 })
-
-const readPhrase = (reader: ClientOperation, message: Message): string =>
-  `A poll by ${processPhrase(reader)} returned ${valuePhrase(message)} from ${keyPhrase(message.log)}`
 
 /**
  * `lost-write`: an acknowledged message was never polled, though a later message of the log was.
@@ -323,8 +298,7 @@ export const lostWrites = ({ logs }: Observations): ReadonlyArray<AnomalyCase> =
         anomalies.push({
           type: "lost-write",
           details: {
-            key: log.key,
-            value: message.value,
+            ...recordOf(message),
             index: first.get(message)!,
             "max-read-index": bound,
             writer: writer.index,
@@ -332,9 +306,7 @@ export const lostWrites = ({ logs }: Observations): ReadonlyArray<AnomalyCase> =
           },
           about: [message],
           operations: [writer, furthest],
-          describe: () =>
-            `Message ${valuePhrase(message)} was sent to ${keyPhrase(log)} and never polled, ` +
-            "though later messages of that key were"
+          describe: () => ({ kind: "lost-record", ...recordOf(message), entry: furthest.index })
         })
       }
     }
@@ -366,7 +338,7 @@ export const unseen = ({ completions, logs }: Observations): ReadonlyArray<Anoma
       lastPolls.set(log, operation)
     }
   }
-  return missing.map((message) => {
+  return missing.map((message): AnomalyCase => {
     const { acknowledged, log, value } = message
     const poll = lastPolls.get(log)
     return {
@@ -374,7 +346,7 @@ export const unseen = ({ completions, logs }: Observations): ReadonlyArray<Anoma
       details: { key: log.key, value },
       about: [message],
       operations: [acknowledged!, ...(poll !== undefined && poll.index > acknowledged!.index ? [poll] : [])],
-      describe: () => `Message ${valuePhrase(message)} was sent to ${keyPhrase(log)}, but no poll returned it`
+      describe: () => ({ kind: "unseen", key: log.key, value })
     }
   })
 }

@@ -1,7 +1,8 @@
-/** One case of an anomaly: its fields in the results, its sentence, and its picture. */
+/** One case of an anomaly: its fields in the results, its finding, and its picture. */
 import { Schema } from "effect"
 import type { Anomaly, Picture } from "../../checkers/Verdict.ts"
 import { getOrInsert } from "../../collections/MultiMap.ts"
+import { type Finding, found } from "../../findings/Finding.ts"
 import type { ClientOperation, Operation } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
 import { JepsenOperation } from "../../json/JepsenKeys.ts"
@@ -57,13 +58,13 @@ type Reported = typeof reportedCases
  * - `type`: its name in results, such as `poll-skip`.
  * - `about`: the records concerned, all of one log.
  * - `operations`: the fewest entries that prove it, in any order.
- * - `describe`: one sentence without the full stop. Only the case that is shown needs it.
+ * - `describe`: its facts. Only the case that is shown needs them.
  */
 interface Case {
   readonly type: string
   readonly about?: ReadonlyArray<Message>
   readonly operations: ReadonlyArray<Operation>
-  readonly describe: () => string
+  readonly describe: () => Finding
 }
 
 /** A case whose fields results have under `details`. Operations are given by their index in the history. */
@@ -86,7 +87,6 @@ export const byType = (anomalies: ReadonlyArray<AnomalyCase>): ReadonlyMap<strin
  * picture.
  */
 export const smallest = (
-  name: string,
   anomalies: ReadonlyArray<AnomalyCase>,
   draw: (anomaly: AnomalyCase) => Anomaly["picture"]
 ): Anomaly => {
@@ -105,36 +105,20 @@ export const smallest = (
   }
   const example = best!.anomaly
   const picture = draw(example)
-  const cases = anomalies.length === 1 ? "" : ` (the shortest of ${anomalies.length} cases)`
-  return {
-    name,
-    message: `${example.describe()}${cases}.`,
-    operations: [...new Set(example.operations)].toSorted((a, b) => a.index - b.index),
-    ...(picture !== undefined && { picture })
-  }
+  return found(
+    { ...example.describe(), cases: anomalies.length },
+    [...new Set(example.operations)].toSorted((a, b) => a.index - b.index),
+    picture && { picture }
+  )
 }
 
 const sizeOf = (operation: Operation, sizes: Map<Operation, number>): number =>
   getOrInsert(sizes, operation, () => JSON.stringify(operation.value)?.length ?? 0)
 
-/** `key "8"` */
-export const keyPhrase = (log: Log): string => `key ${canonical(log.key)}`
+/** The facts of a client's wrong operation on a log. */
+export const clientOf = ({ key }: Log, { index, process }: ClientOperation) => ({ key, process, entry: index })
 
-/** The values of some messages, at most eight: `4, 5 and 6`. */
-export const valuesPhrase = (messages: ReadonlyArray<Message>): string => {
-  const shown = messages.slice(0, 8).map((message) => valuePhrase(message))
-  const rest = messages.length - shown.length
-  if (rest > 0) {
-    return `${shown.join(", ")} and ${rest} more`
-  }
-  const last = shown.pop()
-  return shown.length === 0 ? `${last}` : `${shown.join(", ")} and ${last}`
-}
-
-export const valuePhrase = (message: Message): string => canonical(message.value)
-
-/** `process 3` */
-export const processPhrase = (operation: ClientOperation): string => `process ${operation.process}`
+export const valuesOf = (messages: ReadonlyArray<Message>): ReadonlyArray<unknown> => messages.map(({ value }) => value)
 
 /** Records shown on either side of one that matters. */
 const around = 2
@@ -155,26 +139,26 @@ export const drawing =
   ({ about = [], operations }: AnomalyCase): Picture | undefined => {
     const log = about[0]?.log
     const concerned = new Set(about)
-    const found = log?.byIndex.flatMap((message, index) => (concerned.has(message) ? [index] : [])) ?? []
-    if (log === undefined || found.length === 0) {
+    const indexes = log?.byIndex.flatMap((message, index) => (concerned.has(message) ? [index] : [])) ?? []
+    if (log === undefined || indexes.length === 0) {
       return undefined
     }
-    const shown = window(found.slice(0, maxAbout), log.offsets.length)
-    const offsetsOf = (indexes: ReadonlyArray<number>) => indexes.map((index) => `${log.offsets[index]}`)
+    const shown = window(indexes.slice(0, maxAbout), log.offsets.length)
+    const offsetsOf = (some: ReadonlyArray<number>) => some.map((index) => `${log.offsets[index]}`)
     const polls = completions.flatMap(({ operation, polls }) => {
       const placements = operation.type === "ok" ? polls.get(log) : undefined
       const isOfProof = operations.includes(operation)
       const polled = new Set(placements?.map(({ offset }) => offset))
       const returned = shown.filter((index) => polled.has(log.offsets[index]))
       const furthest = log.offsets.findLastIndex((offset) => polled.has(offset))
-      const passed = found.filter(
+      const passed = indexes.filter(
         (index) =>
           shown.includes(index) &&
           index < furthest &&
           !returned.includes(index) &&
           (isOfProof || log.byIndex[index]!.reader === undefined)
       )
-      const isShown = isOfProof || passed.length > 0 || returned.some((index) => found.includes(index))
+      const isShown = isOfProof || passed.length > 0 || returned.some((index) => indexes.includes(index))
       const poll = { entry: operation.index, process: operation.process }
       return placements === undefined || !isShown
         ? []
@@ -183,7 +167,7 @@ export const drawing =
     return {
       kind: "log",
       key: log.key,
-      records: shown.map((index, place) => record(log, index, found.includes(index), shown[place - 1])),
+      records: shown.map((index, place) => record(log, index, indexes.includes(index), shown[place - 1])),
       polls: polls
         .toSorted((left, right) => Number(right.isOfProof) - Number(left.isOfProof))
         .slice(0, maxPolls)
@@ -202,7 +186,7 @@ const record = (log: Log, index: number, isAbout: boolean, before: number | unde
   const from = placements[0]!.message.writer?.index
   return {
     offset: `${log.offsets[index]}`,
-    value: placements.map(({ message }) => valuePhrase(message)).join(" or "),
+    value: placements.map(({ message }) => canonical(message.value)).join(" or "),
     ...(from !== undefined && { from }),
     isAbout,
     follows: before === undefined || before === index - 1

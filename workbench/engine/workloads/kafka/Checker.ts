@@ -14,7 +14,8 @@ import * as Verdict from "../../checkers/Verdict.ts"
 import { type Checker, Validity } from "../../checkers/Verdict.ts"
 import { append, getOrInsert } from "../../collections/MultiMap.ts"
 import { firstWhere } from "../../collections/Sorted.ts"
-import type { ClientOperation, Operation } from "../../history/History.ts"
+import { found } from "../../findings/Finding.ts"
+import type { Operation } from "../../history/History.ts"
 import type { Integer } from "../../json/Integer.ts"
 import * as JepsenKeys from "../../json/JepsenKeys.ts"
 import { canonical, order } from "../../json/JsonValue.ts"
@@ -109,8 +110,7 @@ export const check: Checker<Results> = (history, options) => {
   const unrecorded = observations.completions.map(({ operation }) => operation).filter(isUnrecordedPoll)
   const undecided = errorTypes.filter((type) => unrecorded.length > 0 && needsAllPolls.has(type))
   const badErrorTypes = errorTypes.filter((type) => !allowed.has(type) && !undecided.includes(type))
-  const example = ([type, cases]: readonly [string, ReadonlyArray<AnomalyCase>]) =>
-    smallest(type, cases, drawing(observations))
+  const example = ([, cases]: readonly [string, ReadonlyArray<AnomalyCase>]) => smallest(cases, drawing(observations))
   return Verdict.make(
     {
       validity: badErrorTypes.length > 0 ? false : undecided.length > 0 ? "unknown" : true,
@@ -128,7 +128,7 @@ export const check: Checker<Results> = (history, options) => {
     {
       anomalies: [
         ...[...errors].filter(([type]) => badErrorTypes.includes(type)).map(example),
-        ...(undecided.length > 0 ? [missingPolls(unrecorded)] : [])
+        ...(undecided.length > 0 ? [found({ kind: "unrecorded-polls" }, unrecorded.slice(0, 1))] : [])
       ],
       warnings: [...warnings].map(example)
     }
@@ -139,7 +139,7 @@ const malformedValues = ({ malformed }: Observations): ReadonlyArray<AnomalyCase
   malformed.map(({ operation, reason }) => ({
     type: "malformed-value",
     operations: [operation],
-    describe: () => `In a ${operation.f} by process ${operation.process}, ${reason}`
+    describe: () => ({ kind: "malformed-value", f: operation.f, process: operation.process, problem: reason })
   }))
 
 /**
@@ -160,14 +160,6 @@ export const isUnrecordedPoll = ({ f, type, value }: Operation): boolean =>
   type === "ok" &&
   Array.isArray(value) &&
   value.some((micro: unknown) => Array.isArray(micro) && micro.length === 1)
-
-const missingPolls = (polls: ReadonlyArray<ClientOperation>): Verdict.Anomaly => ({
-  name: "unrecorded-polls",
-  message:
-    "The history lacks what successful polls returned, as those of older versions of Maelstrom do. So it does not tell " +
-    "whether all acknowledged messages were polled.",
-  operations: polls.slice(0, 1)
-})
 
 const summary = (type: string, cases: ReadonlyArray<AnomalyCase>) => ({
   count: cases.length,

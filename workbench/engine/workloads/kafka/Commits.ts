@@ -9,7 +9,7 @@ import { Predicate } from "effect"
 import { append } from "../../collections/MultiMap.ts"
 import { type ClientBinding, type ClientOperation, nodeIndex, nodeName } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
-import { type AnomalyCase, keyPhrase } from "./AnomalyCase.ts"
+import type { AnomalyCase } from "./AnomalyCase.ts"
 import { highestOffset, type Log, type Observations, type Placement } from "./Observations.ts"
 
 /** The highest offset that may have been committed, or -1 for none, and the poll that may have committed it. */
@@ -98,16 +98,20 @@ const committedBy = (placements: ReadonlyArray<Placement>): Integer.Integer =>
  * skip records.
  */
 export const phantomCommits = (observations: Observations, commits: Commits): ReadonlyArray<AnomalyCase> =>
-  committedLists(observations).flatMap(({ log, offset, operation }) => {
+  committedLists(observations).flatMap(({ log, offset, operation }): AnomalyCase | [] => {
     const highest = commits(log, operation.index)
     return offset <= Integer.plus(highest.offset, 1)
       ? []
       : {
           type: "phantom-commit",
           operations: highest.operation === undefined ? [operation] : [highest.operation, operation],
-          describe: () =>
-            `A node answered that offset ${offset} of ${keyPhrase(log)} is committed, though no client can have ` +
-            `committed ${highest.offset < 0 ? "anything" : `more than ${highest.offset}`}`
+          describe: () => ({
+            kind: "phantom-commit",
+            key: log.key,
+            entry: operation.index,
+            listed: `${offset}`,
+            highest: highest.offset < 0 ? undefined : `${highest.offset}`
+          })
         }
   })
 
@@ -127,12 +131,12 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
   }
   /** One log at one node. */
   const placeOf = (log: Log, operation: ClientOperation): string => `${nodeIndex(operation, binding)} ${log.key}`
-  const listed = new Map<string, Array<OffsetSince>>()
+  const shown = new Map<string, Array<OffsetSince>>()
   const acknowledged = new Map<string, Array<OffsetSince>>()
   const acknowledgedAnywhere = new Map<Log, Array<OffsetSince>>()
 
   for (const { log, offset, operation } of lists) {
-    append(listed, placeOf(log, operation), { offset, operation, begin: operation.index })
+    append(shown, placeOf(log, operation), { offset, operation, begin: operation.index })
   }
   for (const { operation, polls } of observations.completions) {
     for (const [log, placements] of operation.type === "ok" ? polls : []) {
@@ -145,14 +149,15 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
     }
   }
 
-  const highestListed = highestBefore(listed)
+  const highestListed = highestBefore(shown)
   const highestOwn = highestBefore(acknowledged)
   const highestAnywhere = highestBefore(acknowledgedAnywhere)
   const finalPhase = lists.find(({ operation }) => operation.final === true)?.invocation.index ?? 0
 
   return lists.flatMap(({ invocation, log, offset, operation }): ReadonlyArray<AnomalyCase> => {
-    const [place, node, key] = [placeOf(log, operation), nodeName(operation, binding), keyPhrase(log)]
-    const answer = offset === Number.NEGATIVE_INFINITY ? "none" : String(offset)
+    const place = placeOf(log, operation)
+    const listed = offset === Number.NEGATIVE_INFINITY ? undefined : `${offset}`
+    const facts = { key: log.key, node: nodeName(operation, binding), entry: operation.index, listed }
     const before = highestListed(place, invocation.index)
     if (before.operation !== undefined && offset < before.offset) {
       const { index } = before.operation
@@ -160,9 +165,7 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
         {
           type: "nonmonotonic-commit",
           operations: [before.operation, invocation, operation],
-          describe: () =>
-            `${node} listed offset ${before.offset} of ${key} as committed (${index}), and later ${answer} ` +
-            `(${operation.index})`
+          describe: () => ({ kind: "nonmonotonic-commit", ...facts, committed: `${before.offset}`, since: index })
         }
       ]
     }
@@ -178,9 +181,13 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
       {
         type: "lost-commit",
         operations: [commit, replacement?.operation ?? [], invocation, operation].flat(),
-        describe: () =>
-          `${nodeName(commit, binding)} acknowledged a commit of offset ${committed} of ${key} (${commit.index}), but ` +
-          `${node} lists ${answer} later (${operation.index})`
+        describe: () => ({
+          kind: "lost-commit",
+          ...facts,
+          committed: `${committed}`,
+          since: commit.index,
+          acknowledger: nodeName(commit, binding)
+        })
       }
     ]
   })
@@ -212,12 +219,12 @@ export const unansweredLists = ({ completions }: Observations, binding: ClientBi
   const lists = completions.map(({ operation }) => operation).filter(({ f, final }) => f === "assign" && final === true)
   return [...Map.groupBy(lists, (operation) => nodeIndex(operation, binding)).values()]
     .filter((ofNode) => ofNode.every((operation) => operation["committed"] === null))
-    .map((ofNode) => {
+    .map((ofNode): AnomalyCase => {
       const operation = ofNode.at(-1)!
       return {
         type: "unanswered-final-list",
         operations: [operation],
-        describe: () => `In the final phase ${nodeName(operation, binding)} sent no list of committed offsets`
+        describe: () => ({ kind: "unanswered-final-list", node: nodeName(operation, binding) })
       }
     })
 }

@@ -7,7 +7,7 @@
  */
 import { type ClientBinding, type ClientOperation, nodeName } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
-import { type AnomalyCase, keyPhrase, valuesPhrase } from "./AnomalyCase.ts"
+import { type AnomalyCase, clientOf, valuesOf } from "./AnomalyCase.ts"
 import { type Completion, highestOffset, indexFrom, type Log, type Message, type Observations } from "./Observations.ts"
 
 /**
@@ -52,9 +52,12 @@ const hidden = (
           type: "hidden-records",
           about: missing,
           operations: [first.acknowledged!, poll],
-          describe: () =>
-            `In the end ${nodeName(poll, binding)} did not show ${valuesPhrase(missing)} of ${keyPhrase(log)}: process ` +
-            `${poll.process} polled from the beginning until it got nothing (${poll.index})`
+          describe: () => ({
+            kind: "hidden-records",
+            ...clientOf(log, poll),
+            node: nodeName(poll, binding),
+            values: valuesOf(missing)
+          })
         }
       ]
 }

@@ -2,7 +2,7 @@
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import type { ClientOperation } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
-import { type AnomalyCase, keyPhrase, processPhrase, valuePhrase, valuesPhrase } from "./AnomalyCase.ts"
+import { type AnomalyCase, clientOf } from "./AnomalyCase.ts"
 import { skipped, stepBack } from "./Anomalies.ts"
 import type { Commits } from "./Commits.ts"
 import {
@@ -85,23 +85,15 @@ const comparePolls = (previous: Completion, next: Completion, log: Log): Anomaly
   }
   const [before, after] = [previous.operation, next.operation]
   if (begin <= end) {
-    return stepBack("nonmonotonic-poll", [before, after], [last!.message, first!.message], (from, to) => {
-      return `After a poll of ${keyPhrase(log)} up to ${from} the next by ${processPhrase(after)} began with ${to}`
-    })
+    return stepBack("nonmonotonic-poll", [before, after], [last!.message, first!.message])
   }
-  const { messages, witness } = skipped(log, end + 1, begin)
+  const { messages, witness, ...skip } = skipped(log, end + 1, begin)
   return {
     type: "poll-skip",
-    details: {
-      key: log.key,
-      delta: begin - end,
-      skipped: messages.map(({ value }) => value),
-      ops: [before.index, after.index]
-    },
+    details: { key: log.key, delta: begin - end, skipped: skip.values, ops: [before.index, after.index] },
     about: messages,
     operations: [before, witness, after],
-    describe: () =>
-      `After one poll of ${keyPhrase(log)} the next by ${processPhrase(after)} skipped ${valuesPhrase(messages)}`
+    describe: () => ({ kind: "poll-skip", ...clientOf(log, after), ...skip, after: "neighbour" })
   }
 }
 
@@ -152,27 +144,27 @@ const advance = (
     return undefined
   }
   const position = positions.get(log)
+  const client = clientOf(log, poll)
   const after = Integer.plus(highestOffset(placements, first.offset!), 1)
   const next = position?.since === "poll" ? Integer.max(position.next, after) : after
   positions.set(log, { next, since: "poll", origin: poll })
   if (position === undefined) {
-    return {
-      type: "unassigned-poll",
-      operations: [poll],
-      describe: () =>
-        `A poll by ${processPhrase(poll)} returned records of ${keyPhrase(log)}, which it was not assigned`
-    }
+    return { type: "unassigned-poll", operations: [poll], describe: () => ({ kind: "unassigned-poll", ...client }) }
   }
   const { commit, origin, since } = position
+  const reached = `${Integer.plus(position.next, -1)}`
   const from = indexFrom(log, position.next)
   const to = indexFrom(log, first.offset!)
   if (from < to) {
-    const { messages, witness } = skipped(log, from, to)
+    const { messages, witness, ...skip } = skipped(log, from, to)
     return {
       type: since === "commit" ? "commit-skip" : "poll-skip",
       about: messages,
       operations: [origin, ...(commit === undefined ? [] : [commit]), witness, poll],
-      describe: () => skipPhrase(position, processPhrase(poll), keyPhrase(log), valuesPhrase(messages))
+      describe: () =>
+        since === "commit"
+          ? { kind: "commit-skip", ...client, ...skip, committed: position.next === 0 ? undefined : reached }
+          : { kind: "poll-skip", ...client, ...skip, after: since === "beginning" ? since : "poll" }
     }
   }
   return since !== "poll" || first.offset! >= position.next
@@ -180,22 +172,12 @@ const advance = (
     : {
         type: "nonmonotonic-poll",
         operations: [origin, poll],
-        describe: () =>
-          `A poll of ${keyPhrase(log)} by ${processPhrase(poll)} went back to ${valuePhrase(first.message)} at offset ` +
-          `${first.offset}, though the client had read up to offset ${Integer.plus(position.next, -1)}`
+        describe: () => ({
+          kind: "rewound-poll",
+          ...client,
+          value: first.message.value,
+          offset: `${first.offset}`,
+          reached
+        })
       }
-}
-
-const skipPhrase = ({ next, since }: Position, process: string, key: string, values: string): string => {
-  switch (since) {
-    case "commit":
-      return (
-        `After an assign, ${process} began to read ${key} beyond ${values}, though no client had committed ` +
-        (next === 0 ? "anything" : `more than offset ${Integer.plus(next, -1)}`)
-      )
-    case "beginning":
-      return `After a seek to the beginning, ${process} began to read ${key} beyond ${values}`
-    default:
-      return `Between two polls that returned records of ${key}, ${process} skipped ${values}`
-  }
 }

@@ -38,7 +38,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       const { messages, summary } = readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString())
       assert.include(messages.body.join(), '"values":[7]')
       assert.strictEqual(summary.title, "challenge 3d, tree")
-      assert.deepInclude(summary.figures, { name: "msgs/op", text: "3.7603" })
+      assert.include(summary.figures[0], { name: "msgs/op", text: "3.7603", unit: "messages" })
     })
   )
 

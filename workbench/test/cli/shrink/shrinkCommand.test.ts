@@ -22,7 +22,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const { stdout } = yield* invoke(["test", "2", "--bin", bin, "--time-limit", "1", "--rate", "20", "--out", out])
-      assert.match(stdout, / {2}To find the smallest run that fails so: .* shrink (\S+)\n {2}All of it: \1\n/)
+      assert.match(stdout, / {2}To find the smallest run that fails so: .* shrink (\S+)\n {2}Files of this run: \1\n/)
     })
   )
 

@@ -118,7 +118,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says of a run that its faults touched nothing, in each of its forms", () =>
+    it.effect("says of a run that its faults had no effect, in each of its forms", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -129,8 +129,8 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           run([...idle, "--seeds", "1..1"])
         ])
         assert.deepStrictEqual([text.code, json.code, seeds.code], [0, 0, 0])
-        assert.match(text.stdout, /^ {2}faults: partition touched nothing/m)
-        assert.match(seeds.stdout, /^challenge 6b, .*, partition touched nothing$/m)
+        assert.match(text.stdout, /^ {2}faults: partition had no effect/m)
+        assert.match(seeds.stdout, /^challenge 6b, .*, partition had no effect$/m)
         const [{ idleFaults, stored }] = parsed(json.stdout)
         assert.deepStrictEqual(idleFaults, ["partition"])
         assert.deepStrictEqual(JSON.parse(yield* fs.readFileString(`${stored}/results.json`)).idleFaults, ["partition"])
@@ -139,14 +139,14 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says once of several valid runs that their faults touched nothing, and how to look at the last", () =>
+    it.effect("says once of several valid runs that their faults had no effect, and how to look at the last", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const idle = ["test", "6b", "--time-limit", "1", "--nemesis-targets", "minority-third", "--out", out]
         const { stdout } = yield* invoke([...idle, "--test-count", "2"])
         const [table, note, place] = stdout.trim().split("\n\n")
         assert.match(table!, /^challenge  strategy .*\n.*\n6b .* 0 *\n6b .* 1 *$/)
-        assert.match(note!, /^In 6b partition touched nothing \(--strict .*\)\.$/)
+        assert.match(note!, /^In 6b partition had no effect \(--strict .*\)\.$/)
         assert.match(place!, new RegExp(`^The results are in ${out}\\.\nTo look .*: .* open ${out}/.*-seed-1$`))
       })
     )

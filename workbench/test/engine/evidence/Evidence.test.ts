@@ -233,7 +233,7 @@ describe("anomalies", () => {
     assert.strictEqual(lastWords(...early, ...forward(16, 0, true)), "n1 had 0 only before a crash.")
     assert.strictEqual(
       lastWords(...early, ...message("n0", "n1", "gossip", 30, false, { value: 0 })),
-      "It was not sent again often enough: n2 never had 0, and n1 had it only before a crash."
+      "Lost messages were not resent often enough: n2 never had 0, and n1 had it only before a crash."
     )
   })
 
@@ -295,7 +295,8 @@ describe("anomalies", () => {
     assert.include(EvidenceText.lines(evidence!).join("\n"), "    0.000 s to   0.000 s  n1 had crashed")
     assert.strictEqual(
       EvidenceText.background({ ...evidence!, faults: evidence!.faults!.slice(-1) }),
-      " n0 and n1 alone had 0, and crashed. Meanwhile n1 had crashed (0.000 s to 0.000 s), and 1 more fault."
+      // n0 crashed only after the read.
+      " Lost messages were not resent often enough: n2 never had 0, and n1 had it only before a crash. Meanwhile n1 had crashed (0.000 s to 0.000 s), and 1 more fault."
     )
     const [undisturbed] = Evidence.select([lost], setting)
     assert.notProperty(undisturbed, "faults")
@@ -310,7 +311,7 @@ describe("anomalies", () => {
       return EvidenceText.background(evidence!)
     })
     assert.deepStrictEqual(backgrounds, [
-      " What was lost was never sent again: n1 and n2 never had 0. Meanwhile n0 was cut off from n1 (0.000 s to 0.000 s).",
+      " Lost messages were never resent: n1 and n2 never had 0. Meanwhile n0 was cut off from n1 (0.000 s to 0.000 s).",
       " n0 never sent 0 to another node."
     ])
   })

@@ -111,7 +111,7 @@ describe("the reason for an anomaly", () => {
       )
       const { message = "", messages = [] } = anomalies.find(({ name }) => name === "final-read-unacceptable") ?? {}
       const told =
-        /is (\d+), where (\d+) is right\. .*: n1 wrote "n1" = (\d+) at .* only at .*, after "n1" = (\d+), which n1 wrote/
+        /returned (\d+), expected (\d+)\. .*: n1 wrote "n1" = (\d+) at .* only at .*, after "n1" = (\d+), which n1 wrote/
       const [read, right, older, newer] = told.exec(message)!.slice(1).map(Number)
       assert.strictEqual(newer! - older!, right! - read!)
       const writes = messages.filter(({ message: { body } }) => body.type === "write")

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
 import * as Evidence from "../../../engine/evidence/Evidence.ts"
-import { lastWord } from "../../../engine/evidence/EvidenceText.ts"
+import { fate } from "../../../engine/findings/fates.ts"
 import * as InProcessTest from "../../../engine/run/InProcessTest.ts"
 import * as TestOptions from "../../../engine/run/TestOptions.ts"
 import { judge } from "../../../engine/run/TestResult.ts"
@@ -49,7 +49,7 @@ const linesOf = ({ life, messages }: Evidence.Evidence) => [
     const fate = received === undefined ? ` lost: ${lostTo}` : ""
     return `${src} → ${dest} ${type} ${JSON.stringify(rest).slice(0, 60)}${fate}`
   }),
-  ...(life === undefined ? [] : [lastWord(life, messages)])
+  ...(life === undefined ? [] : [fate(life, messages)])
 ]
 
 describe("the messages that explain an anomaly", () => {
@@ -63,7 +63,7 @@ describe("the messages that explain an anomaly", () => {
         "n0 → c6 broadcast_ok {}",
         "c11 → n2 read {}",
         'n2 → c11 read_ok {"messages":[1,2,4,6,7,8,10,11,12,16,17,19,22,24,25,26,28,31',
-        "What was lost was never sent again: n2 never had 0."
+        "Lost messages were never resent: n2 never had 0."
       ])
     })
   )

@@ -115,7 +115,7 @@ describe("Counter", () => {
     ])
     assert.deepStrictEqual(
       verdict.anomalies.map(({ message, operations }) => [message, operations.map(({ index }) => index)]),
-      [["The final read of n2 is 3, where 1 or 5 is right.", [5]]]
+      [["The final read of n2 returned 3, expected 1 or 5.", [5]]]
     )
     assert.deepStrictEqual(verdict.warnings, [])
   })

@@ -61,17 +61,17 @@ describe("Broadcast", () => {
     assert.deepStrictEqual(verdict.warnings, [])
     assert.deepStrictEqual(
       verdict.anomalies.map(({ name, message, operations }) => [name, message, operations.map(({ index }) => index)]),
-      [["lost", "The value 7 was acknowledged (1), but the read invoked last (6) lacks it.", [1, 6, 7]]]
+      [["lost", "The value 7 was acknowledged (1), but the last read (6) does not contain it.", [1, 6, 7]]]
     )
   })
 
   it("says of a lost value that came in another kind that it did", () => {
     assert.deepStrictEqual(messagesOf("0"), [
-      'The value 0 was acknowledged (1), but the read invoked last (6) has "0" for it: a string for an integer.',
+      'The value 0 was acknowledged (1), but the last read (6) has "0" for it: a string for an integer.',
       'A read of n1 holds "0", which was sent as 0: a string for an integer.'
     ])
     assert.deepStrictEqual(messagesOf(JSON.rawJSON("0.0")), [
-      "The value 0 was acknowledged (1), but the read invoked last (6) has 0.0 for it: a float for an integer.",
+      "The value 0 was acknowledged (1), but the last read (6) has 0.0 for it: a float for an integer.",
       "A read of n1 holds 0.0, which was sent as 0: a float for an integer."
     ])
   })

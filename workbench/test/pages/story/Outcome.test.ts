@@ -221,7 +221,7 @@ node.run()`
       Effect.gen(function* () {
         const handler = `node.on("${test.type}", () => (${answer}))\n\nnode.run()`
         const { headline, lead, steps } = yield* tell(test.challenge, 0.5, nodeOf("log").replace("node.run()", handler))
-        assert.strictEqual(headline[0]!.text, "Nobody understands that answer.")
+        assert.strictEqual(headline[0]!.text, "The client cannot read the answer.")
         assert.match(lead, missing)
         assert.match(steps.at(-1)!.text, /^n0 answers /)
       })
@@ -231,7 +231,7 @@ node.run()`
     Effect.gen(function* () {
       const echo = yield* tell("1", 0.5, nodeOf("echo").replace("return { echo }", "return { text: echo }"))
       assert.match(echo.steps.at(-1)!.text, /^n0 answers {"text":"Please echo \d+"}\.$/)
-      assert.match(echo.lead, /^A reply of n0 to echo is malformed: echo is missing/)
+      assert.match(echo.lead, /^A reply of n0 to echo is malformed: echo_ok of n0: echo is missing/)
 
       const read = yield* tell("3a", 0.5, nodeOf("remember").replace("messages:", "numbers:"))
       assert.deepStrictEqual(

@@ -22,8 +22,8 @@ const findings: { readonly [challenge: string]: string } = {
   "5a": "One message, several offsets.",
   "5b": "One offset, several messages.",
   "5c": "Too many messages.",
-  "6a": "It forgot its own write.",
-  "6b": "One never hears the other.",
+  "6a": "A transaction contradicts itself.",
+  "6b": "A node never shows the writes of others.",
   "6c": "Read before it was done."
 }
 

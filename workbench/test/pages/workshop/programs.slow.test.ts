@@ -41,8 +41,8 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "6a-switch": "valid",
   "6b-1": /^The network may lose any message\./,
   "6b-2": /^The network may lose any message\./,
-  "6b-3": /^The updates arrived, and still the nodes keep different values\./,
-  "6b-4": /^The updates arrived, and still the nodes keep different values\./,
+  "6b-3": /^The updates arrived, and still the nodes return different values\./,
+  "6b-4": /^The updates arrived, and still the nodes return different values\./,
   "6b-clock": /^The network may lose any message\./,
   "6c-5": /^A transaction wrote a key twice, and a client read the first value\./,
   "6c-everything": "valid"

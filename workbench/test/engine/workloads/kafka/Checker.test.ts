@@ -580,6 +580,16 @@ describe("Kafka", () => {
         const verdict = judgeTwo(commitOf1, list(2, {}))
         assertWarnings(verdict, ["lost-commit"])
         assert.deepStrictEqual(verdict.warnings[0], {
+          finding: {
+            kind: "lost-commit",
+            key: "k",
+            acknowledger: "n0",
+            committed: "1",
+            since: 7,
+            node: "n0",
+            entry: 9,
+            cases: 1
+          },
           name: "lost-commit",
           message: 'n0 acknowledged a commit of offset 1 of key "k" (7), but n0 lists none later (9).',
           operations: verdict.warnings[0]!.operations

@@ -1,0 +1,66 @@
+/** The description of a kind of anomaly, and the phrases that descriptions share. */
+
+/**
+ * Everything that is said about one kind of anomaly. The parameter of `sentence` declares the facts of the kind.
+ *
+ * - `name`: its name in results, if that is not its key. Kinds of different workloads can have the same name.
+ * - `meaning`: its definition, for `glomers doc`.
+ * - `sentence`: one case in words, without the full stop.
+ * - `remark`: a caption for the wrong reply.
+ * - `questions`: hints for the author of the node, from a question to the usual solution.
+ * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
+ * - `blames`: the replies that are wrong, if not the one at `entry` or the last one.
+ * - `calls`: the requests that show the anomaly, if not those that the operations are named after.
+ */
+export interface Description<Facts = never> {
+  readonly name?: string
+  readonly headline: string | ((facts: Facts) => string)
+  readonly meaning: string
+  readonly sentence: (facts: Facts, cite: Citations) => string
+  readonly remark?: (facts: Facts) => string
+  readonly questions?: ReadonlyArray<string>
+  readonly isRoot?: true
+  readonly blames?: "all" | "none"
+  readonly calls?: ReadonlyArray<string>
+}
+
+export type Descriptions = { readonly [kind: string]: Description }
+
+/**
+ * Facts that any kind may have.
+ *
+ * - `name`: the name of this case, if the kind has several.
+ * - `node`, `entry`: the node that answered wrongly, and the index of its answer in the history.
+ * - `key`, `value`: the log or register, and the value in question.
+ * - `transactions`: the last history entries of T1, T2, …
+ * - `cases`: the number of cases of which this is the shortest.
+ * - `log`: lines that the node logged.
+ */
+export interface Common {
+  readonly name?: string
+  readonly node?: string
+  readonly entry?: number
+  readonly key?: unknown
+  readonly value?: unknown
+  readonly transactions?: ReadonlyArray<number>
+  readonly cases?: number
+  readonly log?: ReadonlyArray<string>
+}
+
+/** References to the history. Pages that do not show the history leave out its indexes and processes. */
+export interface Citations {
+  /** ` (12)` */
+  readonly at: (entry: number) => string
+  /** ` by process 3` */
+  readonly by: (process: number) => string
+  /** `T1 (entry 7)` */
+  readonly T: (number: number) => string
+  /** `T1 (entry 7), T2 (entry 9): ` */
+  readonly cast: string
+}
+
+/** Joins words: `a`, `a and b`, `a, b and c`. */
+export const list = (words: ReadonlyArray<string>, conjunction = "and"): string =>
+  words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} ${conjunction} ${words.at(-1)}`
+
+export const seconds = (nanos: number): string => `${(nanos / 1e9).toFixed(3)} s`
