@@ -10,7 +10,10 @@ describe("findStrategy", () => {
     )
   })
 
-  it.each(["hub", "hub-", "hub-0", "hub-1.5", "hub--1", "hub-300x", "queues-7", "toString"])("knows no %s", (name) => {
-    assert.isUndefined(findStrategy(challenge3e, name))
-  })
+  it.each(["hub", "hub-", "hub-0", "hub-1.5", "hub--1", "hub-300x", "queues-7", "toString"])(
+    "does not find %s",
+    (name) => {
+      assert.isUndefined(findStrategy(challenge3e, name))
+    }
+  )
 })

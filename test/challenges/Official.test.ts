@@ -46,7 +46,7 @@ describe("official", () => {
     })
   }
 
-  it("limits messages and latency of 3d and 3e, and of no other", () => {
+  it("limits messages and latency for 3d and 3e only", () => {
     assert.deepStrictEqual(
       Object.entries(official).flatMap(([id, challenge]) => ("limits" in challenge ? [[id, challenge.limits]] : [])),
       [

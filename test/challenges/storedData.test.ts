@@ -29,33 +29,33 @@ const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {
 layer(NodeFileSystem.layer, { excludeTestServices: true })(
   "a node that starts with the files of the first release",
   (it) => {
-    it.effect("has all values of a broadcast", () =>
+    it.effect("recovers all broadcast values", () =>
       Effect.gen(function* () {
         assert.deepInclude(yield* askWith("3b", { type: "read" }), { messages: [1, 2, 3, 4, 5] })
       })
     )
 
-    it.effect("has the state of a checkpoint, and the values that followed it", () =>
+    it.effect("recovers a checkpoint and the values after it", () =>
       Effect.gen(function* () {
         const { messages } = yield* askWith("3b-restarted", { type: "read" })
         assert.sameMembers(messages as Array<number>, [11, 12, 13, 21, 22, 23, 31, 32, 33])
       })
     )
 
-    it.effect("has all records of a log at their offsets", () =>
+    it.effect("recovers all records of a log at their offsets", () =>
       Effect.gen(function* () {
         const records = [1, 2, 3, 4, 5].map((record, offset) => [offset, record])
         assert.deepInclude(yield* askWith("5c", { type: "poll", offsets: { k: 0 } }), { msgs: { k: records } })
       })
     )
 
-    it.effect("has the value of a key, by Raft", () =>
+    it.effect("recovers the value of a key from Raft's log", () =>
       Effect.gen(function* () {
         assert.deepInclude(yield* askWith("lin-kv", { type: "read", key: "k" }), { value: 5 })
       })
     )
 
-    it.effect("has all registers that transactions wrote", () =>
+    it.effect("recovers all registers that transactions wrote", () =>
       Effect.gen(function* () {
         const keys = [1, 2, 3, 4, 5]
         const txn = keys.map((key) => ["r", key, null])

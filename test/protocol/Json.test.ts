@@ -15,7 +15,7 @@ describe("parseJson", () => {
     })
   )
 
-  it("tells integers apart that one double stands for, and knows them again", () => {
+  it("distinguishes integers that round to the same double, and recognises equal ones", () => {
     const known = makeKnown()
     const add = (text: string) => known.add(parseJson(text) as Schema.Json)
     assert.deepStrictEqual(
@@ -24,14 +24,14 @@ describe("parseJson", () => {
     )
   })
 
-  it("leaves all else as JSON.parse has it", () => {
+  it("parses everything else as JSON.parse does", () => {
     const text = `{"a":[1,0.1234567890123456789,1e300,"12345678901234567890",null],"b":-1234567890123456}`
     assert.deepStrictEqual(parseJson(text), JSON.parse(text))
   })
 })
 
 describe("Json", () => {
-  it("is what JSON can hold", () => {
+  it("accepts only values that JSON can represent", () => {
     for (const value of [null, true, "", 0, -1.5, [], {}, [[1, { a: null }]], parseJson("9007199254740993")]) {
       assert.isTrue(isValue(value), JSON.stringify(value))
     }
@@ -49,14 +49,14 @@ describe("Json", () => {
     }
   })
 
-  it("holds values of a thousand levels, and what nodes put them into", () => {
+  it("accepts values of up to a thousand levels, even inside a message", () => {
     assert.deepStrictEqual([1_000, 1_001, 100_000].map(nested).map(isValue), [true, false, false])
     assert.isTrue(Schema.is(Json)({ items: [nested(1_000)] }))
     const refused = Schema.decodeUnknownResult(Value)(nested(1_001))
     assert.include(String(Result.isFailure(refused) && refused.failure), "at most 1000 levels")
   })
 
-  it("are refused with the cause if a number is too large", () => {
+  it("explains why it refuses a number that is too large", () => {
     const refused = Schema.decodeUnknownResult(Value)([{ a: parseJson("1e400") }])
     assert.include(String(Result.isFailure(refused) && refused.failure), "numbers within the range of a double")
   })
@@ -65,7 +65,7 @@ describe("Json", () => {
 const isList = Schema.is(LongList)
 
 describe("a long list", () => {
-  it("takes what an array of JSON values does", () => {
+  it("accepts the same values as an array of JSON values", () => {
     const isArray = Schema.is(Schema.Array(Json))
     const values = [
       [],
@@ -84,7 +84,7 @@ describe("a long list", () => {
     )
   })
 
-  it("is the same list when it is encoded", () => {
+  it("is encoded without being copied", () => {
     const list = [1, 2, 3]
     assert.strictEqual(Schema.encodeSync(LongList)(list), list)
   })

@@ -15,14 +15,14 @@ describe("Message", () => {
     })
   )
 
-  it.effect.prop("keeps the keys of a body that it does not know", [Schema.Json], ([value]) =>
+  it.effect.prop("keeps unknown keys of a body", [Schema.Json], ([value]) =>
     Effect.sync(() => {
       const message = { id: 7, src: "c1", dest: "n1", body: { type: "t", msg_id: 1, in_reply_to: 2, x: value } }
       assert.deepStrictEqual<unknown>(decode(message), message)
     })
   )
 
-  it.effect.prop("tolerates keys of the envelope that it does not know", [Schema.Json], ([value]) =>
+  it.effect.prop("tolerates unknown keys in the envelope", [Schema.Json], ([value]) =>
     Effect.sync(() => {
       const { src, dest, body } = decode({ src: "c1", dest: "n1", body: { type: "t" }, x: value })
       assert.deepStrictEqual<unknown>([src, dest, body], ["c1", "n1", { type: "t" }])
@@ -34,7 +34,7 @@ describe("Message", () => {
     assert.strictEqual(JSON.stringify(message.body), `{"type":"t","__proto__":{"a":1}}`)
   })
 
-  it("asks for src, dest and body", () => {
+  it("requires src, dest and body", () => {
     const whole = { src: "c1", dest: "n1", body: { type: "t" } }
     decode(whole)
     for (const key of ["src", "dest", "body"] as const) {
@@ -51,7 +51,7 @@ describe("Message", () => {
     refuses(null)
   })
 
-  it("takes nothing but integers for ids", () => {
+  it("accepts only integers as ids", () => {
     const decodeBody = Schema.decodeUnknownSync(Body)
     decodeBody({ type: "t", msg_id: 0, in_reply_to: -1 })
     for (const id of [1.5, "1", null, true, Number.MAX_SAFE_INTEGER + 1]) {

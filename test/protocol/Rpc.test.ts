@@ -39,7 +39,7 @@ describe("Rpc", () => {
       )
 
       it.effect.prop(
-        `${name}: a ${part} is found in a body among the protocol's own keys and unknown ones`,
+        `${name}: a ${part} is decoded from a body that also has reserved and unknown keys`,
         [arbitraryOf(schema), Schema.Json],
         ([value, extra]) =>
           Effect.gen(function* () {
@@ -74,7 +74,7 @@ describe("Rpc", () => {
     )
   })
 
-  it("makes a call without payload of a name alone", () => {
+  it("defines a call without a payload from its name alone", () => {
     const ping = Rpc.make("ping")
     assert.strictEqual(ping.replyType, "ping_ok")
     assert.deepStrictEqual(Schema.encodeSync(ping.request)({}), {})

@@ -46,7 +46,7 @@ describe("RpcError", () => {
     )
   })
 
-  it.effect.prop("takes every other code to be indefinite and keeps it", [Schema.Int], ([code]) =>
+  it.effect.prop("treats any other code as indefinite, and keeps the code", [Schema.Int], ([code]) =>
     Effect.sync(() => {
       if (standardCodes.has(code)) {
         return
@@ -59,7 +59,7 @@ describe("RpcError", () => {
   )
 
   it.effect.prop(
-    "comes out of a body as it went in, with its code, text and details",
+    "keeps its code, text and details when it is converted to a body and back",
     [Code, Schema.String, Details],
     ([code, text, details]) =>
       Effect.gen(function* () {
@@ -88,18 +88,18 @@ describe("RpcError", () => {
       })
   )
 
-  it("needs no text, and tells nobody which request it answered", () => {
+  it("needs no text, and omits message ids from its details", () => {
     const error = fromBody(Schema.decodeUnknownSync(ErrorBody)({ type: "error", code: 20, msg_id: 3, in_reply_to: 4 }))
     assert.strictEqual(error.text, "")
     assert.deepStrictEqual(error.details, {})
   })
 
-  it("shows its text as its message", () => {
+  it("uses its text as its message", () => {
     assert.strictEqual(fromBody({ type: "error", code: 22, text: "expected 4, had 3" }).message, "expected 4, had 3")
     assert.strictEqual(fromBody({ type: "error", code: 1234, text: "mine" }).message, "mine")
   })
 
-  it("is not made of what is no error body", () => {
+  it("refuses a body that is not an error", () => {
     for (const body of [{ type: "echo_ok", code: 1 }, { type: "error" }, { type: "error", code: "1" }, null]) {
       assert.isFalse(Schema.is(ErrorBody)(body), JSON.stringify(body))
     }

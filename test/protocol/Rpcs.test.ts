@@ -20,7 +20,7 @@ const registered = (layer: Layer.Layer<never, never, RpcServer>) =>
   })
 
 describe("Rpcs", () => {
-  it("has its calls by their types", () => {
+  it("exposes its calls by type", () => {
     const Ping = Rpc.make("ping")
     const SetLabel = Rpc.make("set_label", { request: { label: Schema.String } })
     const group = Rpcs.make(Ping, SetLabel)
@@ -29,7 +29,7 @@ describe("Rpcs", () => {
     assert.deepStrictEqual(group.calls, [Ping, SetLabel])
   })
 
-  it("does not compile with two calls of the same type, or with one that would hide what a group has", () => {
+  it("does not compile with duplicate types, or with a type that shadows a member of the group", () => {
     const [Ping, Pong] = [Rpc.make("ping"), Rpc.make("pong")]
     const refused = () => [
       // @ts-expect-error `ping` is there twice
@@ -54,7 +54,7 @@ describe("Rpcs", () => {
     })
   )
 
-  it.effect("types what an effect returns from its calls, and asks for what effect and handlers need", () =>
+  it.effect("infers the types of handlers that an effect returns, and the services that both require", () =>
     Effect.gen(function* () {
       const layer: Layer.Layer<never, never, RpcServer | Start> = Counter.toLayer(
         Effect.gen(function* () {
@@ -77,7 +77,7 @@ describe("Rpcs", () => {
     })
   )
 
-  it("does not compile without a handler, with one of no call, or with one that answers something else", () => {
+  it("does not compile if a handler is missing, is unknown, or returns the wrong type", () => {
     const refused = () => [
       // @ts-expect-error `read` is missing
       Counter.toLayer({ add }),

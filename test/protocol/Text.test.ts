@@ -19,7 +19,7 @@ const complains = (schema: Schema.Codec<unknown, unknown>, body: unknown, place:
 }
 
 describe("explain", () => {
-  it("names a missing key and one of the wrong kind", () => {
+  it("names a missing key and a key of the wrong type", () => {
     complains(Echo.echo.request, { type: "echo" }, "echo")
     complains(Broadcast.topology.request, { topology: [] }, "topology")
     complains(Counter.add.request, { delta: "1" }, "delta")
@@ -28,12 +28,12 @@ describe("explain", () => {
     complains(KeyValue.cas.request, { key: 1, from: 1, to: 2, create_if_not_exists: 1 }, "create_if_not_exists")
   })
 
-  it("names the place inside a nested body", () => {
+  it("names the path inside a nested body", () => {
     complains(Broadcast.topology.request, { topology: { n1: ["n2"], n2: ["n1", ""] } }, "topology.n2[1]")
     complains(Kafka.poll.reply, { msgs: { k: [[0, "a"], [1]] } }, "msgs.k[1][1]")
   })
 
-  it("names every field that is wrong where all are asked for", () => {
+  it("names every invalid field if all errors are requested", () => {
     const problems = Result.match(
       Schema.decodeUnknownResult(KeyValue.cas.request, { errors: "all" })({ key: 1, create_if_not_exists: 1 }),
       { onSuccess: () => assert.fail("was accepted"), onFailure: explain }
@@ -45,7 +45,7 @@ describe("explain", () => {
   })
 
   it.effect.prop(
-    "refuses a number that is no integer where one is asked for",
+    "refuses a non-integer for an integer field",
     [Schema.Finite.check(Schema.makeFilter((n) => !Number.isSafeInteger(n)))],
     ([number]) =>
       Effect.sync(() => {
@@ -65,7 +65,7 @@ describe("explain", () => {
     })
   )
 
-  it("refuses a micro-operation that is none, and says which", () => {
+  it("refuses an invalid micro-operation, and names it", () => {
     const good = ["r", 1, null]
     for (const bad of [
       ["r", 1],
@@ -87,7 +87,7 @@ describe("explain", () => {
     complains(Txn.txn.request, { txn: {} }, "txn")
   })
 
-  it("takes any JSON for keys and values of micro-operations", () => {
+  it("accepts any JSON value as the key or value of a micro-operation", () => {
     const txn = [
       ["r", null, null],
       ["w", { a: 1 }, null],
@@ -96,7 +96,7 @@ describe("explain", () => {
     assert.deepStrictEqual<unknown>(Schema.decodeUnknownSync(Txn.txn.request)({ txn }), { txn })
   })
 
-  it("refuses an init that does not name the node among the nodes", () => {
+  it("refuses an init whose node_id is not among its node_ids", () => {
     complains(Init.request, { node_id: "n1" }, "node_ids")
     complains(Init.request, { node_id: "", node_ids: ["n1"] }, "node_id")
     complains(Init.request, { node_id: "n1", node_ids: [] }, "node_ids[0]")
@@ -105,7 +105,7 @@ describe("explain", () => {
 })
 
 describe("truncate", () => {
-  it("leaves a text alone that fits, and makes any other fit", () => {
+  it("keeps a text that fits, and shortens a longer one", () => {
     assert.strictEqual(truncate("", 3), "")
     assert.strictEqual(truncate("abc", 3), "abc")
     assert.strictEqual(truncate("abcd", 3), "ab…")
@@ -113,7 +113,7 @@ describe("truncate", () => {
 })
 
 describe("excerpt", () => {
-  it("shows the beginning of an input, and how long it is", () => {
+  it("shows the beginning and the length of an input", () => {
     assert.strictEqual(excerpt("x".repeat(200)), "x".repeat(200))
     assert.strictEqual(excerpt("x".repeat(201)), `${"x".repeat(200)}… (201 characters)`)
   })
@@ -128,7 +128,7 @@ describe("printable", () => {
     assert.strictEqual(printable("héé 👩‍👩‍👧 שלום\n\tok"), "héé 👩‍👩‍👧 שלום\n\tok")
   })
 
-  it("leaves JSON the same JSON", () => {
+  it("does not change the value of a JSON text", () => {
     const value = { text: "\u001B]0;title\u0007 \u009B2J \u007F" }
     assert.deepStrictEqual(JSON.parse(printable(JSON.stringify(value))), value)
   })

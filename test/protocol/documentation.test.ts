@@ -3,8 +3,8 @@ import { Schema } from "effect"
 import { catalogue } from "../../src/protocol/RpcError.ts"
 import { allRpcs } from "./allRpcs.ts"
 
-describe("what calls say of themselves", () => {
-  it.each(Object.entries(allRpcs))("%s is what its schemas ask for", (_, { documentation, reply, request }) => {
+describe("the documentation of calls", () => {
+  it.each(Object.entries(allRpcs))("%s matches its schemas", (_, { documentation, reply, request }) => {
     const exactly = { onExcessProperty: "error" } as const
     Schema.decodeUnknownSync(request, exactly)(documentation?.request ?? {})
     Schema.decodeUnknownSync(reply, exactly)(documentation?.reply ?? {})

@@ -4,7 +4,7 @@ import { Effect, FileSystem } from "effect"
 import { makeFolders } from "../../src/services/Files.ts"
 
 layer(NodeServices.layer)("makeFolders", (it) => {
-  it.effect("makes all that are missing, as often as it is asked to", () =>
+  it.effect("creates all missing folders, and can be repeated", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = `${yield* fileSystem.makeTempDirectoryScoped()}/a/b/c`
@@ -14,10 +14,12 @@ layer(NodeServices.layer)("makeFolders", (it) => {
     })
   )
 
-  it.effect.skipIf(process.platform !== "linux")("fails where none can be made, where Node's own would never end", () =>
-    Effect.gen(function* () {
-      const error = yield* Effect.flip(makeFolders("/proc/none/such"))
-      assert.strictEqual(error.reason._tag, "NotFound")
-    })
+  it.effect.skipIf(process.platform !== "linux")(
+    "fails if a folder cannot be created, even where Node's recursive mkdir would loop forever",
+    () =>
+      Effect.gen(function* () {
+        const error = yield* Effect.flip(makeFolders("/proc/none/such"))
+        assert.strictEqual(error.reason._tag, "NotFound")
+      })
   )
 })

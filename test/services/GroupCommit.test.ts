@@ -20,7 +20,7 @@ const makeSlow = () => {
 const fork = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.forkChild(effect, { startImmediately: true })
 
 describe("GroupCommit.make", () => {
-  it.effect("commits the first at once, and what comes in meanwhile together, each with its own answer", () =>
+  it.effect("commits the first item at once, batches later items, and returns each item's own result", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.make({ run })
@@ -38,7 +38,7 @@ describe("GroupCommit.make", () => {
     })
   )
 
-  it.effect("commits no more at once than the most, in order", () =>
+  it.effect("limits the size of a batch, and keeps the order", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.make({ max: 2, run })
@@ -49,7 +49,7 @@ describe("GroupCommit.make", () => {
     })
   )
 
-  it.effect("takes an item at once where its submitter waits later or never", () =>
+  it.effect("enqueues an item at once, even if its submitter waits later or never", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.make({ run })
@@ -61,7 +61,7 @@ describe("GroupCommit.make", () => {
     })
   )
 
-  it.effect("ends all of a batch as the batch ends, and goes on with the next", () =>
+  it.effect("gives all items of a batch the batch's outcome, and continues with the next batch", () =>
     Effect.gen(function* () {
       const { run } = makeSlow()
       const group = yield* GroupCommit.make({ max: 2, run })
@@ -89,7 +89,7 @@ describe("GroupCommit.make", () => {
     })
   )
 
-  it.effect("ends with its scope, and leaves no submitter of the batch under way without an answer", () =>
+  it.effect("stops with its scope, and leaves no submitter of the current batch waiting", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const scope = yield* Scope.make()
@@ -108,7 +108,7 @@ describe("GroupCommit.make", () => {
 })
 
 describe("GroupCommit.makeOnDemand", () => {
-  it.effect("commits when told, all that has gathered, also if that is nothing", () =>
+  it.effect("commits all waiting items on demand, even if there are none", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.makeOnDemand(run)
@@ -124,7 +124,7 @@ describe("GroupCommit.makeOnDemand", () => {
     })
   )
 
-  it.effect("commits one batch after another, whoever asks for them", () =>
+  it.effect("commits one batch at a time, even with concurrent callers", () =>
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.makeOnDemand(run)
@@ -141,7 +141,7 @@ describe("GroupCommit.makeOnDemand", () => {
     })
   )
 
-  it.effect("fails as the batch does, as do its submitters", () =>
+  it.effect("fails the commit and its submitters if the batch fails", () =>
     Effect.gen(function* () {
       const { run } = makeSlow()
       const group = yield* GroupCommit.makeOnDemand(run)

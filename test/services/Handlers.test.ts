@@ -14,7 +14,7 @@ import * as TestNode from "./TestNode.ts"
 import { settle } from "./settle.ts"
 
 describe("Handlers", () => {
-  it.effect("refuses a type that nobody handles with NotSupported", () =>
+  it.effect("refuses a type without a handler with NotSupported", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(echo)
       isError(yield* node.ask({ type: "frobnicate" }), 10, "frobnicate")
@@ -22,7 +22,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("refuses a body that does not fit with MalformedRequest and names the field", () =>
+  it.effect("refuses an invalid body with MalformedRequest, and names the field", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(
         Layer.merge(
@@ -35,7 +35,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("addresses a reply to whoever asked", () =>
+  it.effect("addresses a reply to the sender of the request", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(echo, { id: "n3" })
       yield* node.take
@@ -48,7 +48,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("hands the handler the request's message", () =>
+  it.effect("passes the request's message to the handler", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(
         Node.serve(Echo.echo, (_, { src, body }) => Effect.succeed({ echo: [src, body] }))
@@ -97,7 +97,7 @@ describe("Handlers", () => {
         })
     ]
   ] as const) {
-    it.effect(`answers with Crash for a handler that ${how}, and goes on`, () =>
+    it.effect(`answers with Crash for a handler that ${how}, and keeps running`, () =>
       Effect.gen(function* () {
         const logs = LogRecorder.make()
         const node = yield* TestNode.start(
@@ -120,7 +120,7 @@ describe("Handlers", () => {
     )
   }
 
-  it.effect("answers with Crash where the handler's reply does not fit its own schema", () =>
+  it.effect("answers with Crash if a handler's reply does not match its schema", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(
         Layer.merge(
@@ -150,7 +150,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("does not reply to a request without an id, whatever becomes of it", () =>
+  it.effect("never replies to a request without an id", () =>
     Effect.gen(function* () {
       const handled: Array<unknown> = []
       const node = yield* TestNode.start(
@@ -178,7 +178,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("drops a message for someone else and logs it", () =>
+  it.effect("drops and logs a message for another node", () =>
     Effect.gen(function* () {
       const logs = LogRecorder.make()
       const node = yield* TestNode.start(echo, { nodeIds: ["n1", "n2"], settings: logs.layer })
@@ -191,7 +191,7 @@ describe("Handlers", () => {
     })
   )
 
-  it.effect("drops a reply that nobody waits for and logs whose it was", () =>
+  it.effect("drops an unexpected reply, and logs its sender", () =>
     Effect.gen(function* () {
       const logs = LogRecorder.make()
       const node = yield* TestNode.start(echo, { settings: logs.layer })
@@ -217,7 +217,7 @@ describe("Handlers", () => {
     "a call among nodes": Layer.effectDiscard(Node.use((node) => node.handle(Counter.read, () => Effect.never)))
   }
   for (const [how, second] of Object.entries(seconds)) {
-    it.effect(`dies of a second handler for a call, by ${how}, and names the call`, () =>
+    it.effect(`dies if ${how} registers a second handler for a call, and names the call`, () =>
       Effect.gen(function* () {
         const first = Node.serve(Counter.read, () => Effect.succeed({ value: 1 }))
         const node = yield* TestNode.run(Layer.provideMerge(second, first))

@@ -34,7 +34,7 @@ const answers = Effect.fnUntraced(function* (stdin: Stdio.Stdio["stdin"], behavi
 const idsAndTypes = (bodies: ReadonlyArray<Body>) => bodies.map((body) => [body.in_reply_to, body["code"] ?? body.type])
 
 describe("a node and hostile input", () => {
-  it.effect("refuses a value of too many levels, and answers what comes after it", () =>
+  it.effect("refuses a value that is nested too deeply, and answers the next request", () =>
     Effect.gen(function* () {
       const { bodies } = yield* answers(
         textInput(init, asks(1, nested(20_000)), asks(2, nested(1_001)), asks(3, nested(1_000)), asks(4, "1"))
@@ -49,7 +49,7 @@ describe("a node and hostile input", () => {
     })
   )
 
-  it.effect("gives integers of any size back as they were written", () =>
+  it.effect("returns integers of any size exactly as they were written", () =>
     Effect.gen(function* () {
       const payload = `[9007199254740993,-12345678901234567890,{"a":18446744073709551615},"9007199254740993",1e300]`
       const { written } = yield* answers(textInput(init, asks(1, payload)))
@@ -57,7 +57,7 @@ describe("a node and hostile input", () => {
     })
   )
 
-  it.effect("answers a request whose answer cannot be written with an error", () =>
+  it.effect("answers with an error if the reply cannot be serialized", () =>
     Effect.gen(function* () {
       const circular: { self?: unknown } = {}
       circular.self = circular
@@ -72,7 +72,7 @@ describe("a node and hostile input", () => {
     })
   )
 
-  it.effect("drops a line of more than 64 Mi characters, says so, and answers what comes after it", () =>
+  it.effect("drops and logs a line of more than 64 Mi characters, and answers the next request", () =>
     Effect.gen(function* () {
       const mebibyte = bytes(" ".repeat(1 << 20))
       const long = Stream.range(1, 65).pipe(Stream.map(() => mebibyte))
@@ -87,7 +87,7 @@ describe("a node and hostile input", () => {
     })
   )
 
-  it.effect("counts lines that are no messages instead of logging thousands", () =>
+  it.effect("counts invalid lines instead of logging thousands of them", () =>
     Effect.gen(function* () {
       const { logs } = yield* answers(textInput(init, "garbage\n".repeat(5_000)))
       assert.isBelow(logs.length, 200)
@@ -96,8 +96,8 @@ describe("a node and hostile input", () => {
   )
 })
 
-describe("a node whose stdout nobody reads", () => {
-  it.effect.each(["its input ends", "it is told to stop"])("ends when %s, and says what that costs", (when) =>
+describe("a node whose stdout is not read", () => {
+  it.effect.each(["its input ends", "it is told to stop"])("exits when %s, and logs the consequence", (when) =>
     Effect.gen(function* () {
       const logs = LogRecorder.make()
       const requests = textInput(init, asks(1, "1").repeat(50_000))
@@ -121,7 +121,7 @@ describe("a node whose stdout nobody reads", () => {
     })
   )
 
-  it.effect("lets who sends something wait, but for replies", () =>
+  it.effect("blocks senders while stdout is full, except for replies", () =>
     Effect.gen(function* () {
       const released = yield* Deferred.make<void>()
       const { transport } = yield* open({ stdout: Sink.forEach(() => Deferred.await(released)) })

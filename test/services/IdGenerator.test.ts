@@ -15,7 +15,7 @@ describe("IdGenerator", () => {
     })
   )
 
-  it.effect("gives other ids after a restart at the very same time, as a clock that stepped back shows it", () =>
+  it.effect("gives different ids after a restart at the same timestamp, as happens if the clock steps back", () =>
     Effect.gen(function* () {
       const start = Effect.flatMap(TestNode.services({ id: "n1" }), ({ context }) =>
         Effect.provideContext(makeIds, context)

@@ -25,7 +25,7 @@ describe("LinTso", () => {
     })
   )
 
-  it.effect("fails with what the oracle answers, and with Crash for what is no timestamp", () =>
+  it.effect("fails with the oracle's error, and with Crash for an invalid timestamp", () =>
     Effect.gen(function* () {
       const unavailable = yield* oracle(() => Effect.succeed({ type: "error", code: 11, text: "later" }))
       assert.strictEqual((yield* Effect.flip(unavailable.next))._tag, "TemporarilyUnavailable")

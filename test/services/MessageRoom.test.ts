@@ -4,7 +4,7 @@ import * as MessageRoom from "../../src/services/MessageRoom.ts"
 
 describe("MessageRoom", () => {
   it.prop(
-    "puts all items into messages in order, none of them longer than 6 MiB unless it has a single item",
+    "packs all items in order into messages of at most 6 MiB, except for a single larger item",
     [Schema.Array(Schema.Literals([0, 10, 500_000, 3_000_000]))],
     ([lengths]) => {
       const items = lengths.map((length, index) => [index, "ä".repeat(length)])
@@ -18,7 +18,7 @@ describe("MessageRoom", () => {
     { arbitrary: { runs: 20 } }
   )
 
-  it("has no room left in a message for what follows an item that is too long", () => {
+  it("adds no more items to a message after an oversized item", () => {
     const room = MessageRoom.make(5)
     assert.deepStrictEqual(room.take([1]), [1])
     assert.deepStrictEqual(room.take(["x".repeat(5_000_000)]), [])

@@ -34,7 +34,7 @@ const answering =
 const errorOf = (fiber: Fiber.Fiber<unknown, RpcError>) => Effect.flip(Fiber.join(fiber))
 
 describe("Node", () => {
-  it.effect("has the nodes in the same order as every other node, however they were named to it", () =>
+  it.effect("lists the nodes in the same order on every node, regardless of the order in init", () =>
     Effect.gen(function* () {
       const ids = ["n10", "n2", "n1", "n9"]
       for (const nodeIds of [ids, ids.toReversed()]) {
@@ -51,7 +51,7 @@ describe("Node", () => {
     })
   )
 
-  it.effect("knows its name, all names, and its peers", () =>
+  it.effect("exposes its id, the ids of all nodes, and its peers", () =>
     Effect.gen(function* () {
       const { node } = yield* start()
       assert.deepStrictEqual<unknown>([node.id, node.nodeIds, node.peers], ["n1", ["n1", "n2", "n3"], ["n2", "n3"]])
@@ -71,7 +71,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("dies of a payload that does not fit the message or the RPC", () =>
+    it.effect("dies if a payload does not match the schema of the message or RPC", () =>
       Effect.gen(function* () {
         const { network, node } = yield* start()
         const news = { message: 1, count: -1 }
@@ -95,7 +95,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("matches replies to calls by id, in whatever order they come", () =>
+    it.effect("matches replies to calls by id, in any order", () =>
       Effect.gen(function* () {
         const { network, node } = yield* start()
         const calls = yield* Effect.forEach(["a", "b", "c"], (echo) =>
@@ -125,7 +125,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("fails with Timeout as soon as a layer says", () =>
+    it.effect("fails with Timeout after the time that a layer sets", () =>
       Effect.gen(function* () {
         const { node } = yield* start()
         const call = yield* node
@@ -176,7 +176,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("takes no reply to what an earlier incarnation of the node has asked", () =>
+    it.effect("ignores replies to the requests of an earlier incarnation", () =>
       Effect.gen(function* () {
         const { network: before, node: crashed } = yield* start()
         yield* Effect.forkChild(crashed.call(Echo.echo, n2, { echo: 1 }), { startImmediately: true })
@@ -191,7 +191,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("takes the first of two replies and drops the other", () =>
+    it.effect("uses the first of two replies and drops the second", () =>
       Effect.gen(function* () {
         const { network, node } = yield* start()
         const call = yield* Effect.forkChild(node.call(Echo.echo, n2, { echo: 1 }), { startImmediately: true })
@@ -204,7 +204,7 @@ describe("Node", () => {
       })
     )
 
-    it.effect("that is interrupted waits for its reply no more", () =>
+    it.effect("stops waiting for the reply when it is interrupted", () =>
       Effect.gen(function* () {
         const { network, node } = yield* start()
         const call = yield* Effect.forkChild(node.call(Echo.echo, n2, { echo: 1 }), { startImmediately: true })
@@ -235,7 +235,7 @@ describe("Node", () => {
       )
     }
 
-    it.effect("keeps what an error says beyond its code and text", () =>
+    it.effect("keeps the extra fields of an error", () =>
       Effect.gen(function* () {
         const { node } = yield* start(answering({ type: "error", code: 22, text: "no", current: [1, 2] }))
         const error = yield* Effect.flip(node.call(Echo.echo, n2, { echo: 1 }))

@@ -22,7 +22,7 @@ const range = (from: number, to: number) => Array.from({ length: to - from + 1 }
 const lines = (ids: ReadonlyArray<number>) => ids.map((id) => line(request(id)))
 
 describe("a node on stdin and stdout", () => {
-  it.effect("answers everything that came before stdin ended, whatever lies in between", () =>
+  it.effect("answers every request that arrived before stdin ended, despite invalid lines in between", () =>
     Effect.gen(function* () {
       const output = recording()
       const requests = lines(range(1, 5000)).map((line, i) => (i % 7 === 0 ? `junk ${i}\n\n${line}` : line))
@@ -37,7 +37,7 @@ describe("a node on stdin and stdout", () => {
     })
   )
 
-  it.effect("stops reading while stdout takes nothing, and answers everything once it does", () =>
+  it.effect("stops reading while stdout is full, and answers all requests once it drains", () =>
     Effect.gen(function* () {
       const output = recording()
       const released = yield* Deferred.make<void>()

@@ -23,7 +23,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("refuses an init that does not fit, names the field, and takes the next one", () =>
+    it.effect("refuses an invalid init, names the field, and accepts the next init", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(echo)
         isError(yield* node.ask({ type: "init", node_id: "n1" }), 12, /^node_ids: /)
@@ -33,7 +33,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("ends with its input", () =>
+    it.effect("exits when its input ends", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(echo)
         yield* node.end
@@ -56,7 +56,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("is refused the second time, and the node stays who it is", () =>
+    it.effect("is refused the second time, and the node keeps its id", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(echo)
         isError(yield* node.ask({ type: "init", node_id: "n2", node_ids: ["n2"] }), 22, "n1")
@@ -65,7 +65,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("is refused the second time also while the first is being worked on", () =>
+    it.effect("is refused the second time, even while the first init is in progress", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(Layer.effectDiscard(Effect.sleep("1 second")))
         const first = yield* Effect.forkChild(node.init, { startImmediately: true })
@@ -76,7 +76,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("makes requests wait for the challenge, which are then answered in their order", () =>
+    it.effect("holds requests until the challenge is built, and then answers them in order", () =>
       Effect.gen(function* () {
         const ready = yield* Deferred.make<void>()
         const node = yield* TestNode.run(Layer.merge(echo, Layer.effectDiscard(Deferred.await(ready))))
@@ -98,7 +98,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("lets the challenge call others while it is being built", () =>
+    it.effect("lets the challenge call other nodes while it is being built", () =>
       Effect.gen(function* () {
         const challenge = Layer.unwrap(
           Effect.gen(function* () {
@@ -114,20 +114,16 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect(
-      "is answered with the error of a challenge that cannot be built, and the program fails with its error",
-      () =>
-        Effect.gen(function* () {
-          const node = yield* TestNode.run(
-            Layer.effectDiscard(Effect.fail(new Abort({ text: "no room for this node" })))
-          )
-          isError(yield* node.init, 14, "no room for this node")
-          const exit = yield* Fiber.await(node.program)
-          assert.strictEqual(Option.getOrThrow(Exit.findErrorOption(exit))._tag, "Abort")
-        })
+    it.effect("is answered with the challenge's error if building fails, and the program fails with that error", () =>
+      Effect.gen(function* () {
+        const node = yield* TestNode.run(Layer.effectDiscard(Effect.fail(new Abort({ text: "no room for this node" }))))
+        isError(yield* node.init, 14, "no room for this node")
+        const exit = yield* Fiber.await(node.program)
+        assert.strictEqual(Option.getOrThrow(Exit.findErrorOption(exit))._tag, "Abort")
+      })
     )
 
-    it.effect("fails the program also where its input ends before the challenge turns out not to be built", () =>
+    it.effect("fails the program even if the input ends before building the challenge fails", () =>
       Effect.gen(function* () {
         const late = Effect.andThen(Effect.sleep(10), new Abort({ text: "no room for this node" }))
         const node = yield* TestNode.run(Layer.effectDiscard(late))
@@ -140,7 +136,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("is answered with Crash where building the challenge dies, and the program dies of it", () =>
+    it.effect("is answered with Crash if building the challenge dies, and the program dies too", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(Layer.effectDiscard(Effect.die(new Error("a bug"))))
         isError(yield* node.init, 13, "a bug")
@@ -149,7 +145,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("that fails leaves no request unanswered that waited for it", () =>
+    it.effect("answers all waiting requests if it fails", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(
           Layer.merge(echo, Layer.effectDiscard(Effect.andThen(Effect.sleep(10), new Abort({ text: "in vain" }))))
@@ -171,8 +167,8 @@ describe("NodeProgram", () => {
     )
   })
 
-  describe("the end", () => {
-    it.effect("of input gives requests the grace to finish, and answers Crash for those that do not", () =>
+  describe("shutdown", () => {
+    it.effect("at the end of input gives requests a grace period, and answers unfinished requests with Crash", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(slow, {
           settings: Layer.succeed(Policy.ShutdownGrace, Duration.millis(50))
@@ -198,7 +194,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("of input does not wait where nothing is left to do", () =>
+    it.effect("at the end of input is immediate if no request is pending", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(slow)
         yield* node.deliver("c1", "n1", { type: "slow", msg_id: 1, millis: 10 })
@@ -210,7 +206,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("of input is 50 ms away by default for a request that never ends", () =>
+    it.effect("at the end of input waits 50 ms by default for a request that never finishes", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(Node.serve(Echo.echo, () => Effect.never))
         yield* node.deliver("c1", "n1", { type: "echo", msg_id: 1, echo: 1 })
@@ -222,7 +218,7 @@ describe("NodeProgram", () => {
       })
     )
 
-    it.effect("by interruption leaves no request unanswered either", () =>
+    it.effect("by interruption also answers every pending request", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(slow)
         yield* node.deliver("c1", "n1", { type: "slow", msg_id: 1, millis: 10 })
@@ -248,7 +244,7 @@ describe("NodeProgram", () => {
       ["of input", (node: TestNode.TestNode) => node.end],
       ["by interruption", (node: TestNode.TestNode) => Fiber.interrupt(node.program)]
     ] as const) {
-      it.effect(`${how} while the challenge is being built answers init and what waits for it`, () =>
+      it.effect(`${how} while the challenge is being built answers init and all waiting requests`, () =>
         Effect.gen(function* () {
           const node = yield* TestNode.run(Layer.merge(echo, Layer.effectDiscard(Effect.never)))
           yield* node.deliver("c1", "n1", { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] })
@@ -269,7 +265,7 @@ describe("NodeProgram", () => {
       )
     }
 
-    it.effect("lets requests finish that waited for the challenge, if it stands within the grace", () =>
+    it.effect("lets waiting requests finish if the challenge is built within the grace period", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(Layer.merge(echo, Layer.effectDiscard(Effect.sleep(20))))
         yield* node.deliver("c1", "n1", { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] })

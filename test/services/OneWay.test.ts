@@ -28,7 +28,7 @@ const start = Effect.fnUntraced(function* (receiver: OneWay.Receiver<typeof News
 })
 
 describe("OneWay", () => {
-  it("is a name and a payload, which is empty if nothing else is said", () => {
+  it("has a name and a payload, which is empty by default", () => {
     const ping = OneWay.make("ping")
     assert.strictEqual(ping.type, "ping")
     assert.deepStrictEqual(Schema.encodeSync(ping.payload)({}), {})
@@ -49,7 +49,7 @@ describe("OneWay", () => {
     })
   )
 
-  it.effect("takes a message whose sender asks for a reply, and logs that there is none", () =>
+  it.effect("accepts a message that asks for a reply, and logs that no reply is sent", () =>
     Effect.gen(function* () {
       const received: Array<number> = []
       const { before, logged, node } = yield* start(({ value }) => Effect.sync(() => void received.push(value)))
@@ -63,7 +63,7 @@ describe("OneWay", () => {
     })
   )
 
-  it.effect("logs a message that does not fit, names the field, and goes on", () =>
+  it.effect("logs an invalid message, names the field, and keeps running", () =>
     Effect.gen(function* () {
       const received: Array<number> = []
       const { before, logged, node } = yield* start(({ value }) => Effect.sync(() => void received.push(value)))
@@ -87,7 +87,7 @@ describe("OneWay", () => {
       }
     ]
   ] as const) {
-    it.effect(`logs a receiver that ${how}, and goes on`, () =>
+    it.effect(`logs a receiver that ${how}, and keeps running`, () =>
       Effect.gen(function* () {
         const { before, logged, node } = yield* start(broken)
         yield* node.deliver("n2", "n1", { type: "news", value: 7 })
@@ -102,7 +102,7 @@ describe("OneWay", () => {
     )
   }
 
-  it.effect("is worked on to its end when the input ends, and what takes too long is interrupted and logged", () =>
+  it.effect("lets receivers finish when the input ends, and interrupts and logs those that take too long", () =>
     Effect.gen(function* () {
       const done: Array<number> = []
       const { logged, node } = yield* start(({ value }) =>
@@ -124,7 +124,7 @@ describe("OneWay", () => {
     })
   )
 
-  it.effect("gives the receiver the services of where it was registered", () =>
+  it.effect("gives the receiver the services that were in scope at its registration", () =>
     Effect.gen(function* () {
       class Name extends Context.Service<Name, string>()("test/Name") {}
       const received: Array<unknown> = []
@@ -144,7 +144,7 @@ describe("OneWay", () => {
     ["receiver of the same type", receiving(() => Effect.void)],
     ["RPC of the same name", Node.serve(Rpc.make("news"), () => Effect.succeed({}))]
   ] as const) {
-    it.effect(`dies where there is a ${what} already, and names the type`, () =>
+    it.effect(`dies if the type already has a ${what}, and names the type`, () =>
       Effect.gen(function* () {
         const node = yield* TestNode.run(
           Layer.provideMerge(

@@ -14,7 +14,7 @@ const Call = Schema.Struct({
 
 describe("a call", () => {
   it.effect.prop(
-    "ends with its reply or at its timeout, whichever is first, whatever other calls do",
+    "ends with its reply or its timeout, whichever comes first, independently of other calls",
     [Schema.Array(Call)],
     ([given]) =>
       Effect.gen(function* () {
@@ -56,7 +56,7 @@ describe("a call", () => {
       })
   )
 
-  it.effect("waits for ever where the timeout is infinite", () =>
+  it.effect("waits forever if the timeout is infinite", () =>
     Effect.gen(function* () {
       const call = yield* Effect.forkChild(
         makePendingCalls()
@@ -69,7 +69,7 @@ describe("a call", () => {
     })
   )
 
-  it.effect("fails where it is answered with an error that holds what is no JSON value, as 1e999 becomes", () =>
+  it.effect("fails if its error reply contains a non-JSON value, such as the result of parsing 1e999", () =>
     Effect.gen(function* () {
       const calls = makePendingCalls()
       let id = MessageId.make(0)

@@ -7,7 +7,7 @@ import { counters, sentOf } from "./counters.ts"
 import { settle } from "./settle.ts"
 
 describe("Policy.retryForever", () => {
-  it.effect("repeats a call until it succeeds, whatever it fails with, at most half a second and jitter apart", () =>
+  it.effect("retries a call after any error until it succeeds, at most half a second plus jitter apart", () =>
     Effect.gen(function* () {
       const times: Array<number> = []
       const call = Effect.gen(function* () {
@@ -26,7 +26,7 @@ describe("Policy.retryForever", () => {
     }).pipe(Random.withSeed("retries"))
   )
 
-  it.effect("follows another schedule where a layer says so, and ends with it", () =>
+  it.effect("follows the schedule of a layer, and stops when that schedule ends", () =>
     Effect.gen(function* () {
       let calls = 0
       const call = Effect.suspend(() => Effect.fail(new Timeout({ text: `call ${++calls}` })))
@@ -35,7 +35,7 @@ describe("Policy.retryForever", () => {
     }).pipe(Effect.provideService(Policy.RetryForever, Schedule.recurs(3)))
   )
 
-  it.effect("waits for a reply as long as it takes, and sends the request again meanwhile", () =>
+  it.effect("waits indefinitely for a reply, and resends the request meanwhile", () =>
     Effect.gen(function* () {
       const kv = yield* counters(() => Effect.delay(Effect.succeed({ type: "write_ok" }), "1 minute"))
       const write = yield* Effect.forkChild(Policy.retryForever(kv.write("a", 1)), { startImmediately: true })
@@ -51,7 +51,7 @@ describe("Policy.retryForever", () => {
     })
   )
 
-  it.effect("sends nothing again outside: a call that follows goes out once", () =>
+  it.effect("does not affect later calls, which are sent once", () =>
     Effect.gen(function* () {
       const kv = yield* counters(({ body }) => Effect.succeed(body.type === "write" ? { type: "write_ok" } : undefined))
       yield* Policy.retryForever(kv.write("a", 1))
@@ -65,7 +65,7 @@ describe("Policy.retryForever", () => {
 })
 
 describe("Policy.idempotent", () => {
-  it.effect("sends a request again as a layer says, until the call times out", () =>
+  it.effect("resends a request on the schedule of a layer until the call times out", () =>
     Effect.gen(function* () {
       const kv = yield* counters(() => Effect.succeed(undefined))
       const write = yield* Effect.forkChild(Effect.flip(Policy.idempotent(kv.write("a", 1))), {
@@ -81,7 +81,7 @@ describe("Policy.idempotent", () => {
     )
   )
 
-  it.effect("ends a call with the first answer, also where that is a refusal", () =>
+  it.effect("ends a call with the first reply, even if that reply is an error", () =>
     Effect.gen(function* () {
       let asked = 0
       const kv = yield* counters(() =>

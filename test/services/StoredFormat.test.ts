@@ -13,7 +13,7 @@ const Counts = versioned(format, Schema.Struct({ count: Schema.Int }), (stored) 
 const decode = Schema.decodeUnknownEffect(Counts)
 
 describe("stored data", () => {
-  it.effect("begins with its format, and is read back without it", () =>
+  it.effect("starts with its format, which is removed on reading", () =>
     Effect.gen(function* () {
       const stored = yield* Schema.encodeEffect(Counts)({ count: 3 })
       assert.strictEqual(JSON.stringify(stored), `{"format":${JSON.stringify(format)},"count":3}`)
@@ -21,7 +21,7 @@ describe("stored data", () => {
     })
   )
 
-  it.effect("is read if it is older than its format, or of an earlier version", () =>
+  it.effect("is read if it has no format yet, or an earlier version", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* decode({ number: 3 }), { count: 3 })
       assert.deepStrictEqual(yield* decode({ format: { ...format, version: 1 }, count: 3 }), { count: 3 })
@@ -34,7 +34,7 @@ describe("stored data", () => {
       problem: "its format, counts 3, needs glomers 0.9.0 or newer"
     },
     { found: { name: "names", version: 1, since: "0.2.0" }, problem: "its format is names, expected counts" }
-  ])("is refused with the words: $problem", ({ found, problem }) =>
+  ])("is refused with the message: $problem", ({ found, problem }) =>
     Effect.gen(function* () {
       assert.strictEqual(explain(yield* Effect.flip(decode({ format: found, count: 3 }))), problem)
     })

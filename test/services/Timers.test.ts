@@ -13,7 +13,7 @@ const makeRuns = () => {
 const everySecond = Schedule.spaced("1 second")
 
 describe("Timers", () => {
-  it.effect("runs once a period, for the first time after the first delay", () =>
+  it.effect("runs after the initial delay, and then once per period", () =>
     Effect.gen(function* () {
       const timers = yield* Timers
       const { record, times } = makeRuns()
@@ -25,7 +25,7 @@ describe("Timers", () => {
     }).pipe(Effect.provide(Timers.layer))
   )
 
-  it.effect("follows any schedule, and ends with it", () =>
+  it.effect("follows any schedule, and stops when the schedule ends", () =>
     Effect.gen(function* () {
       const timers = yield* Timers
       const { record, times } = makeRuns()
@@ -36,7 +36,7 @@ describe("Timers", () => {
     }).pipe(Effect.provide(Timers.layer))
   )
 
-  it.effect("begins a run only when the last is over", () =>
+  it.effect("starts a run only after the previous run has finished", () =>
     Effect.gen(function* () {
       const timers = yield* Timers
       const { record, times } = makeRuns()
@@ -67,7 +67,7 @@ describe("Timers", () => {
     ["fails", Effect.fail("out of luck")],
     ["dies", Effect.die("out of luck")]
   ] as const) {
-    it.effect(`logs a run that ${how}, and goes on`, () => {
+    it.effect(`logs a run that ${how}, and keeps running`, () => {
       const logs = LogRecorder.make()
       return Effect.gen(function* () {
         const timers = yield* Timers
@@ -85,7 +85,7 @@ describe("Timers", () => {
     })
   }
 
-  it.effect("ends with its scope, also in the middle of a run", () =>
+  it.effect("stops with its scope, even in the middle of a run", () =>
     Effect.gen(function* () {
       const timers = yield* Timers
       const { record, times } = makeRuns()

@@ -49,7 +49,7 @@ const start = (settings: Layer.Layer<never>) => {
 }
 
 describe("Tracing", () => {
-  it.effect("opens a span for a request, in it one for an operation on a store, and in that one for the call", () =>
+  it.effect("nests the spans of a request, its store operation, and that operation's call", () =>
     Effect.gen(function* () {
       const { layer, spans } = makeTracer()
       const node = yield* start(layer)
@@ -63,7 +63,7 @@ describe("Tracing", () => {
     })
   )
 
-  it.effect("ends a call's span as the call ends", () =>
+  it.effect("ends a call's span with the outcome of the call", () =>
     Effect.gen(function* () {
       const { layer, spans } = makeTracer()
       const node = yield* start(layer)
@@ -75,7 +75,7 @@ describe("Tracing", () => {
     })
   )
 
-  it.effect("opens none where there is no tracer", () =>
+  it.effect("opens no spans without a tracer", () =>
     Effect.gen(function* () {
       const seen: Array<unknown> = []
       const watching = Node.serve(Counter.read, () =>

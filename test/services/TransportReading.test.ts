@@ -34,7 +34,7 @@ const Sizes = Arbitrary.filter(
 
 describe("Transport.layerStdio, reading", () => {
   it.effect.prop(
-    "finds the same messages wherever the bytes are cut",
+    "reads the same messages however the bytes are split into chunks",
     [Arbitrary.array(arbitraryMessage), Sizes, Schema.Literals(["\n", "\r\n", "\n\n"]), Schema.Boolean],
     ([messages, sizes, ending, endsLine]) =>
       Effect.gen(function* () {
@@ -45,7 +45,7 @@ describe("Transport.layerStdio, reading", () => {
       })
   )
 
-  it.effect("puts characters together that were cut in the middle", () =>
+  it.effect("reassembles characters that are split across chunks", () =>
     Effect.gen(function* () {
       const message = request(1, "ä€😀 żółć 漢字 \u2028 🏳️‍🌈")
       for (const size of [1, 2, 3, 5, 7]) {
@@ -55,7 +55,7 @@ describe("Transport.layerStdio, reading", () => {
     })
   )
 
-  it.effect("takes a line of 20 MB", () =>
+  it.effect("reads a line of 20 MB", () =>
     Effect.gen(function* () {
       const long = request(1, "0123456789abcdef€".repeat((20 << 20) / 19))
       const text = line(long) + line(request(2))
@@ -84,7 +84,7 @@ describe("Transport.layerStdio, reading", () => {
     ["has a body without a type", `{"src":"c1","dest":"n1","body":{"msg_id":1}}`, /body.*type/],
     ["has a msg_id that is no integer", `{"src":"c1","dest":"n1","body":{"type":"t","msg_id":"1"}}`, /body.*msg_id/]
   ] as const) {
-    it.effect(`drops a line that ${what}, says so, and goes on`, () => {
+    it.effect(`drops and logs a line that ${what}, and keeps reading`, () => {
       const logs = LogRecorder.make()
       return Effect.gen(function* () {
         const received = yield* receiveAll(textInput(line(request(1)), `${bad}\n`, line(request(2))))
@@ -99,7 +99,7 @@ describe("Transport.layerStdio, reading", () => {
     })
   }
 
-  it.effect("does not fill the log with a long line that is no message", () => {
+  it.effect("does not flood the log with a long invalid line", () => {
     const logs = LogRecorder.make()
     return Effect.gen(function* () {
       yield* receiveAll(textInput(`${"x".repeat(1_000_000)}\n`))
@@ -108,7 +108,7 @@ describe("Transport.layerStdio, reading", () => {
     }).pipe(Effect.provide(logs.layer))
   })
 
-  it.effect("passes messages on one after another", () =>
+  it.effect("delivers messages one at a time", () =>
     Effect.gen(function* () {
       const events: Array<string> = []
       const { transport } = yield* open({ stdin: textInput(line(request(1)) + line(request(2)), line(request(3))) })
@@ -123,7 +123,7 @@ describe("Transport.layerStdio, reading", () => {
     })
   )
 
-  it.effect("ends where stdin fails, and logs why", () => {
+  it.effect("ends if stdin fails, and logs why", () => {
     const logs = LogRecorder.make()
     return Effect.gen(function* () {
       const error = systemError({ _tag: "Unknown", module: "Stdio", method: "stdin", description: "unplugged" })

@@ -7,7 +7,7 @@ import { settle } from "./settle.ts"
 
 describe("Transport.layerStdio, writing", () => {
   describe("writing", () => {
-    it.effect.prop("writes one line of JSON a message, in order", [Arbitrary.array(arbitraryMessage)], ([messages]) =>
+    it.effect.prop("writes one line of JSON per message, in order", [Arbitrary.array(arbitraryMessage)], ([messages]) =>
       Effect.gen(function* () {
         const output = recording()
         const { close, transport } = yield* open({ stdout: output.stdout })
@@ -17,7 +17,7 @@ describe("Transport.layerStdio, writing", () => {
       })
     )
 
-    it.effect("lets replies leave in batches", () =>
+    it.effect("writes replies in batches", () =>
       Effect.gen(function* () {
         const output = recording()
         const requests = Array.from({ length: 2000 }, (_, i) => request(i))
@@ -32,7 +32,7 @@ describe("Transport.layerStdio, writing", () => {
       })
     )
 
-    it.effect("does not wait for more before it writes", () =>
+    it.effect("does not wait for more messages before it writes", () =>
       Effect.gen(function* () {
         const output = recording()
         const { transport } = yield* open({ stdout: output.stdout })
@@ -42,7 +42,7 @@ describe("Transport.layerStdio, writing", () => {
       })
     )
 
-    it.effect("writes what is still waiting when its scope closes", () =>
+    it.effect("flushes pending messages when its scope closes", () =>
       Effect.gen(function* () {
         const output = recording()
         const { close, transport } = yield* open({
@@ -74,7 +74,7 @@ describe("Transport.layerStdio, writing", () => {
   })
 
   describe("back-pressure", () => {
-    it.effect("stops reading while stdout does not take what is written, and loses nothing", () =>
+    it.effect("stops reading while stdout is full, and loses no message", () =>
       Effect.gen(function* () {
         const output = recording()
         const released = yield* Deferred.make<void>()
@@ -115,7 +115,7 @@ describe("Transport.layerStdio, writing", () => {
   })
 
   describe("a closed stdout", () => {
-    it.effect("ends the run without a defect, though stdin goes on", () => {
+    it.effect("ends the run without a defect, even if stdin stays open", () => {
       const logs = LogRecorder.make()
       return Effect.gen(function* () {
         const { close, transport } = yield* open({
@@ -129,7 +129,7 @@ describe("Transport.layerStdio, writing", () => {
       }).pipe(Effect.provide(logs.layer))
     })
 
-    it.effect("lets go of everyone who waits to send", () =>
+    it.effect("releases all blocked senders", () =>
       Effect.gen(function* () {
         const breaks = yield* Deferred.make<void>()
         const { close, transport } = yield* open({
@@ -152,7 +152,7 @@ describe("Transport.layerStdio, writing", () => {
       })
     )
 
-    it.effect("that breaks in the middle ends the run after what it took", () =>
+    it.effect("ends the run if it breaks midway, and keeps the earlier output", () =>
       Effect.gen(function* () {
         const output = recording()
         const { transport } = yield* open({

@@ -30,7 +30,7 @@ const call = Effect.fnUntraced(function* (options: CallOptions, latency = 60_000
 })
 
 describe("the schedule of a call", () => {
-  it.effect("sends at each step, and times out when it ends", () =>
+  it.effect("sends the request at each step, and times out when the schedule ends", () =>
     Effect.gen(function* () {
       const schedule = Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))
       assert.deepStrictEqual(yield* call({ schedule }), {

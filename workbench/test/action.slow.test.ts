@@ -43,7 +43,7 @@ const runAction = Effect.fnUntraced(function* (
 
 layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
   it.effect(
-    "tests a program, fails if that is invalid, and has a report in both cases",
+    "tests a program, fails if the run is invalid, and keeps a report either way",
     () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem

@@ -44,12 +44,12 @@ const named = ({ text }: { readonly text: string }) =>
   workloadNames.filter((name) => text.includes(`"${name}"`) || text.includes(`'${name}'`))
 
 describe("the sources", () => {
-  it("are in a layer each", () => {
+  it("each belong to one layer", () => {
     assert.sameMembers([...new Set(files.map(({ file }) => layerOf(file)))], Object.keys(layers))
     assert.isAbove(imports.length, 500)
   })
 
-  it("import downwards only", () => {
+  it("import only from lower layers", () => {
     const upward = imports.filter(({ file, target }) => {
       const [from, to] = [layerOf(file), layerOf(target)]
       return from !== to && target !== "package.json" && !layers[from]!.includes(to)
@@ -68,7 +68,7 @@ describe("the sources", () => {
     )
   })
 
-  it("of pages load nothing of the command line, and no module of Node", () => {
+  it("of pages import neither the command line nor Node's modules", () => {
     const isEntry = /^pages\/\w+\/(main|worker)\.tsx?$/
     const loaded = new Set(files.filter(({ file }) => isEntry.test(file)).map(({ file }) => file))
     assert.isAtLeast(loaded.size, 6)
@@ -85,7 +85,7 @@ describe("the sources", () => {
     )
   })
 
-  it("of the command line have folders that import each other in no cycle", () => {
+  it("of the command line have no import cycles between folders", () => {
     const edges = imports.flatMap(({ file, target }) => {
       const [from, to] = [file, target].map((path) => /^cli\/(\w+)\//.exec(path)?.[1])
       return from === undefined || to === undefined || from === to ? [] : [{ from, to }]
@@ -101,7 +101,7 @@ describe("the sources", () => {
     assert.deepStrictEqual(left, [])
   })
 
-  it("have comments of at most 120 columns, as the formatter has for code", () => {
+  it("keep comments within 120 columns, like formatted code", () => {
     const wide = files.flatMap(({ file, text }) =>
       text
         .split("\n")
@@ -112,7 +112,7 @@ describe("the sources", () => {
     assert.deepStrictEqual(wide, [])
   })
 
-  it("name a workload in its own files, in the map of workloads, and where a challenge is set", () => {
+  it("name a workload only in its own files, the map of workloads, and the challenge definitions", () => {
     const shared =
       /^engine\/workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
     const own = /^(engine\/workloads|challenges|protocol|cli\/init\/templates)\//
@@ -127,7 +127,7 @@ describe("the sources", () => {
     )
   })
 
-  it("know no more of a workload than it says itself", () => {
+  it("use a workload only through its interface", () => {
     const others = /^(?!engine\/(workloads|findings)\/)(engine|runner|cli)\//
     const ofOneWorkload = imports.filter(
       ({ file, target }) => others.test(file) && /^engine\/workloads\/(?!Workloads?\.ts$)/.test(target)
@@ -150,7 +150,7 @@ describe("the sources", () => {
     assert.deepStrictEqual(quoting, [])
   })
 
-  it("give Maelstrom's keys in one place, and read results by no path", () => {
+  it("define Maelstrom's keys in one place, and never read results by path", () => {
     // Where the keys are made; where Maelstrom's own file is read; and Elle, whose cases are in its own form.
     const allowed = /^(engine\/json\/JepsenKeys\.ts|engine\/elle\/|cli\/maelstrom\/MaelstromResults\.ts)/
     const keys =

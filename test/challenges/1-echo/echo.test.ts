@@ -5,7 +5,7 @@ import { anyJson } from "../../protocol/parsable.ts"
 import * as TestNode from "../../services/TestNode.ts"
 
 describe("echo", () => {
-  it.effect.prop("answers any JSON with itself", [anyJson], ([payload]) =>
+  it.effect.prop("echoes any JSON value", [anyJson], ([payload]) =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer)
       const { type, echo } = yield* node.ask({ type: "echo", echo: payload })
@@ -14,7 +14,7 @@ describe("echo", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.effect("keeps keys that JavaScript finds special", () =>
+  it.effect("keeps keys that have a special meaning in JavaScript", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer)
       const payload: unknown = JSON.parse(`{"__proto__":{"__proto__":1},"constructor":2,"toString":3,"1":4}`)

@@ -31,7 +31,7 @@ const Readings = Arbitrary.schema(
 )
 
 describe("unique ids by snowflake", () => {
-  it.effect("are made of the time, the node and a sequence", () =>
+  it.effect("consist of a timestamp, the node and a sequence number", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer, { id: "n3", nodeIds })
       yield* TestClock.setTime(epochMillis + 123_456)
@@ -57,7 +57,7 @@ describe("unique ids by snowflake", () => {
     })
   )
 
-  it.effect("are refused to a node that there is no room for", () =>
+  it.effect("are refused on a node whose number does not fit into the id", () =>
     Effect.gen(function* () {
       const tooMany = Array.from({ length: 1025 }, (_, i) => `n${i}`)
       const node = yield* TestNode.run(layer, { id: "n1024", nodeIds: tooMany })
@@ -89,7 +89,7 @@ describe("unique ids by snowflake", () => {
     { arbitrary: { runs: 50 } }
   )
 
-  it.effect("stay unique and increasing when the clock steps back far, and follow it again later", () =>
+  it.effect("stay unique and increasing if the clock jumps far back, and follow the clock again later", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer, { id: "n1", nodeIds })
       yield* TestClock.setTime(epochMillis + 10_000)
@@ -103,7 +103,7 @@ describe("unique ids by snowflake", () => {
     })
   )
 
-  it.effect("go on into the next millisecond when there are more than 4096 in one", () =>
+  it.effect("overflow into the next millisecond after 4096 ids", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer, { id: "n1", nodeIds })
       yield* TestClock.setTime(epochMillis + 5)

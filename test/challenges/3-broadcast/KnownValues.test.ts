@@ -9,7 +9,7 @@ const copy = (value: Schema.Json): Schema.Json => JSON.parse(JSON.stringify(valu
 const uniqueTexts = (values: ReadonlyArray<Schema.Json>) => [...new Set(values.map(canonicalText))]
 
 describe("KnownValues", () => {
-  it.effect.prop("holds a value once, however often it is added", [Arbitrary.array(anyJson)], ([values]) =>
+  it.effect.prop("stores a value once, however often it is added", [Arbitrary.array(anyJson)], ([values]) =>
     Effect.sync(() => {
       const set = makeKnown()
       for (const value of values) {
@@ -24,7 +24,7 @@ describe("KnownValues", () => {
     })
   )
 
-  it("tells values apart that are only alike", () => {
+  it("distinguishes values that only look alike", () => {
     const set = makeKnown()
     const values: ReadonlyArray<Schema.Json> = [
       null,
@@ -54,7 +54,7 @@ describe("KnownValues", () => {
     assert.deepStrictEqual(set.values, values)
   })
 
-  it("takes objects for the same whatever the order of their keys", () => {
+  it("treats objects as equal regardless of key order", () => {
     const set = makeKnown()
     assert.isTrue(set.add({ a: 1, b: [2] }))
     assert.isFalse(set.add({ b: [2], a: 1 }))

@@ -6,14 +6,14 @@ import * as TestNode from "../../services/TestNode.ts"
 import { canonicalText } from "./canonicalText.ts"
 
 describe("broadcast on a single node", () => {
-  it.effect("knows nothing at first", () =>
+  it.effect("starts with no values", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(singleNode)
       assert.deepInclude(yield* node.ask({ type: "read" }), { type: "read_ok", messages: [] })
     })
   )
 
-  it.effect("takes any topology", () =>
+  it.effect("accepts any topology", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(singleNode)
       assert.strictEqual((yield* node.ask({ type: "topology", topology: { n1: [] } })).type, "topology_ok")
@@ -22,7 +22,7 @@ describe("broadcast on a single node", () => {
   )
 
   it.effect.prop(
-    "reads every value that was acknowledged, and each once",
+    "returns every acknowledged value exactly once",
     [Arbitrary.array(anyJson)],
     ([values]) =>
       Effect.gen(function* () {
@@ -37,7 +37,7 @@ describe("broadcast on a single node", () => {
     { arbitrary: { runs: 50 } }
   )
 
-  it.effect("goes by value, not by identity", () =>
+  it.effect("compares by value, not by identity", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(singleNode)
       for (const message of [1, "1", [1], { v: 1 }, 1, "1", [1], { v: 1 }]) {

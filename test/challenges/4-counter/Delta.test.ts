@@ -8,7 +8,7 @@ const errorOf = (effect: Effect.Effect<number, { readonly code: number; readonly
   Effect.map(Effect.flip(effect), ({ code, text }) => `${code} ${text}`)
 
 describe("Delta", () => {
-  it.effect("lets a grow-only counter grow or stay as it is, and a PN-counter do all", () =>
+  it.effect("must not be negative for a grow-only counter, but may be for a PN-counter", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* Delta.add("grow-only", 3, 4), 7)
       assert.strictEqual(yield* Delta.add("grow-only", 3, 0), 3)
@@ -17,7 +17,7 @@ describe("Delta", () => {
     })
   )
 
-  it.effect("goes up to the last integer that can be told exactly, in both directions, and refuses the next", () =>
+  it.effect("allows sums up to the largest safe integer in both directions, and refuses larger ones", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* Delta.add("grow-only", max - 1, 1), max)
       assert.strictEqual(yield* Delta.add("positive-negative", 1 - max, -1), -max)
@@ -27,7 +27,7 @@ describe("Delta", () => {
     })
   )
 
-  it.effect("comes back from a sum that cannot be told", () =>
+  it.effect("recovers from a sum that JSON cannot represent", () =>
     Effect.gen(function* () {
       const sum = 2n * BigInt(max)
       assert.match(yield* errorOf(Delta.exact(sum)), /^14 /)
@@ -35,7 +35,7 @@ describe("Delta", () => {
     })
   )
 
-  it.effect("sums up without rounding on the way", () =>
+  it.effect("adds without rounding intermediate sums", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* Delta.sum([]), 0)
       assert.strictEqual(yield* Delta.sum([max, max, 2, -max, -max]), 2)
@@ -43,7 +43,7 @@ describe("Delta", () => {
     })
   )
 
-  it.effect.prop("is exact or refuses", [Schema.Int, Schema.Int], ([total, delta]) =>
+  it.effect.prop("gives an exact sum or an error", [Schema.Int, Schema.Int], ([total, delta]) =>
     Effect.gen(function* () {
       const exact = BigInt(total) + BigInt(delta)
       const added = yield* Effect.option(Delta.add("positive-negative", total, delta))

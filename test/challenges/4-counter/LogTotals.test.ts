@@ -22,7 +22,7 @@ describe("LogTotals", () => {
     assert.strictEqual(totals.sum(), 18n)
   })
 
-  it("tells a newer total from a greater one", () => {
+  it("prefers a newer total to a greater one", () => {
     const [old, now] = [LogTotals.make(), LogTotals.make()]
     for (const totals of [old, now]) {
       totals.add(log(0), () => 9n)
@@ -35,7 +35,7 @@ describe("LogTotals", () => {
   })
 
   it.effect.prop(
-    "sums up what either of two knows, however often they merge, beyond what JSON's numbers hold",
+    "gives the exact sum after repeated merges, even beyond the safe integers",
     [Schema.Array(Addition), Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 }))],
     ([additions, behind]) =>
       Effect.sync(() => {

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 import { betweenRounds } from "../../../src/challenges/4-counter/perNode.ts"
 
-describe("the time between two rounds of per-node", () => {
-  it.effect("is longer after two rounds without news, and short again after news", () =>
+describe("the interval between rounds of the per-node strategy", () => {
+  it.effect("grows after two rounds without changes, and shrinks after a change", () =>
     Effect.gen(function* () {
       const next = yield* Schedule.toStep(betweenRounds)
       const delays: Array<number> = []

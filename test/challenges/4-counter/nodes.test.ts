@@ -31,7 +31,7 @@ const start = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = Te
 for (const { strategies, workload } of [challenge4, pnCounter]) {
   describe(`a ${workload} node`, () => {
     for (const [name, { layer }] of Object.entries(strategies)) {
-      it.effect(`counts: ${name}`, () =>
+      it.effect(`returns the sum of all additions: ${name}`, () =>
         Effect.gen(function* () {
           const { add, read } = yield* start(layer)
           assert.strictEqual(yield* read, 0)
@@ -42,7 +42,7 @@ for (const { strategies, workload } of [challenge4, pnCounter]) {
         })
       )
 
-      it.effect(`refuses what is no integer that can be told exactly, and changes nothing: ${name}`, () =>
+      it.effect(`refuses a delta that is not a safe integer, and keeps its value: ${name}`, () =>
         Effect.gen(function* () {
           const { add, node, read } = yield* start(layer)
           yield* add(5)
@@ -54,7 +54,7 @@ for (const { strategies, workload } of [challenge4, pnCounter]) {
         })
       )
 
-      it.effect(`refuses to go beyond what can be told exactly, and rounds nothing: ${name}`, () =>
+      it.effect(`refuses an addition that would overflow the safe integers: ${name}`, () =>
         Effect.gen(function* () {
           const { add, read } = yield* start(layer)
           assert.strictEqual((yield* add(max)).type, "add_ok")
@@ -92,7 +92,7 @@ const slow = () => {
   return { ...store, peer: ((message) => Effect.delay(store.peer(message), 100)) satisfies TestPeer }
 }
 
-describe("a counter with a total of each node in the store", () => {
+describe("a counter that stores one total per node", () => {
   it.effect("stores its total again if the store has lost it", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
@@ -114,7 +114,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("counts what is on its way to the store when it looks for room", () =>
+  it.effect("includes pending writes when it checks for overflow", () =>
     Effect.gen(function* () {
       const { add, node, read } = yield* start(perNode("grow-only"), slow().peer)
       const first = yield* Effect.forkChild(node.ask({ type: "add", delta: max }), { startImmediately: true })
@@ -144,7 +144,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("gathers additions for one write, and acknowledges them when it holds", () =>
+  it.effect("batches additions into one write, and acknowledges them once it succeeds", () =>
     Effect.gen(function* () {
       const store = slow()
       const { node } = yield* start(perNode("grow-only"), store.peer)
@@ -163,7 +163,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("says a total again where the store stays silent, and counts once what that had heard", () =>
+  it.effect("resends its total to a silent store, and counts each addition once", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       let silent = 0
@@ -177,7 +177,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("goes on from what the store has when it starts anew", () =>
+  it.effect("continues from the stored total after a restart", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       yield* Effect.scoped(Effect.flatMap(start(perNode("grow-only"), store.peer), ({ add }) => add(6)))
@@ -188,7 +188,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("loses nothing to a copy of an old request that comes late, also over a restart", () =>
+  it.effect("loses no addition to a late duplicate of an old request, even across a restart", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const changes: Array<Message> = []
@@ -214,7 +214,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("lets what an earlier incarnation had under way take place before it starts, or never", () =>
+  it.effect("lets a pending write of an earlier incarnation take effect before startup or never", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const left = { total: 1, version: 1, incarnation: 7 }
@@ -236,7 +236,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("is there only when it has seen the others' totals, so that reads do not go back", () =>
+  it.effect("reads the other nodes' totals before it serves requests, so reads never decrease", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       store.values.set(`"n2"`, { total: 9, version: 1, incarnation: 5 })
@@ -248,7 +248,7 @@ describe("a counter with a total of each node in the store", () => {
     })
   )
 
-  it.effect("looks at the others' totals at most two seconds after the last time, and writes before it looks", () =>
+  it.effect("reads the other nodes' totals at least every two seconds, and writes before it reads", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const looks: Array<number> = []
@@ -293,7 +293,7 @@ for (const [name, { layer }] of Object.entries({
   cas: pnCounter.strategies["cas"]!
 })) {
   describe(`a counter by compare-and-set: ${name}`, () => {
-    it.effect("counts once where the refusal of a copy overtakes the success", () =>
+    it.effect("counts an addition once if the refusal of a duplicate overtakes the success reply", () =>
       Effect.gen(function* () {
         const store = repeated()
         const { add, read } = yield* start(layer, store.twice)
@@ -305,7 +305,7 @@ for (const [name, { layer }] of Object.entries({
       })
     )
 
-    it.effect("counts once what the store took and did not confirm", () =>
+    it.effect("counts an addition once if the store applied it without replying", () =>
       Effect.gen(function* () {
         const store = TestStore.make()
         let silent = 0
@@ -321,7 +321,7 @@ for (const [name, { layer }] of Object.entries({
 }
 
 describe("a counter in one key", () => {
-  it.effect("adds what came meanwhile at once, and refuses only what has no room", () =>
+  it.effect("batches waiting additions, and refuses only those that would overflow", () =>
     Effect.gen(function* () {
       const { node, read } = yield* start(pnCounter.strategies["cas"]!.layer, slow().peer)
       const adding = yield* Effect.forEach([1, max, max - 3, 2, 1, -4], (delta) =>
@@ -338,7 +338,7 @@ describe("a counter in one key", () => {
     })
   )
 
-  it.effect("lets no compare-and-set take place that was given up long ago", () =>
+  it.effect("never lets a long-abandoned compare-and-set take effect", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const held: Array<Message> = []

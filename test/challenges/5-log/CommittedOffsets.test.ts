@@ -9,7 +9,7 @@ const Commits = Arbitrary.schema(
 )
 
 describe("CommittedOffsets", () => {
-  it("gives all that is committed, for another to commit", () => {
+  it("exports all committed offsets, so another instance can commit them", () => {
     const one = Logs.make()
     one.commit({ a: 3, b: 0 })
     const other = Logs.make()
@@ -20,7 +20,7 @@ describe("CommittedOffsets", () => {
     assert.deepStrictEqual(other.committed(["a", "b"]), { a: 5, b: 0 })
   })
 
-  it("only go forward, and say which of them did", () => {
+  it("only advances offsets, and reports which ones advanced", () => {
     const committed = Logs.make()
     assert.deepStrictEqual(committed.commit({ a: 5, b: 0 }), { a: 5, b: 0 })
     assert.deepStrictEqual(committed.commit({ a: 4, b: 1, c: 2 }), { b: 1, c: 2 })
@@ -28,7 +28,7 @@ describe("CommittedOffsets", () => {
     assert.deepStrictEqual(committed.committed(["a", "b", "c"]), { a: 5, b: 1, c: 2 })
   })
 
-  it("leave out logs without one, and those that nobody asks for", () => {
+  it("omits logs that have no commit or were not requested", () => {
     const committed = Logs.make()
     committed.commit({ a: 0, b: 3 })
     assert.deepStrictEqual(committed.committed(["a", "unknown", "toString"]), { a: 0 })
@@ -36,7 +36,7 @@ describe("CommittedOffsets", () => {
   })
 
   it.effect.prop(
-    "are the greatest of all that were committed, in whatever order they are heard of, and however often",
+    "keeps the greatest offset of each log, regardless of the order and repetition of commits",
     [Commits],
     ([commits]) =>
       Effect.sync(() => {

@@ -28,7 +28,7 @@ const Key = Schema.Literals(["a", "b", "c"])
 const Offset = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 12 }))
 
 describe("Logs", () => {
-  it("gives each log offsets of its own: 0, 1, 2, …", () => {
+  it("numbers the records of each log separately: 0, 1, 2, …", () => {
     const logs = Logs.make()
     assert.deepStrictEqual(
       ["a", "b", "a", "a", "b"].map((key) => logs.append(key, "record")),
@@ -36,7 +36,7 @@ describe("Logs", () => {
     )
   })
 
-  it("returns records from an offset on, and leaves out logs that have none", () => {
+  it("returns the records from an offset on, and omits logs without such records", () => {
     const logs = filled({ a: 3, b: 1 })
     assert.deepStrictEqual(
       logs.poll([
@@ -55,7 +55,7 @@ describe("Logs", () => {
     assert.deepStrictEqual(logs.poll([]), {})
   })
 
-  it("takes records at given offsets, each once, and leaves gaps between them", () => {
+  it("stores records at given offsets, each once, and allows gaps", () => {
     const logs = Logs.make()
     for (const [offset, record] of [
       [7, "c"],
@@ -79,14 +79,14 @@ describe("Logs", () => {
     assert.deepStrictEqual(logs.poll([["a", 8]]), {})
   })
 
-  it("goes on behind the last offset, and leaves out as many as it is told to", () => {
+  it("appends after the last offset, and skips a given number of offsets", () => {
     const logs = Logs.make()
     logs.put("a", 4, "first")
     assert.deepStrictEqual([logs.append("a", 1), logs.append("a", 2, 10), logs.append("a", 3)], [5, 16, 17])
     assert.strictEqual(logs.append("b", 1, 3), 3)
   })
 
-  it("keeps any JSON as a record, and any text as a key", () => {
+  it("accepts any JSON value as a record, and any string as a key", () => {
     const logs = Logs.make()
     const records: ReadonlyArray<Schema.Json> = [null, 0, "", false, [[]], { a: null }]
     for (const record of records) {
@@ -100,7 +100,7 @@ describe("Logs", () => {
     assert.deepStrictEqual(logs.poll([["", 0]]), { "": [[0, 1]] })
   })
 
-  it("returns no more than 512 records of a log and 4,096 in all, and of each log some", () => {
+  it("returns at most 512 records per log and 4,096 in total, with some from every log", () => {
     const keys = Array.from({ length: 10 }, (_, i) => `k${i}`)
     const logs = filled(Object.fromEntries(keys.map((key) => [key, 600])))
     const firstEight = logs.poll(keys.slice(0, 8).map((key) => [key, 50]))
@@ -123,7 +123,7 @@ describe("Logs", () => {
     )
   })
 
-  it("limits what several nodes have answered in the same way", () => {
+  it("applies the same limits to the merged replies of several nodes", () => {
     const limited = Logs.withinLimits(
       [
         ["a", records(3)],
@@ -136,14 +136,14 @@ describe("Logs", () => {
     assert.deepStrictEqual(limited, { a: records(2), c: records(3), d: records(1) })
   })
 
-  it("takes time for what it returns only, however long the log", () => {
+  it("does work in proportion to the returned records, not to the length of the log", () => {
     took(100)
     // Looking through the log each time would take seconds.
     assert.isBelow(took(400_000), 50 + 30 * took(100))
   })
 
   it.effect.prop(
-    "returns the first records of each log, within the limits, all where they fit and some of each where that fits",
+    "returns a prefix of each log within the limits: all records if they fit, otherwise some of each log",
     [
       Arbitrary.schema(Schema.Array(Schema.Tuple([Key, Schema.Int]))),
       Arbitrary.schema(Schema.Record(Key, Offset)),

@@ -10,7 +10,7 @@ const loads = (owners: ReadonlyArray<NodeId>) =>
   [...Map.groupBy(owners, (owner) => owner).values()].map((of) => of.length)
 
 describe("Ownership", () => {
-  it.each([2, 3, 4, 5, 6, 7])("is spread evenly over %d nodes, whatever keys look like", (count) => {
+  it.each([2, 3, 4, 5, 6, 7])("is spread evenly over %d nodes for any pattern of keys", (count) => {
     for (const shape of [(key: string) => key, (key: string) => `key-${key}`, (key: string) => `${key}:orders/eu`]) {
       const of = loads(keys.map((key) => Logs.rendezvous(nodeIds(count))(shape(key))))
       assert.strictEqual(of.length, count)
@@ -23,7 +23,7 @@ describe("Ownership", () => {
     }
   })
 
-  it("is the same at all nodes, in whatever order they were told of each other", () => {
+  it("is the same on all nodes, regardless of the order of node ids", () => {
     const ids = nodeIds(5)
     const here = Logs.rendezvous(ids)
     const there = Logs.rendezvous(ids.toReversed())
@@ -32,7 +32,7 @@ describe("Ownership", () => {
     }
   })
 
-  it("moves to a node that is added, from all others alike, and nowhere else", () => {
+  it("moves only to a newly added node, evenly from all other nodes", () => {
     const before = Logs.rendezvous(nodeIds(4))
     const after = Logs.rendezvous(nodeIds(5))
     const moved = keys.filter((key) => before(key) !== after(key))
@@ -43,7 +43,7 @@ describe("Ownership", () => {
     }
   })
 
-  it("is the first node's where there is a leader", () => {
+  it("belongs to the first node if there is a leader", () => {
     const ownerOf = Logs.leader(nodeIds(3))
     assert.deepStrictEqual(new Set(keys.map(ownerOf)), new Set([NodeId.make("n0")]))
   })

@@ -9,7 +9,7 @@ import * as TestNode from "../../services/TestNode.ts"
 const broken = { collection: () => ({ readOption: () => Effect.die("a bug") }) } as unknown as LinKv["Service"]
 
 describe("StoredLog", () => {
-  it.effect("ends commits as the batch ends that they wait for, also with a defect", () =>
+  it.effect("fails waiting commits if their batch dies", () =>
     Effect.gen(function* () {
       const { context } = yield* TestNode.services()
       const log = yield* StoredLog.make("a").pipe(Effect.provideService(LinKv, broken), Effect.provide(context))

@@ -160,7 +160,7 @@ const Fate = Schema.Struct({
 
 describe("TotalOrder", () => {
   it.effect.prop(
-    "gives no place twice and releases in one order, with nothing to come before, whatever is late or restarted",
+    "assigns unique positions and releases records in one final order, despite delays and restarts",
     [Fate],
     ([{ happenings, size }]) =>
       Effect.sync(() => {
@@ -185,7 +185,7 @@ describe("TotalOrder", () => {
     { arbitrary: { runs: 500 } }
   )
 
-  it("releases what a node appends once all others have promised to append nothing before it", () => {
+  it("releases a record once all other nodes have promised to append nothing before it", () => {
     const cluster = make(3)
     const { machines } = cluster
     for (const index of machines.keys()) {
@@ -206,7 +206,7 @@ describe("TotalOrder", () => {
     assert.deepStrictEqual(machines[0]!.released, [0, 3])
   })
 
-  it("holds the promises of a new log back until nothing of the one before it is still to come", () => {
+  it("holds back the promises of a restarted node until its previous log is complete", () => {
     const cluster = make(3)
     const { machines } = cluster
     for (const index of machines.keys()) {

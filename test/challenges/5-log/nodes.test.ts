@@ -33,7 +33,7 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
       // Without an owner the clock of the node counts the records of all logs.
       const [a, b, a2, a3] = name === "leaderless" ? [0, 1, 2, 3] : [0, 0, 1, 2]
       const what = name === "leaderless" ? "from 0, with gaps" : "from 0 without gaps"
-      it.effect(`gives records offsets ${what}, and returns them from any on: ${name}`, () =>
+      it.effect(`gives records offsets ${what}, and polls from any offset: ${name}`, () =>
         Effect.gen(function* () {
           const { poll, send } = yield* alone(layer)
           const offsets = yield* Effect.forEach(["a", "b", "a", "a"], (key, i) => send(key, { i }))
@@ -51,7 +51,7 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
         })
       )
 
-      it.effect(`leaves out logs that it does not know, or that have no more: ${name}`, () =>
+      it.effect(`omits logs that are unknown or have no more records: ${name}`, () =>
         Effect.gen(function* () {
           const { commit, committed, poll, send } = yield* alone(layer)
           yield* send("a", 1)
@@ -63,7 +63,7 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
         })
       )
 
-      it.effect(`keeps commits for keys with names of an object's own members: ${name}`, () =>
+      it.effect(`stores commits for keys that are named like members of Object: ${name}`, () =>
         Effect.gen(function* () {
           const { commit, committed } = yield* alone(layer)
           const offsets = JSON.parse('{"toString":2,"constructor":0,"__proto__":3}') as unknown
@@ -72,7 +72,7 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
         })
       )
 
-      it.effect(`refuses offsets that are none, names the field, and changes nothing: ${name}`, () =>
+      it.effect(`refuses invalid offsets, names the field, and changes nothing: ${name}`, () =>
         Effect.gen(function* () {
           const { commit, committed, node } = yield* alone(layer)
           yield* commit({ good: 3 })
@@ -131,28 +131,26 @@ const nodeIds = ["n1", "n2"]
 
 describe("a send to a node that does not own the log", () => {
   for (const [name, { layer }] of Object.entries({ replicated: replicated! })) {
-    it.effect(
-      `is passed on once, and answered with an error that leaves it open when the owner is silent: ${name}`,
-      () =>
-        Effect.gen(function* () {
-          const forwarded: Array<unknown> = []
-          const node = yield* TestNode.start(layer, {
-            nodeIds,
-            peers: {
-              "lin-kv": TestStore.make().peer,
-              n2: ({ body }) => Effect.sync(() => void (body.type === "forward_send" && forwarded.push(body)))
-            }
-          })
-          isError(
-            yield* askWithTime(node, { type: "send", key: foreign, msg: 1 }, "4 seconds"),
-            0,
-            /forward_send from n2/
-          )
-          assert.strictEqual(forwarded.length, 1)
+    it.effect(`is forwarded once, and fails with an indefinite error if the owner is silent: ${name}`, () =>
+      Effect.gen(function* () {
+        const forwarded: Array<unknown> = []
+        const node = yield* TestNode.start(layer, {
+          nodeIds,
+          peers: {
+            "lin-kv": TestStore.make().peer,
+            n2: ({ body }) => Effect.sync(() => void (body.type === "forward_send" && forwarded.push(body)))
+          }
         })
+        isError(
+          yield* askWithTime(node, { type: "send", key: foreign, msg: 1 }, "4 seconds"),
+          0,
+          /forward_send from n2/
+        )
+        assert.strictEqual(forwarded.length, 1)
+      })
     )
 
-    it.effect(`is passed on again, under the same name, where the owner refuses it for now: ${name}`, () =>
+    it.effect(`is forwarded again with the same id if the owner is temporarily unavailable: ${name}`, () =>
       Effect.gen(function* () {
         const names: Array<unknown> = []
         const node = yield* TestNode.start(layer, {
@@ -207,7 +205,7 @@ describe("the owner of a log", () => {
   })
 
   for (const [name, { layer }] of Object.entries({ sharded: sharded!, replicated: replicated! })) {
-    it.effect(`appends a send once that the network brings twice, and answers as before: ${name}`, () =>
+    it.effect(`appends a duplicated send once, and repeats its reply: ${name}`, () =>
       Effect.gen(function* () {
         const store = TestStore.make()
         /** How the owner names its log of records when it asks what there is. */
@@ -265,7 +263,7 @@ describe("the owner of a log", () => {
 
 describe("a log in the store", () => {
   for (const [name, { layer }] of Object.entries({ sharded: sharded!, leader: leader!, cas: cas! })) {
-    it.effect(`has all records at their offsets after its node has started anew: ${name}`, () =>
+    it.effect(`keeps all records at their offsets after a restart: ${name}`, () =>
       Effect.gen(function* () {
         const store = TestStore.make()
         const incarnation = (first: number) =>
@@ -285,7 +283,7 @@ describe("a log in the store", () => {
       })
     )
 
-    it.effect(`appends once what the store did not confirm: ${name}`, () =>
+    it.effect(`appends a record once if the store's reply is lost: ${name}`, () =>
       Effect.gen(function* () {
         const store = TestStore.make()
         let silent = 2
@@ -307,7 +305,7 @@ describe("a log in the store", () => {
     )
   }
 
-  it.effect("is appended to once where the store takes a request twice and refuses it the second time", () =>
+  it.effect("appends a record once if the store receives a request twice and refuses the duplicate", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const { poll, send } = yield* alone(cas!.layer, (message) =>
@@ -323,7 +321,7 @@ describe("a log in the store", () => {
     })
   )
 
-  it.effect("does not refuse a send that took place, where the last attempt's answer is the refusal of a copy", () =>
+  it.effect("does not refuse a successful send if the last reply is the refusal of a duplicate", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const node = yield* TestNode.start(cas!.layer, {
@@ -337,7 +335,7 @@ describe("a log in the store", () => {
     })
   )
 
-  it.effect("tells a record from the same one of an earlier incarnation that was stored unknown to it", () =>
+  it.effect("distinguishes a new record from an equal record that an earlier incarnation stored late", () =>
     Effect.gen(function* () {
       const earlier = TestStore.make()
       yield* (yield* alone(sharded!.layer, earlier.peer)).send("a", "same")

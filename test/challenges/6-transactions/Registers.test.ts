@@ -14,11 +14,11 @@ const Write = Schema.Struct({
 })
 
 describe("Registers", () => {
-  it("read null where nothing was written", () => {
+  it("return null for a key that was never written", () => {
     assert.deepStrictEqual(read(make(), 1, "x", [], {}), [null, null, null, null])
   })
 
-  it("let a transaction read its own writes, and nobody else before they are applied", () => {
+  it("show uncommitted writes only to their own transaction", () => {
     const registers = make()
     registers.apply([["x", "old"]], 1)
     const txn: ReadonlyArray<MicroOperation> = [
@@ -45,7 +45,7 @@ describe("Registers", () => {
     assert.deepStrictEqual(read(registers, "x", "y"), ["new", 1])
   })
 
-  it("keep the last write of a transaction to a key alone, also when a value is written for null", () => {
+  it("keep only a transaction's last write to each key, even if it writes null", () => {
     const registers = make()
     const { writes } = registers.execute([
       [
@@ -92,11 +92,11 @@ describe("Registers", () => {
     )
   })
 
-  it("take an empty transaction", () => {
+  it("accept an empty transaction", () => {
     assert.deepStrictEqual(make().execute([[]]), { completed: [[]], writes: [] })
   })
 
-  it("compare keys by what they contain", () => {
+  it("compare keys by value", () => {
     const registers = make()
     const keys: ReadonlyArray<Schema.Json> = [
       0,
@@ -132,7 +132,7 @@ describe("Registers", () => {
   })
 
   it.effect.prop(
-    "end up the same in whatever order writes are applied, each key with its latest",
+    "converge to the latest write of each key, regardless of the order of writes",
     [Arbitrary.schema(Schema.Array(Write)), Schema.Int],
     ([all, seed]) =>
       Effect.sync(() => {

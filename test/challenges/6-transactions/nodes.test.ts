@@ -27,7 +27,7 @@ const strategies = { ...challenge6a.strategies, ...challenge6c.strategies }
 
 for (const [name, { layer }] of Object.entries(strategies)) {
   describe(`a node for transactions: ${name}`, () => {
-    it.effect("fills in reads, in the order that was asked for, and sees its own writes", () =>
+    it.effect("fills in reads in the requested order, and sees its own writes", () =>
       Effect.gen(function* () {
         const { run } = yield* start(layer)
         assert.deepStrictEqual(yield* run(["r", 1, null], ["w", 1, 6], ["r", 1, null], ["w", 2, 9], ["w", 1, 7]), [
@@ -45,7 +45,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       })
     )
 
-    it.effect("takes an empty transaction", () =>
+    it.effect("accepts an empty transaction", () =>
       Effect.gen(function* () {
         const { run } = yield* start(layer)
         assert.deepStrictEqual(yield* run(), [])
@@ -53,7 +53,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
     )
 
     it.effect.prop(
-      "takes any JSON for a key and for a value",
+      "accepts any JSON value as a key or value",
       [anyJson, anyJson],
       ([key, value]) =>
         Effect.gen(function* () {
@@ -73,7 +73,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       { what: "a read with a value", bad: ["r", 1, 2], place: /txn\[1\]/ },
       { what: "an object", bad: { w: 1 }, place: /txn\[1\]/ },
       { what: "null", bad: null, place: /txn\[1\]/ }
-    ])("refuses $what by its position, and carries out nothing of that transaction", ({ bad, place }) =>
+    ])("refuses $what, names its position, and applies no part of the transaction", ({ bad, place }) =>
       Effect.gen(function* () {
         const { ask, read, run } = yield* start(layer)
         yield* run(["w", 1, "before"])
@@ -82,7 +82,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       })
     )
 
-    it.effect("refuses what is no transaction", () =>
+    it.effect("refuses a malformed transaction", () =>
       Effect.gen(function* () {
         const { ask, node } = yield* start(layer)
         for (const txn of [null, 1, "txn", {}]) {
@@ -92,7 +92,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       })
     )
 
-    it.effect("shows nothing of what it has aborted, and aborts nothing that only reads", () =>
+    it.effect("hides aborted writes, and never aborts a read-only transaction", () =>
       Effect.gen(function* () {
         const { ask, read } = yield* start(withAborts(layer, 0.5))
         let kept: ReadonlyArray<number | null> = [null, null]
@@ -115,7 +115,7 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       })
     )
 
-    it.effect("aborts the share of transactions that it is told to", () =>
+    it.effect("aborts the configured share of transactions", () =>
       Effect.gen(function* () {
         const { ask } = yield* start(withAborts(layer, 0.2))
         const replies = yield* Effect.forEach(
@@ -130,10 +130,10 @@ for (const [name, { layer }] of Object.entries(strategies)) {
   })
 }
 
-describe("transactions in one order over the store", () => {
+describe("transactions that are totally ordered by the store", () => {
   const { layer } = challenge6c.strategies["total-order"]!
 
-  it.effect("go on behind what an earlier incarnation of the node has stored", () =>
+  it.effect("continue after the transactions that an earlier incarnation stored", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       yield* (yield* start(layer, store.peer)).run(["w", "x", 1])
@@ -143,7 +143,7 @@ describe("transactions in one order over the store", () => {
     })
   )
 
-  it.effect("take place once where the store takes a request twice and refuses it the second time", () =>
+  it.effect("are applied once if the store receives a request twice and refuses the duplicate", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const { read, run } = yield* start(layer, (message) =>

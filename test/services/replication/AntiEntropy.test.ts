@@ -17,7 +17,7 @@ describe("a peer that compares its counts", () => {
     })
   )
 
-  it.effect("receives no answer if both have the same", () =>
+  it.effect("receives no reply if both nodes have the same items", () =>
     Effect.gen(function* () {
       const { send, sentTo } = yield* start()
       yield* send("n0", { have: [1, 0, 0], runs: [[0, 0, [5]]] })
@@ -60,7 +60,7 @@ describe("a peer that compares its counts", () => {
     })
   )
 
-  it.effect("receives more items than fit into a message in several messages at once", () =>
+  it.effect("receives several messages at once if the missing items do not fit into one", () =>
     Effect.gen(function* () {
       const { send, sentTo } = yield* start()
       const items = Array.from({ length: 2_500 }, (_, index) => index)

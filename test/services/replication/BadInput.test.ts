@@ -76,7 +76,7 @@ describe("Replication, given bad input", () => {
     )
   }
 
-  it.effect("drops counts that do not fit the view that they refer to", () =>
+  it.effect("drops counts that do not match the view that they refer to", () =>
     Effect.gen(function* () {
       const { append, delivered, send, sentTo, warnings } = yield* start()
       yield* send("n0", {})
@@ -127,7 +127,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("keeps nothing of a run that is far beyond a gap", () =>
+  it.effect("discards a run that is far beyond a gap", () =>
     Effect.gen(function* () {
       const { delivered, retained, send } = yield* start()
       yield* send("n0", { have: [2 ** 40, 0, 0], runs: [[0, 2 ** 40 - 2, [1, 2]]] })
@@ -137,7 +137,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("forgets what a node has reported once the node reports less", () =>
+  it.effect("forgets a peer's earlier counts once the peer reports lower counts", () =>
     Effect.gen(function* () {
       const { send, sentTo } = yield* start()
       const asked = () => sentTo("n0").filter(({ ask }) => ask === "difference")
@@ -150,7 +150,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("does not believe that others have more items of it than it has sent", () =>
+  it.effect("ignores claims that a peer has more of this node's items than were sent", () =>
     Effect.gen(function* () {
       const replication = yield* start()
       const { append, delivered, send, sentTo, warnings, whenConfirmed } = replication
@@ -173,7 +173,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("continues in another log if a peer names a later one of this node, and loses nothing by that", () =>
+  it.effect("switches to a new log without losing items if a peer names a later incarnation of this node", () =>
     Effect.gen(function* () {
       const replication = yield* start()
       const { append, delivered, logs, send, sentTo, whenConfirmed } = replication
@@ -191,7 +191,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("does not drop items on a claim that all nodes have more than there are", () =>
+  it.effect("does not drop items on a claim that all nodes have more items than exist", () =>
     Effect.gen(function* () {
       const { append, retained, send, truncate } = yield* start()
       yield* append(1)
@@ -205,7 +205,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("answers a message in an unknown view by a question with all logs, and no more than once", () =>
+  it.effect("answers a message in an unknown view once, with a request that lists all logs", () =>
     Effect.gen(function* () {
       const { delivered, send, sentTo } = yield* start()
       const unread = { logs: 12_345, have: [1, 0, 0], runs: [[0, 0, [1]]] }
@@ -220,7 +220,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("takes nothing from an incarnation of a node that has ended", () =>
+  it.effect("ignores messages from an ended incarnation of a node", () =>
     Effect.gen(function* () {
       const { delivered, logs, send } = yield* start()
       yield* send("n0", { logs: [...logs, [0, 2]], have: [0, 0, 0, 0] })
@@ -232,7 +232,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("leaves out and logs an item that does not fit its schema, and continues behind it", () =>
+  it.effect("skips and logs an item that does not match its schema, and delivers later items", () =>
     Effect.gen(function* () {
       const replication = yield* start()
       const { delivered, send, warnings } = replication
@@ -246,7 +246,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("dies at once of an item of its own that does not fit its schema, and sends those that do", () =>
+  it.effect("dies at once if a local item does not match its schema, and still sends valid items", () =>
     Effect.gen(function* () {
       const { append, sentTo } = yield* start()
       const exit = yield* Effect.exit(append(0.5))
@@ -271,7 +271,7 @@ describe("Replication, given bad input", () => {
     })
   )
 
-  it.effect("logs which nodes have started in the future", () =>
+  it.effect("logs the nodes whose start time is in the future", () =>
     Effect.gen(function* () {
       // The test begins in 1970, and the peers have started in 2025.
       const { send, warnings } = yield* start()

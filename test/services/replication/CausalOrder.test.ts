@@ -88,7 +88,7 @@ const Step = Schema.Union([
 ])
 
 describe("CausalOrder", () => {
-  it("holds what comes before its cause, and applies both when that comes", () => {
+  it("holds an item that arrives before its dependency, and applies both when the dependency arrives", () => {
     const applied: Array<string> = []
     const order = CausalOrder.make<CausalOrder.Caused & { readonly name: string }>(({ name }, { node }) =>
       applied.push(`${name} of ${node}`)
@@ -105,7 +105,7 @@ describe("CausalOrder", () => {
     assert.deepStrictEqual(order.commit(log(2)), [after(0, 2)])
   })
 
-  it("lets what is independent pass", () => {
+  it("applies independent items at once", () => {
     const applied: Array<string> = []
     const order = CausalOrder.make<CausalOrder.Caused>((_item, { node }) => void applied.push(node))
     order.receive({ after: [after(2, 5)] }, log(0))
@@ -113,7 +113,7 @@ describe("CausalOrder", () => {
     assert.deepStrictEqual(applied, ["n1"])
   })
 
-  it("tells a node's log from that of its earlier incarnation, and names that as a cause", () => {
+  it("distinguishes a node's log from the log of its earlier incarnation, and depends on the earlier log", () => {
     const applied: Array<string> = []
     const order = CausalOrder.make<CausalOrder.Caused & { readonly name: string }>(({ name }) => applied.push(name))
     order.receive({ name: "late", after: [after(0, 2, 1)] }, log(1))
@@ -124,7 +124,7 @@ describe("CausalOrder", () => {
     assert.deepStrictEqual(order.commit(log(2, 2)), [after(2, 1, 1)])
   })
 
-  it("waits no longer for what nobody has when the log is retired", () => {
+  it("stops waiting for missing items when their log is retired", () => {
     const applied: Array<string> = []
     const order = CausalOrder.make<CausalOrder.Caused & { readonly name: string }>(({ name }) => applied.push(name))
     order.receive({ name: "first", after: [] }, log(0))
@@ -140,7 +140,7 @@ describe("CausalOrder", () => {
   })
 
   it.effect.prop(
-    "applies everything once, and after its causes, however messages interleave and states are taken over",
+    "applies every item once and after its dependencies, for any interleaving of messages and snapshots",
     [Arbitrary.schema(Schema.Array(Step).check(Schema.isMaxLength(60))), Arbitrary.schema(Schema.Array(Node))],
     ([steps, order]) =>
       Effect.sync(() => {

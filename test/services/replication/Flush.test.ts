@@ -30,28 +30,28 @@ describe("Flush", () => {
     })
   )
 
-  it.effect("waits equally long each time, whatever the time is", () =>
+  it.effect("waits the same delay regardless of the current time", () =>
     Effect.gen(function* () {
       const flush = Flush.after("50 millis")
       assert.deepStrictEqual(yield* waits(flush, 0, 49, 1000), { leaf: [50, 50, 50], hub: [50, 50, 50] })
     })
   )
 
-  it.effect("waits for the next multiple of the period, a whole one if this is one", () =>
+  it.effect("waits for the next multiple of the period, or a full period if the time is a multiple", () =>
     Effect.gen(function* () {
       const { leaf } = yield* waits(Flush.onGrid(450), 0, 1, 449, 450, 1_000_000)
       assert.deepStrictEqual(leaf, [450, 449, 1, 450, 350])
     })
   )
 
-  it.effect("lets the hub follow after the messages of the others have arrived", () =>
+  it.effect("flushes the hub after the messages of the other nodes have arrived", () =>
     Effect.gen(function* () {
       const { hub } = yield* waits(Flush.onGrid(450, "100 millis"), 0, 100, 115, 116, 450)
       assert.deepStrictEqual(hub, [115, 15, 450, 449, 115])
     })
   )
 
-  it.effect("lets the hub wait longer once arrivals are late, and shorter when they no longer are", () =>
+  it.effect("delays the hub's flush while arrivals are late, and shortens the delay afterwards", () =>
     Effect.gen(function* () {
       const hub = yield* Schedule.toStep(Flush.onGrid(450, "100 millis").hub)
       const wait = (now: number, news: Flush.News) =>
@@ -66,7 +66,7 @@ describe("Flush", () => {
     })
   )
 
-  it.effect("lets the hub send a second time what arrives after its flush, but not what is its own or not late", () =>
+  it.effect("flushes the hub again for late items, but not for its own or punctual items", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* firstWait(120, "heard"), 5)
       assert.strictEqual(yield* firstWait(160, "heard"), 30)
@@ -75,7 +75,7 @@ describe("Flush", () => {
     })
   )
 
-  it.prop("has a margin from 5 to 40 ms that covers what has just been late, up to its bound", [Lates], ([lates]) => {
+  it.prop("keeps a margin of 5 to 40 ms that covers the latest delay, up to that limit", [Lates], ([lates]) => {
     let margin = 15
     for (const late of lates) {
       margin = Flush.margin(margin, late)
@@ -85,7 +85,7 @@ describe("Flush", () => {
   })
 
   it.effect.prop(
-    "is on the grid at any time, of which some are before 1970, and never waits longer than a period",
+    "stays on the grid at any time, even before 1970, and never waits longer than a period",
     [Time, Period, Period],
     ([now, period, after]) =>
       Effect.gen(function* () {

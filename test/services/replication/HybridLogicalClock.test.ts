@@ -15,7 +15,7 @@ const Event = Schema.Union([
 ])
 
 describe("HybridLogicalClock", () => {
-  it.effect("shows the wall clock, and counts within a millisecond", () =>
+  it.effect("follows the wall clock, and counts within a millisecond", () =>
     Effect.gen(function* () {
       const { now } = yield* HybridLogicalClock.make
       yield* TestClock.setTime(1_000)
@@ -32,7 +32,7 @@ describe("HybridLogicalClock", () => {
     })
   )
 
-  it.effect("goes on from where it was when the wall clock steps back, and follows it again later", () =>
+  it.effect("keeps advancing if the wall clock steps back, and follows the wall clock again later", () =>
     Effect.gen(function* () {
       const { now } = yield* HybridLogicalClock.make
       yield* TestClock.setTime(10_000)
@@ -50,7 +50,7 @@ describe("HybridLogicalClock", () => {
     })
   )
 
-  it.effect("is behind no timestamp that it has observed, and takes no notice of old ones", () =>
+  it.effect("advances past observed timestamps, and ignores old timestamps", () =>
     Effect.gen(function* () {
       const clock = yield* HybridLogicalClock.make
       yield* TestClock.setTime(1_000)
@@ -62,7 +62,7 @@ describe("HybridLogicalClock", () => {
     })
   )
 
-  it.effect("follows a clock that is years ahead, but no timestamp that a clock cannot show", () =>
+  it.effect("follows a clock that is years ahead, but ignores impossible timestamps", () =>
     Effect.gen(function* () {
       const clock = yield* HybridLogicalClock.make
       const inTenYears = 10 * 365 * 24 * 3_600_000
@@ -86,7 +86,7 @@ describe("HybridLogicalClock", () => {
   })
 
   it.effect.prop(
-    "gives timestamps above all that were taken or observed before, whatever the wall clock does",
+    "gives a timestamp above all earlier and observed timestamps, whatever the wall clock does",
     [Arbitrary.schema(Schema.Array(Event))],
     ([events]) =>
       Effect.gen(function* () {

@@ -27,7 +27,7 @@ const needing = Effect.fnUntraced(function* () {
 })
 
 describe("a snapshot", () => {
-  it.effect("is fetched in parts, merged once all are there, and followed by later items", () =>
+  it.effect("is fetched in parts, merged once all parts have arrived, and followed by later items", () =>
     Effect.gen(function* () {
       const replication = yield* needing()
       const { delivered, logs, merged, reply, requests, send } = replication
@@ -70,7 +70,7 @@ describe("a snapshot", () => {
     })
   )
 
-  it.effect("is news that this node soon compares with others, since few may have it after a crash of all", () =>
+  it.effect("is soon compared with peers, because few nodes may have it after all have crashed", () =>
     Effect.gen(function* () {
       const { logs, node, reply, send } = yield* needing()
       yield* send("n2", {})
@@ -81,7 +81,7 @@ describe("a snapshot", () => {
     })
   )
 
-  it.effect("is requested again if no part arrives, from another node if that one has it", () =>
+  it.effect("is requested again if no part arrives, from another node if possible", () =>
     Effect.gen(function* () {
       const { merged, requests, send } = yield* needing()
       yield* TestClock.adjust("10 seconds")

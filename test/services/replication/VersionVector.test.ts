@@ -19,14 +19,14 @@ const met = (a: VersionVector.VersionVector, b: VersionVector.VersionVector) => 
 }
 
 describe("VersionVector", () => {
-  it("is ahead of another one if it knows more of a single node, whatever else it lacks", () => {
+  it("is ahead of another vector if any single count is higher", () => {
     assert.isTrue(isAhead([0, 1], [5, 0]))
     assert.isFalse(isAhead([5, 0], [5, 0]))
     assert.isFalse(isAhead([4, 0], [5, 0]))
     assert.isFalse(isAhead(empty(2), [0, 0]))
   })
 
-  it.effect.prop("adds up to what either knows, and no more", [Vector, Vector], ([a, b]) =>
+  it.effect.prop("merges to the maximum of each count", [Vector, Vector], ([a, b]) =>
     Effect.sync(() => {
       const both = merged(a, b)
       assert.isFalse(isAhead(a, both))
@@ -35,7 +35,7 @@ describe("VersionVector", () => {
     })
   )
 
-  it.effect.prop("has in common what both know, and no less", [Vector, Vector], ([a, b]) =>
+  it.effect.prop("intersects to the minimum of each count", [Vector, Vector], ([a, b]) =>
     Effect.sync(() => {
       const common = met(a, b)
       assert.isFalse(isAhead(common, a))
@@ -44,13 +44,13 @@ describe("VersionVector", () => {
     })
   )
 
-  it.effect.prop("is ahead of another one exactly if merging changes that one", [Vector, Vector], ([a, b]) =>
+  it.effect.prop("is ahead of another vector exactly if merging changes that vector", [Vector, Vector], ([a, b]) =>
     Effect.sync(() => {
       assert.strictEqual(isAhead(a, b), merged(b, a).join() !== b.join())
     })
   )
 
-  it("counts from 0, in integers", () => {
+  it("has only non-negative integers as counts", () => {
     const is = Schema.is(VersionVector.VersionVector)
     assert.isTrue(is([0, 1, 2]))
     for (const wrong of [[-1], [0.5], ["1"], [2 ** 53], 3, null]) {

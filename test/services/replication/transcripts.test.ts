@@ -97,7 +97,7 @@ const makeReplicas = () => {
   }
 }
 
-it.each(readdirSync(folder))("replicas do what the transcript says: %s", async (name) => {
+it.each(readdirSync(folder))("replicas behave as the transcript records: %s", async (name) => {
   const perform = makeReplicas()
   perform("all messages arrive")
   const transcript: Array<string> = []

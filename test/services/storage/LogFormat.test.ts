@@ -24,13 +24,13 @@ const recordsOf = (bytes: Uint8Array) => json(Result.getOrThrow(LogFormat.read(b
 const isDamaged = (bytes: Uint8Array) => Result.isFailure(LogFormat.read(bytes))
 
 describe("LogFormat", () => {
-  it("has a write a line, with its checksum before it", () => {
+  it("stores each write on one line, after its checksum", () => {
     assert.strictEqual(text(LogFormat.frame([`{"add":1}`, `{"add":2}`])), `8107f82e [{"add":1},{"add":2}]\n`)
     assert.strictEqual(text(LogFormat.file([`1`])), `4c2f32b8 [1]\n0d4cbb29 []\n`)
   })
 
   it.prop(
-    "reads back what was written, whether in pieces or as a whole",
+    "reads back its records, whether they were appended or written at once",
     [Writes],
     ([writes]) => {
       const bytes = concat(frames(writes))
@@ -42,7 +42,7 @@ describe("LogFormat", () => {
   )
 
   it.prop(
-    "recovers from any beginning of a file the writes that are whole",
+    "recovers the complete writes from any prefix of a file",
     [Writes, Position],
     ([writes, position]) => {
       const parts = frames(writes)
@@ -61,7 +61,7 @@ describe("LogFormat", () => {
   )
 
   it.prop(
-    "refuses a file with a changed byte anywhere but in its last write, which it leaves out",
+    "refuses a file with a corrupt byte, except in the last write, which it drops",
     [Writes, Position, Difference],
     ([all, at, difference]) => {
       const writes = all.map((records) => [0, ...records])
@@ -79,7 +79,7 @@ describe("LogFormat", () => {
   )
 
   it.prop(
-    "refuses a file that was written as a whole with a changed byte anywhere but in its seal",
+    "refuses a file that was written at once if any byte outside the seal is corrupt",
     [Writes, Position, Difference],
     ([writes, at, difference]) => {
       const bytes = LogFormat.file(json(writes.flat()))
@@ -90,7 +90,7 @@ describe("LogFormat", () => {
     { arbitrary: { runs: 1000 } }
   )
 
-  it("takes a last write for torn whatever part of it is missing, as pages reach a disk in any order", () => {
+  it("treats the last write as torn if any part is missing, because pages reach the disk in any order", () => {
     const before = LogFormat.frame([`"kept"`])
     const last = LogFormat.frame([`"${"x".repeat(30)}"`, `"${"y".repeat(30)}"`])
     for (let from = 0; from < last.length; from++) {
@@ -101,7 +101,7 @@ describe("LogFormat", () => {
   })
 
   it.prop(
-    "refuses a sealed file with a changed byte in any record, and reads all if only seals are damaged",
+    "refuses a sealed file with a corrupt record, and reads all records if only seals are damaged",
     [Writes, Position, Difference],
     ([all, at, difference]) => {
       const writes = all.map((records) => [0, ...records])
@@ -119,7 +119,7 @@ describe("LogFormat", () => {
     { arbitrary: { runs: 1000 } }
   )
 
-  it("finds the format of a file in front of its first record, also behind a seal", () => {
+  it("finds a file's format before its first record, even after a seal", () => {
     const first = LogFormat.frame([LogFormat.header, "1"])
     for (const bytes of [first, concat([LogFormat.seal, first])]) {
       const { format, records } = Result.getOrThrow(LogFormat.read(bytes))
@@ -127,14 +127,14 @@ describe("LogFormat", () => {
     }
   })
 
-  it("says which record is damaged, and at which byte", () => {
+  it("reports which record is damaged, and at which byte", () => {
     const parts = frames([[1, 2], [3], [4]])
     const bytes = concat(parts)
     bytes[parts[0]!.length + 10]! ^= 1
     assert.deepStrictEqual(LogFormat.read(bytes), Result.fail({ record: 3, byte: parts[0]!.length }))
   })
 
-  it("takes no text inside a torn record for a write", () => {
+  it("does not mistake text inside a torn record for a write", () => {
     const inner = text(LogFormat.frame([`1`]))
     const whole = LogFormat.frame(json([inner, "and more"]))
     assert.deepStrictEqual(recordsOf(whole.subarray(0, whole.length - 1)), [])
@@ -144,7 +144,7 @@ describe("LogFormat", () => {
 const of = (text: string) => LogFormat.crc32(new TextEncoder().encode(text))
 
 describe("crc32", () => {
-  it("is that of gzip, PNG and Ethernet", () => {
+  it("matches the checksum of gzip, PNG and Ethernet", () => {
     // The check value from the catalogue of CRCs, and that of an empty input.
     assert.strictEqual(of("123456789"), 0xcbf43926)
     assert.strictEqual(of(""), 0)

@@ -16,7 +16,7 @@ const broadcasts = [
 
 describe("with its official flags", () => {
   it.effect.each(broadcasts)(
-    "$id takes at most $messages messages per operation and $median ms, $maximum ms at most, on the $network network",
+    "$id stays within $messages messages per operation, a median of $median ms and a maximum of $maximum ms on the $network network",
     ({ id, maximum, median, messages, network }) =>
       Effect.gen(function* () {
         const challenge = challenges.find((challenge) => challenge.id === id)!

@@ -96,12 +96,12 @@ const keepers: {
   )
 }
 
-describe("a read that waits until what it shows is synced", () => {
+describe("a read that waits for its result to be synced", () => {
   for (const [name, layer] of [
     ["3a", challenge3a.strategies["single-node"]!.layer],
     ["3e", challenge3e.strategies["hub-300"]!.layer]
   ] as const) {
-    it.effect(`does not show what has come meanwhile: ${name}`, () =>
+    it.effect(`does not return data that arrived during the wait: ${name}`, () =>
       Simulation.run(at("synced", layer), { size: 1 }, ({ nodes }) =>
         Effect.gen(function* () {
           const client = nodes[0]!
@@ -119,7 +119,7 @@ describe("a read that waits until what it shows is synced", () => {
 
 describe("a replicated counter", () => {
   for (const name of ["crdt", "deltas"]) {
-    it.effect(`does not go back after a crash: ${name}`, () =>
+    it.effect(`does not decrease after a crash: ${name}`, () =>
       Simulation.run(at("replicated", challenge4.strategies[name]!.layer), { size: 3 }, ({ nodes: [first, second] }) =>
         Effect.gen(function* () {
           yield* first.call(Counter.add, { delta: 7 })
@@ -133,9 +133,9 @@ describe("a replicated counter", () => {
   }
 })
 
-describe("what was acknowledged", () => {
+describe("a write", () => {
   for (const [name, { expected, keep, kept, layer, size }] of Object.entries(keepers)) {
-    it.effect(`is there after all nodes have crashed at once, if it was synced: ${name}`, () =>
+    it.effect(`survives a simultaneous crash of all nodes if it was synced: ${name}`, () =>
       Simulation.run(at("synced", layer), { size }, (cluster) =>
         Effect.gen(function* () {
           // Nodes that have just started ask each other, which would tell of it.
@@ -147,7 +147,7 @@ describe("what was acknowledged", () => {
       )
     )
 
-    it.effect(`is lost with all nodes' memory: ${name}`, () =>
+    it.effect(`is lost if it was only in memory and all nodes crash: ${name}`, () =>
       Simulation.run(layer, { size }, (cluster) =>
         Effect.gen(function* () {
           yield* keep(cluster)
@@ -158,21 +158,19 @@ describe("what was acknowledged", () => {
     )
 
     if (size > 1) {
-      it.effect(
-        `is there after the node that has acknowledged it is gone for good, if it was replicated: ${name}`,
-        () =>
-          Simulation.run(at("replicated", layer), { size }, (cluster) =>
-            Effect.gen(function* () {
-              yield* Effect.sleep("5 seconds")
-              yield* keep(cluster)
-              yield* cluster.nodes[0]!.crash
-              yield* Effect.sleep("10 seconds")
-              assert.deepStrictEqual(yield* kept(cluster), expected)
-            })
-          )
+      it.effect(`survives the permanent loss of the acknowledging node if it was replicated: ${name}`, () =>
+        Simulation.run(at("replicated", layer), { size }, (cluster) =>
+          Effect.gen(function* () {
+            yield* Effect.sleep("5 seconds")
+            yield* keep(cluster)
+            yield* cluster.nodes[0]!.crash
+            yield* Effect.sleep("10 seconds")
+            assert.deepStrictEqual(yield* kept(cluster), expected)
+          })
+        )
       )
 
-      it.effect(`is not what nobody else confirms: an error after four seconds leaves it open: ${name}`, () =>
+      it.effect(`fails with an indefinite error after four seconds if no other node confirms it: ${name}`, () =>
         Simulation.run(at("replicated", layer), { size }, (cluster) =>
           Effect.gen(function* () {
             yield* Effect.sleep("5 seconds")

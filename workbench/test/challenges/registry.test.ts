@@ -24,20 +24,20 @@ const noting = (handled: Array<AnyRpc>) =>
   )
 
 describe("registry", () => {
-  it("has every challenge once, in the order of ids", () => {
+  it("lists every challenge once, ordered by id", () => {
     const ids = challenges.map(({ id }) => id)
     assert.deepStrictEqual(ids, [...new Set(ids)].toSorted())
     assert.includeMembers(ids, Object.keys(official))
   })
 
-  it("runs every challenge as it is officially run", () => {
+  it("runs every challenge with its official settings", () => {
     for (const [id, asSet] of Object.entries(official)) {
       const { flags, limits, workload } = challenges.find((challenge) => challenge.id === id)!
       assert.deepStrictEqual<unknown>({ workload, flags, ...(limits && { limits }) }, asSet, id)
     }
   })
 
-  it("has a strategy for every challenge that is used where none is asked for", () => {
+  it("has a default strategy for every challenge", () => {
     for (const challenge of challenges) {
       assert.isNotEmpty(challenge.title)
       assert.isDefined(challenge.strategies[defaultStrategy(challenge)], challenge.id)

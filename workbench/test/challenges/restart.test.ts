@@ -21,14 +21,14 @@ const restart = Effect.fnUntraced(function* ({ crash, restart }: Simulation.Simu
 
 const sorted = (values: ReadonlyArray<unknown>) => values.map(Number).toSorted((a, b) => a - b)
 
-describe("a node that starts anew after all was quiet", () => {
+describe("a node that restarts in an idle cluster", () => {
   for (const [name, strategy] of Object.entries({
     replicated: challenge3c.strategies["replicated"]!,
     direct: challenge3d.strategies["direct"]!,
     tree: challenge3d.strategies["tree"]!,
     "hub-450": findStrategy(challenge3e, "hub-450")!
   })) {
-    it.effect(`shows all values within a second, also where it was the hub: ${name}`, () =>
+    it.effect(`returns all values within a second, even if it was the hub: ${name}`, () =>
       Simulation.run(strategy.layer, { size: 5 }, (cluster) =>
         Effect.gen(function* () {
           const { nodes } = cluster
@@ -52,7 +52,7 @@ describe("a node that starts anew after all was quiet", () => {
 
   for (const challenge of [challenge4, pnCounter]) {
     for (const name of ["crdt", "deltas", "broadcast-cas"]) {
-      it.effect(`counts on from where it was, again and again: ${challenge.id}, ${name}`, () =>
+      it.effect(`continues from its previous count after every restart: ${challenge.id}, ${name}`, () =>
         Simulation.run(challenge.strategies[name]!.layer, { size: 3 }, (cluster) =>
           Effect.gen(function* () {
             const { nodes } = cluster
@@ -79,7 +79,7 @@ describe("a node that starts anew after all was quiet", () => {
   }
 
   for (const name of ["leaderless", "replicated"]) {
-    it.effect(`has all records at their offsets, gives none twice, and keeps what was committed: ${name}`, () =>
+    it.effect(`keeps all records and commits, and never reuses an offset: ${name}`, () =>
       Simulation.run(challenge5c.strategies[name]!.layer, { size: 3 }, (cluster) =>
         Effect.gen(function* () {
           const { nodes } = cluster
@@ -129,7 +129,7 @@ describe("a node that starts anew after all was quiet", () => {
     )
   }
 
-  it.effect("gives no offset twice where it crashed twice and had told nobody what it gave in between", () =>
+  it.effect("never reuses an offset if it crashed twice without replicating the offsets in between", () =>
     Simulation.run(challenge5c.strategies["replicated"]!.layer, { size: 3 }, (cluster) =>
       Effect.gen(function* () {
         const { nodes } = cluster
@@ -149,7 +149,7 @@ describe("a node that starts anew after all was quiet", () => {
     )
   )
 
-  it.effect("gives no offset twice, and none that polls have passed, where nobody owns a log and it told nobody", () =>
+  it.effect("never reuses an unreplicated offset of a leaderless log, or assigns one that polls have passed", () =>
     Simulation.run(challenge5c.strategies["leaderless"]!.layer, { size: 3 }, (cluster) =>
       Effect.gen(function* () {
         const { heal, nodes, partition } = cluster
@@ -183,7 +183,7 @@ describe("a node that starts anew after all was quiet", () => {
     ["the hub", 0],
     ["another", 7]
   ] as const) {
-    it.effect(`holds no poll back for long in a large cluster that nobody owns a log in: ${what}`, () =>
+    it.effect(`does not delay polls for long in a large leaderless cluster: ${what}`, () =>
       Simulation.run(challenge5c.strategies["leaderless"]!.layer, { size: 10 }, (cluster) =>
         Effect.gen(function* () {
           const { nodes } = cluster
@@ -204,7 +204,7 @@ describe("a node that starts anew after all was quiet", () => {
     )
   }
 
-  it.effect("has the registers, sees the others' writes, and has its own seen and win", () =>
+  it.effect("recovers the registers, receives other nodes' writes, and has its new writes win everywhere", () =>
     Simulation.run(challenge6c.strategies["replicated"]!.layer, { size: 3 }, (cluster) =>
       Effect.gen(function* () {
         const { nodes } = cluster

@@ -42,14 +42,14 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
     })
   )
 
-  it.effect("refuses as a process what it refuses in this one", () =>
+  it.effect("refuses the same arguments as a child process as it does in-process", () =>
     Effect.gen(function* () {
       const args = ["test", "9z"]
       assert.deepStrictEqual(yield* run(args), yield* invoke(args))
     })
   )
 
-  it.effect("runs no tests for others where it is no thread", () =>
+  it.effect("refuses the thread command outside a worker thread", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* run(["thread"])
       assert.deepStrictEqual([stdout, code], ["", 2])
@@ -58,7 +58,7 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
   )
 
   it.effect.each([{ args: ["node", "1"] }, { args: ["node", "1", "--strategy=echo"] }, { args: ["list"] }])(
-    "refuses a log level that there is not: $args",
+    "refuses an unknown log level: $args",
     ({ args }) =>
       Effect.gen(function* () {
         const ended = yield* run(args, { GLOMERS_LOG: "nonsense" })

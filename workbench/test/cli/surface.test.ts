@@ -68,7 +68,7 @@ const single = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
 const recorded = (name: string) => new URL(`../recorded/${name}/history.jsonl.gz`, import.meta.url).pathname
 
 describe("the surface of the command line", () => {
-  it.live("has all that surface.txt lists, and lists all that it has", () =>
+  it.live("matches surface.txt exactly", () =>
     Effect.gen(function* () {
       const [now, before] = [single([...(yield* linesOf()), ...strategies]), single(listed)]
       const removed = before.filter((each) => !now.includes(each))
@@ -98,7 +98,7 @@ describe("the surface of the command line", () => {
     })
   )
 
-  it.live("runs a strategy under the name that it had before, and says how it is written now", () =>
+  it.live("runs a strategy under its former name, and prints the current name", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const run = (...strategy: ReadonlyArray<string>) =>
@@ -114,7 +114,7 @@ describe("the surface of the command line", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.live("exits with 0 if all is valid, with 1 if something is not, and with 2 if it cannot run", () =>
+  it.live("exits with 0 if all runs are valid, with 1 if a run is invalid, and with 2 if it cannot run", () =>
     Effect.gen(function* () {
       const check = ["check", "-w", "broadcast"]
       assert.strictEqual((yield* invoke([...check, recorded("bc-dup-1")])).code, 0)

@@ -80,7 +80,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
 
   for (const [name, page] of [...pages].filter(([, text]) => !hasMoved(text))) {
     it.effect.skipIf(missing(page) !== undefined)(
-      `commands in ${name} end as it says, and print what it shows${missing(page) ?? ""}`,
+      `commands in ${name} exit and print as documented${missing(page) ?? ""}`,
       () =>
         Effect.gen(function* () {
           const { folder, replace, run } = yield* Workplace
@@ -126,7 +126,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
 })
 
 describe("the documentation's programs", () => {
-  it("take less than 30 lines, except for those that are learnt from", () => {
+  it("have fewer than 30 lines, except for the teaching examples", () => {
     const toUse = [...pages].filter(([name]) => !name.startsWith("docs/learn/"))
     const programs = Markdown.programs(toUse.map(([, page]) => page).join("\n"))
     assert.sameMembers([...programs.keys()], ["adapter/main.go", "ids.mjs"])
@@ -137,7 +137,7 @@ describe("the documentation's programs", () => {
 })
 
 describe("the documentation's links", () => {
-  it.each([...documents])("in %s lead somewhere", (name, page) => {
+  it.each([...documents])("in %s all resolve", (name, page) => {
     const broken = Markdown.links(page).filter(({ anchor, file }) => {
       const target = file === "" ? name : join(dirname(name), file)
       return (

@@ -40,7 +40,7 @@ const testOf = ({ code, name }: ReturnType<typeof examplesIn>[number]): string =
 }
 
 describe("the examples in comments", () => {
-  it("are run as tests: npx vitest run workbench/test/exports -u writes these anew", () => {
+  it("are run as tests: npx vitest run workbench/test/exports -u regenerates them", () => {
     const tests = sourceFiles
       // Examples that need a server are covered by workbench/test/nats.
       .filter((file) => !file.startsWith("workbench/nats"))

@@ -58,7 +58,7 @@ const surfaces = Effect.gen(function* () {
 
 describe("the surface of the package", () => {
   // Compared outside of `it.live`, which would log both texts in full before the lines that differ.
-  it("is what was reviewed: npx vitest run workbench/test/exports -u writes it anew", async () => {
+  it("matches the reviewed snapshot: npx vitest run workbench/test/exports -u updates it", async () => {
     const found = await Effect.runPromise(surfaces)
     await Promise.all(found.map(([name, text]) => expect(`${text}\n`).toMatchFileSnapshot(`surface/${name}.txt`)))
   })

@@ -114,7 +114,7 @@ describe.skipIf(!NatsServer.isInstalled)("a setting of a test", () => {
     )
   )
 
-  it.live("stays while the server is away, since it cannot be renewed then", () =>
+  it.live("stays in force while the server is down, because its lease cannot be renewed then", () =>
     Effect.gen(function* () {
       const server = yield* NatsServer.NatsServer
       yield* follow

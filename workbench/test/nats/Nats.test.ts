@@ -32,22 +32,27 @@ describe.skipIf(!NatsServer.isInstalled)("Nats", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("refuses requests at once while the server is away, and keeps its subscriptions when it returns", () =>
-    Effect.gen(function* () {
-      const server = yield* NatsServer.NatsServer
-      const nats = yield* Nats
-      const messages = yield* nats.subscribe("news")
-      yield* server.kill
-      yield* Effect.repeat(Effect.sync(nats.isConnected), { until: (is) => !is, schedule: Schedule.spaced("5 millis") })
-      const error = yield* Effect.flip(nats.request((connection) => connection.flush()))
-      assert.strictEqual(error._tag, "Disconnected")
-      assert.include(error.text, server.url)
+  it.live(
+    "refuses requests at once while the server is down, and keeps its subscriptions when the server returns",
+    () =>
+      Effect.gen(function* () {
+        const server = yield* NatsServer.NatsServer
+        const nats = yield* Nats
+        const messages = yield* nats.subscribe("news")
+        yield* server.kill
+        yield* Effect.repeat(Effect.sync(nats.isConnected), {
+          until: (is) => !is,
+          schedule: Schedule.spaced("5 millis")
+        })
+        const error = yield* Effect.flip(nats.request((connection) => connection.flush()))
+        assert.strictEqual(error._tag, "Disconnected")
+        assert.include(error.text, server.url)
 
-      yield* server.start
-      yield* eventually(nats.request((connection) => connection.flush()))
-      nats.connection.publish("news", "again")
-      assert.strictEqual(text((yield* Queue.take(messages)).data), "again")
-    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+        yield* server.start
+        yield* eventually(nats.request((connection) => connection.flush()))
+        nats.connection.publish("news", "again")
+        assert.strictEqual(text((yield* Queue.take(messages)).data), "again")
+      }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
   it.live("considers a silent server disconnected", () =>
@@ -93,7 +98,7 @@ describe.skipIf(!NatsServer.isInstalled)("Nats", () => {
     }).pipe(Effect.provide(NatsServer.layer(["--auth", "t0ken"])))
   )
 
-  it.live("logs in with a credentials file, and names a file that has none", () =>
+  it.live("logs in with a credentials file, and names a file without credentials", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
@@ -114,7 +119,7 @@ describe.skipIf(!NatsServer.isInstalled)("Nats", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
-  it.live("refuses at once what the server does not permit", () =>
+  it.live("fails at once on an operation that the server does not permit", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()

@@ -34,7 +34,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
   it.live.each([
     { when: "while they were made", away: 4, hasRecord: false },
     { when: "while the cluster's record was read", away: 1, hasRecord: true }
-  ])("are served once a server is back that went away $when", ({ away, hasRecord }) =>
+  ])("are served again after the server went down $when", ({ away, hasRecord }) =>
     Effect.gen(function* () {
       if (hasRecord) {
         yield* Cluster.join(cluster, { challenge: "1", strategy: "echo", build: "1", size: 1 })
@@ -65,7 +65,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("take any JSON as key and value, and are shared by all clients", () =>
+  it.live("accept any JSON value as a key or value, and are shared by all clients", () =>
     Effect.gen(function* () {
       for (const name of NatsStores.storeNames) {
         const open = Effect.map(NatsStores.store(cluster, name), (store) =>
@@ -91,7 +91,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
     }).pipe(Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("can be emptied, which creates none", () =>
+  it.live("can be cleared, and clearing creates no bucket", () =>
     Effect.gen(function* () {
       yield* NatsStores.clear(cluster)
       assert.deepStrictEqual(yield* Bucket.names, [])

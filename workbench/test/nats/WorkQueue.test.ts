@@ -9,7 +9,7 @@ const second = Duration.seconds(1)
 const values = <A>(taken: ReadonlyArray<WorkQueue.Taken<A>>) => taken.map(({ value }) => value)
 
 describe.skipIf(!NatsServer.isInstalled)("a work queue", () => {
-  it.live("has each item once, and gives it to one worker", () =>
+  it.live("stores each item once, and gives it to one worker", () =>
     Effect.gen(function* () {
       const queue = yield* open
       yield* Effect.forEach([1, 2, 2, 1, 3], (item) => queue.put(`a.${item}`, item))

@@ -3,13 +3,13 @@ import { Runtime } from "effect"
 import { CannotRun } from "../../runner/CannotRun.ts"
 
 describe("CannotRun", () => {
-  it("says in one line what another error says in several", () => {
+  it("condenses a multi-line error into one line", () => {
     const error = CannotRun.because(new Error("no such file\n  at line 3 \n\n of x"))
     assert.strictEqual(error.text, "no such file at line 3 of x")
     assert.strictEqual(error.message, error.text)
   })
 
-  it("keeps the lines that it is given, and ends a process with 2", () => {
+  it("keeps the lines that it is given, and has exit code 2", () => {
     const error = new CannotRun({ text: "three ways:\n  one" })
     assert.strictEqual(error.message, "three ways:\n  one")
     assert.strictEqual(Runtime.getErrorExitCode(error), 2)

@@ -9,7 +9,7 @@ const broadcast = ChallengeLookup.challenge("3d")
 /** The ids of the challenges that a word stands for. */
 const named = (word: string) => ChallengeLookup.several(word)?.map(({ id }) => id)
 
-describe("the lookup of what a command line names", () => {
+describe("the lookup of challenges and strategies by name", () => {
   it.effect("finds every challenge, and each of its strategies", () =>
     Effect.forEach(
       ids,
@@ -24,27 +24,27 @@ describe("the lookup of what a command line names", () => {
     )
   )
 
-  it("takes all for the fourteen challenges, and everything for Maelstrom's other workloads as well", () => {
+  it('expands "all" to the fourteen challenges, and "everything" to Maelstrom\'s other workloads as well', () => {
     assert.sameMembers([...named("all")!], Object.keys(official))
     assert.deepStrictEqual(named("everything"), [...ids])
     assert.isUndefined(named("toString"))
   })
 
-  it.effect("takes a challenge's first strategy where none is named", () =>
+  it.effect("uses a challenge's first strategy by default", () =>
     Effect.gen(function* () {
       const { name } = yield* ChallengeLookup.strategy(yield* broadcast, undefined)
       assert.strictEqual(name, Object.keys((yield* broadcast).strategies)[0])
     })
   )
 
-  it.effect.each(["9z", "", "toString"])("says which challenges there are in place of %j", (id) =>
+  it.effect.each(["9z", "", "toString"])("lists the challenges if it is given %j", (id) =>
     Effect.gen(function* () {
       const { text } = yield* Effect.flip(ChallengeLookup.challenge(id))
       assert.strictEqual(text, `there is no challenge ${id}, expected one of: all, everything, ${ids.join(", ")}`)
     })
   )
 
-  it.effect.each(["magic", "toString"])("says which strategies there are in place of %s", (name) =>
+  it.effect.each(["magic", "toString"])("lists the strategies if it is given %s", (name) =>
     Effect.gen(function* () {
       const { text } = yield* Effect.flip(ChallengeLookup.strategy(yield* ChallengeLookup.challenge("2"), name))
       assert.strictEqual(

@@ -11,17 +11,17 @@ describe("a scenario", () => {
     "3c --strategy flood --strict --nemesis partition,loss --seed 7",
     "3c --nemesis '' --strict",
     "3b --interventions '2.5 cut n0 n1, 4 heal' --node-count 3"
-  ])("is read from the command line that it makes: %s", (line) => {
+  ])("is parsed back from its own command line: %s", (line) => {
     const scenario = Scenario.fromArguments(Scenario.split(line))
     assert.strictEqual(quoted(Scenario.toArguments(scenario)), line)
   })
 
-  it("takes a flag's value behind a space or an equals sign", () => {
+  it("accepts a flag's value after a space or an equals sign", () => {
     const scenario = { challenge: "3b", flags: { rate: "5", strict: "true", seed: "1" } }
     assert.deepStrictEqual(Scenario.fromArguments(Scenario.split(`--rate=5 3b --strict --seed "1"`)), scenario)
   })
 
-  it("is the same in an address, on the command line, and back", () => {
+  it("survives a round trip through a URL and the command line", () => {
     for (const { hash } of playgroundLinks) {
       const scenario = fromLink(hash)!
       assert.deepStrictEqual(fromLink(`#${Scenario.toLink(scenario)}`), scenario)

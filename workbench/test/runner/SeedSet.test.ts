@@ -4,7 +4,7 @@ import * as SeedSet from "../../runner/SeedSet.ts"
 const seeds = { first: 5, last: 1004 }
 
 describe("the ranges of a sweep", () => {
-  it("have every seed once, in the sizes that were chosen", () => {
+  it("cover every seed once, in the chosen sizes", () => {
     const sizes = [
       { first: 5, size: 1 },
       { first: 13, size: 30 },

@@ -28,7 +28,7 @@ describe("a distribution", () => {
 })
 
 describe("a set of seeds", () => {
-  it("is one range once nothing is missing, whatever came first", () => {
+  it("is a single range once no seed is missing, in any order of insertion", () => {
     const ranges = [
       { first: 4, last: 6 },
       { first: 9, last: 9 },
@@ -67,7 +67,7 @@ describe("a tally", () => {
     strict: false
   } as const
 
-  it.effect("is the same however the seeds were shared out", () =>
+  it.effect("is the same however the seeds were distributed", () =>
     Effect.gen(function* () {
       const whole = yield* countSeeds(plan, { first: 1, last: 12 })
       const parts = yield* Effect.forEach(

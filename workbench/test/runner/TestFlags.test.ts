@@ -72,7 +72,7 @@ describe("the flags of a test", () => {
     ["6a", { nodeCount: 1, concurrency: 2, consistencyModels: ["read-uncommitted"], availability: "total" as const }],
     ["6b", { nodeCount: 2, concurrency: 4, consistencyModels: ["read-uncommitted"], nemesis: ["partition"] }],
     ["6c", { nodeCount: 2, concurrency: 4, consistencyModels: ["read-committed"], nemesis: ["partition"] }]
-  ] as const)("run challenge %s as it is set", ([id, expected]) =>
+  ] as const)("run challenge %s with its official settings", ([id, expected]) =>
     Effect.gen(function* () {
       const options = testOptions(yield* parseFlags([]), official[id].flags, 0)
       assert.deepInclude(Schema.encodeSync(TestOptions.TestOptions)(options), expected)
@@ -82,7 +82,7 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("override what is set, each under Maelstrom's name", () =>
+  it.effect("override those settings, each under Maelstrom's name", () =>
     Effect.gen(function* () {
       const flags = yield* parseFlags(
         [
@@ -123,7 +123,7 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("name interventions, of nodes that there are", () =>
+  it.effect("accept interventions only on existing nodes", () =>
     Effect.gen(function* () {
       const problem = Effect.fnUntraced(function* (text: string) {
         const flags = yield* parseFlags(["--node-count", "3", "--interventions", text])
@@ -136,7 +136,7 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("draw only partitions that cut something for a strict judge", () =>
+  it.effect("draw only partitions that cut a link in a strict test", () =>
     Effect.gen(function* () {
       assert.isTrue(testOptions(yield* parseFlags(["--strict"]), {}, 0).nemesisAlwaysStrikes)
     })
@@ -158,7 +158,7 @@ describe("the flags of a test", () => {
       problem: /any of one, minority-third, /
     },
     { args: "--nemesis loss --nemesis-targets one", processes: false, problem: /no targets/ }
-  ])("say what makes no sense of $args", ({ args, problem, processes }) =>
+  ])("explain what is wrong with $args", ({ args, problem, processes }) =>
     Effect.gen(function* () {
       const flags = yield* parseFlags(args.split(" "))
       const text = problemOf(flags, testOptions(flags, {}, 0), processes)
@@ -171,7 +171,7 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("count clients by nodes only with an n", () =>
+  it.effect("multiply the number of clients by the number of nodes only with the suffix n", () =>
     Effect.gen(function* () {
       const plain = yield* parseFlags(["--concurrency", "4", "--node-count", "3"])
       const byNodes = yield* parseFlags(["--concurrency", "4n", "--node-count", "3"])
@@ -181,17 +181,19 @@ describe("the flags of a test", () => {
   )
 
   const { "test-count": _, ...ofTest } = bounds
-  it.effect.each(Record.toEntries(ofTest))("refuse a --%s beyond its bounds, and name them", ([name, bound]) =>
-    Effect.gen(function* () {
-      yield* parseFlags([`--${name}=${bound.min}`])
-      yield* parseFlags([`--${name}=${bound.max}`])
-      for (const value of [bound.min - 0.0001, bound.max * 2, Number.MAX_VALUE]) {
-        const error = yield* Effect.flip(parseFlags([`--${name}=${value}`]))
-        const [message] = error._tag === "ShowHelp" ? error.errors.map(({ message }) => message) : []
-        assert.include(message, `--${name}: "${value}". Expected: `)
-        assert.include(message, `number from ${bound.min} to ${bound.max}`)
-      }
-    })
+  it.effect.each(Record.toEntries(ofTest))(
+    "refuse a --%s that is out of bounds, and name the bounds",
+    ([name, bound]) =>
+      Effect.gen(function* () {
+        yield* parseFlags([`--${name}=${bound.min}`])
+        yield* parseFlags([`--${name}=${bound.max}`])
+        for (const value of [bound.min - 0.0001, bound.max * 2, Number.MAX_VALUE]) {
+          const error = yield* Effect.flip(parseFlags([`--${name}=${value}`]))
+          const [message] = error._tag === "ShowHelp" ? error.errors.map(({ message }) => message) : []
+          assert.include(message, `--${name}: "${value}". Expected: `)
+          assert.include(message, `number from ${bound.min} to ${bound.max}`)
+        }
+      })
   )
 
   it.effect.each([
@@ -233,7 +235,7 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("say which of several models there is not, and that kill is a fault", () =>
+  it.effect("name an unknown or uncheckable model, and list kill among the faults", () =>
     Effect.gen(function* () {
       assert.include(yield* problem("--consistency-models", "causal,wishful"), `not "wishful"`)
       assert.include(yield* problem("--consistency-models", "causal,prefix"), "which prefix cannot")

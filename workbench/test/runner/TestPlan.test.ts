@@ -56,7 +56,7 @@ describe("a plan", () => {
       asked: { challenge: "pn-counter", workload: Option.some("g-counter" as const) },
       flags: short
     }
-  ])("$name is in the results that are stored, and runs again to the byte", ({ asked, flags }) =>
+  ])("$name is stored in the results, and runs again byte for byte", ({ asked, flags }) =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const directory = yield* fileSystem.makeTempDirectoryScoped()
@@ -90,7 +90,7 @@ describe("a plan", () => {
     })
   )
 
-  it.effect("of processes goes as JSON and comes back", () =>
+  it.effect("of processes survives a round trip through JSON", () =>
     Effect.gen(function* () {
       const program = { kind: "process" as const, bin: "./node", args: ["--verbose", "a b"] }
       const [plan] = yield* plans({

@@ -8,13 +8,13 @@ const found = (...names: ReadonlyArray<string>) => judged(true, true, names)
 const judged = (validity: boolean | "unknown", strict: boolean, names: ReadonlyArray<string>) =>
   verdict({ limits: [], results: { validity }, strict, valid: false, warnings: names.map(warning) })
 
-describe("the verdict of a strict judge", () => {
-  it("is unknown if all that was found is that something cannot be decided", () => {
+describe("the verdict of a strict test", () => {
+  it("is unknown if the only findings are undecidable", () => {
     assert.strictEqual(found("undecided"), "unknown")
     assert.strictEqual(found("undecided", "lost-write"), "invalid")
   })
 
-  it("is invalid if a bug was found where Maelstrom could test nothing", () => {
+  it("is invalid if a bug was found in a run that Maelstrom could not judge", () => {
     assert.strictEqual(judged("unknown", true, ["garbage-read"]), "invalid")
     assert.strictEqual(judged("unknown", true, ["unanswered-final-read", "no-operations"]), "unknown")
     assert.strictEqual(judged("unknown", false, ["garbage-read"]), "unknown")

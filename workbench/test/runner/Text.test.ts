@@ -8,7 +8,7 @@ describe("text for a terminal", () => {
 })
 
 describe("a share", () => {
-  it("is 0 or 100 % only if it is that", () => {
+  it("is never rounded to 0 or 100 %", () => {
     const shares = [
       [0, 9],
       [1, 1_000_000],

@@ -12,7 +12,7 @@ const known = [
   "log-net-send"
 ]
 
-describe("the flag that was meant", () => {
+describe("the suggestion for a misspelled flag", () => {
   it.each([
     ["--rat", "rate"],
     ["-rate", "rate"],
@@ -22,11 +22,11 @@ describe("the flag that was meant", () => {
     ["--consistency-model", "consistency-models"],
     ["--nemsis-intervall", "nemesis-interval"],
     ["--log-network-send", "log-net-send"]
-  ])("is for %s the nearest one, %s", (given, meant) => {
+  ])("for %s is the nearest flag, %s", (given, meant) => {
     assert.strictEqual(nearest(given, known), meant)
   })
 
-  it.each(["--wat", "--x", "--verbose", "--latency"])("is none where nothing is near %s", (given) => {
+  it.each(["--wat", "--x", "--verbose", "--latency"])("is absent if no flag is near %s", (given) => {
     assert.isUndefined(nearest(given, known))
   })
 })

@@ -49,7 +49,7 @@ describe("the search for the moment at which a run went wrong", () => {
   it.effect.each([
     { share: 1, most: 12 },
     { share: 14 / 16, most: 48 }
-  ])("says at once that a program always fails, where $share of the futures do", ({ most, share }) =>
+  ])("says at once that a program always fails if $share of the futures fail", ({ most, share }) =>
     Effect.gen(function* () {
       const { shares, verdict } = yield* searched("0", [share, share], 0)(2)
       assert.strictEqual(verdict, "always")
@@ -59,7 +59,7 @@ describe("the search for the moment at which a run went wrong", () => {
     })
   )
 
-  it.effect("says where no moment stands out", () =>
+  it.effect("reports that no moment stands out", () =>
     Effect.gen(function* () {
       const fails = ({ fromNanos, seed }: Seeds.Future) =>
         Effect.sync(() => Draw.chance(Seeds.random(seed, String(fromNanos)), fromNanos / times.at(-1)!))
@@ -81,7 +81,7 @@ describe("the search for the moment at which a run went wrong", () => {
   )
 })
 
-describe("a broadcast that loses one of two hundred messages for good", () => {
+describe("a broadcast that permanently loses one of two hundred messages", () => {
   const bug = bugs.find(({ name }) => name === "broadcast-loss")!
 
   it.effect("went wrong when that message was sent", () =>
@@ -137,7 +137,7 @@ const entry = (millis: number, event: JournalEntry["event"], sent: NumberedMessa
 })
 
 describe("a run that went wrong with a request", () => {
-  it("names a message that was under way meanwhile, but none that was lost", () => {
+  it("names a message that was in flight at that time, but no lost message", () => {
     const [low, high] = [
       { atNanos: 4e6, fails: 0, of: 16 },
       { atNanos: 6e6, fails: 16, of: 16 }
@@ -246,7 +246,7 @@ describe("a run that always fails", () => {
   })
 })
 
-describe("a broadcast that takes an overtaken message for a copy", () => {
+describe("a broadcast that mistakes an overtaken message for a duplicate", () => {
   const bug = bugs.find(({ name }) => name === "broadcast-overtaken")!
 
   it.effect("went wrong, with random priorities, while that message was held back", () =>

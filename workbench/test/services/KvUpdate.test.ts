@@ -125,7 +125,7 @@ describe("Kv.update", () => {
     })
   )
 
-  it.effect("is repeated as its schedule, or a layer, says", () =>
+  it.effect("is retried on its own schedule, or on the schedule of a layer", () =>
     Effect.gen(function* () {
       const kv = yield* counters(({ body }) =>
         Effect.succeed(body.type === "read" ? { type: "read_ok", value: 1 } : { type: "error", code: 22 })

@@ -7,7 +7,7 @@ import * as Seeds from "../../engine/simulation/Seeds.ts"
 import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
 
 describe("Policy.retry", () => {
-  it.effect("gives up as early when the wall clock is set back meanwhile", () =>
+  it.effect("gives up after the same time if the wall clock is set back", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const machine = new VirtualTime.MachineClock()

@@ -31,7 +31,7 @@ const countTwice = (store: Layer.Layer<LinKv>) =>
   )
 
 describe("a store in memory", () => {
-  it.effect("reads, writes, creates, and compares by what values contain", () =>
+  it.effect("reads, writes, creates, and compares by value", () =>
     Effect.gen(function* () {
       const store = (yield* LinKv).collection({
         key: Schema.Struct({ shard: Schema.Int }),
@@ -51,7 +51,7 @@ describe("a store in memory", () => {
     }).pipe(Effect.provide(LinKv.layerMemory))
   )
 
-  it.effect("keeps what was written and returned, whatever becomes of those objects", () =>
+  it.effect("is not affected by mutations of written or returned objects", () =>
     Effect.gen(function* () {
       const store = (yield* LinKv).collection({ key: Schema.Json, value: Schema.Json })
       const written = { list: [1] }
@@ -66,7 +66,7 @@ describe("a store in memory", () => {
     }).pipe(Effect.provide(LinKv.layerMemory))
   )
 
-  it.effect("is one for all nodes that are given the same, and else each node's own", () =>
+  it.effect("is shared by nodes that are given the same store, and private otherwise", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* countTwice(LinKv.layerMemory), 1)
       const shared = yield* Layer.build(LinKv.layerMemory)
@@ -76,7 +76,7 @@ describe("a store in memory", () => {
 })
 
 describe("NodeProgram", () => {
-  it.effect("gives a behaviour the stores that it is run with, on a transport that is a test", () =>
+  it.effect("provides a behaviour with the given stores, on a test transport", () =>
     Effect.gen(function* () {
       const test = yield* TestTransport
       yield* Effect.forkScoped(NodeProgram.run(counting, NodeProgram.layerMemory))

@@ -51,7 +51,7 @@ const passing = Layer.effectDiscard(
 )
 
 describe("payloads", () => {
-  it.effect("may contain whatever a schema can describe, between clients and nodes and from node to node", () =>
+  it.effect("may contain any value that a schema can describe, from clients and between nodes", () =>
     Simulation.run(passing, { size: 2 }, ({ nodes: [one, other] }) =>
       Effect.gen(function* () {
         const sent = { ...payload, big: 7n }

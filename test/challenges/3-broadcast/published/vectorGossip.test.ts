@@ -4,7 +4,7 @@ import { layer } from "../../../../src/challenges/3-broadcast/published/vectorGo
 import * as TestNode from "../../../services/TestNode.ts"
 
 describe("gossip by vector clocks", () => {
-  it.effect("answers a heartbeat with what its sender lacks", () =>
+  it.effect("answers a heartbeat with the values that its sender lacks", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer("random"), { id: "n1", nodeIds: ["n0", "n1"] })
       yield* node.ask({ type: "broadcast", message: "a" })
@@ -18,7 +18,7 @@ describe("gossip by vector clocks", () => {
     })
   )
 
-  it.effect("takes values behind a gap once the gap is filled", () =>
+  it.effect("accepts values that follow a gap once the gap is filled", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer("random"), { id: "n1", nodeIds: ["n0", "n1"] })
       const delta = (...run: [number, number, Array<string>]) =>
@@ -32,7 +32,7 @@ describe("gossip by vector clocks", () => {
     })
   )
 
-  it.effect("is not harmed by messages of another cluster", () =>
+  it.effect("tolerates messages from another cluster", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer("random"), { id: "n1", nodeIds: ["n0", "n1"] })
       yield* node.deliver("n0", "n1", { type: "delta", runs: [[7, 0, ["x"]]] })

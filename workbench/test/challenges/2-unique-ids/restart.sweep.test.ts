@@ -13,7 +13,7 @@ describe("unique ids over restarts", () => {
     ["snowflake", ["crash"]]
   ] as const) {
     it.effect.each(seeds)(
-      `${strategy}: never come twice under ${nemesis.join(" and ")} of one node or all, seed %s`,
+      `${strategy}: never repeat under ${nemesis.join(" and ")} of one node or all, seed %s`,
       (seed) =>
         Effect.gen(function* () {
           const { history, problems } = yield* run(challenge2.strategies[strategy]!.layer, "unique-ids", {

@@ -45,7 +45,7 @@ describe("unique ids by sequence", () => {
     })
   )
 
-  it.effect("answer with an error rather than an id that may be taken, when the store falls silent", () =>
+  it.effect("fail with an error instead of risking a duplicate if the store stops replying", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const [node] = yield* cluster((message) =>
@@ -58,7 +58,7 @@ describe("unique ids by sequence", () => {
     })
   )
 
-  it.effect("are given to all who ask at the same time", () =>
+  it.effect("are given to all concurrent clients", () =>
     Simulation.run(layer, { size: 3 }, ({ nodes }) =>
       Effect.gen(function* () {
         const asked = Array.from({ length: 300 }, (_, index) => nodes[index % 3]!.call(UniqueIds.generate, {}))

@@ -36,7 +36,7 @@ const cases = [300, 450].flatMap((period) =>
 
 describe("3e", () => {
   it.effect.each(cases)(
-    "shows every value within $period + 250 ms when nodes are not run for $stalls: seed $seed",
+    "delivers every value within $period + 250 ms if nodes stall for $stalls: seed $seed",
     ({ jitter, period, seed }) =>
       Effect.gen(function* () {
         const { layer } = findStrategy(challenge3e, `hub-${period}`)!

@@ -52,14 +52,16 @@ describe("counters in the store after crashes", () => {
     }
   }
 
-  it.effect.each(sweep(100))("per-node: every node has the sum 10 s later where 30 % is lost, seed %s", (seed) =>
-    Effect.gen(function* () {
-      const { problems } = yield* run(challenge4.strategies["per-node"]!.layer, "g-counter", {
-        ...options,
-        faults: { loss: 0.3, duplicate: 0, reorder: 0 },
-        seed
+  it.effect.each(sweep(100))(
+    "per-node: every node has the sum after 10 s if 30 % of messages are lost, seed %s",
+    (seed) =>
+      Effect.gen(function* () {
+        const { problems } = yield* run(challenge4.strategies["per-node"]!.layer, "g-counter", {
+          ...options,
+          faults: { loss: 0.3, duplicate: 0, reorder: 0 },
+          seed
+        })
+        assert.deepStrictEqual(problems, [])
       })
-      assert.deepStrictEqual(problems, [])
-    })
   )
 })

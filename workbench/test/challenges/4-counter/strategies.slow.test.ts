@@ -18,18 +18,20 @@ describe("the counter's strategies", () => {
     // In partitions, `shared-cas` counts additions twice (`sharedCas.test.ts`).
     const { "shared-cas": _sharedCas, ...exact } = strategies
     for (const [name, { layer }] of Object.entries(exact)) {
-      it.effect.each(seeds)(`${id}, ${name}: count right in partitions and answer everything, seed %s`, (seed) =>
-        Effect.gen(function* () {
-          const { okFraction, problems } = yield* run(layer, workload as "g-counter", { ...partitioned, seed })
-          assert.deepStrictEqual(problems, [])
-          assert.strictEqual(okFraction, 1)
-        })
+      it.effect.each(seeds)(
+        `${id}, ${name}: count correctly and answer every request during partitions, seed %s`,
+        (seed) =>
+          Effect.gen(function* () {
+            const { okFraction, problems } = yield* run(layer, workload as "g-counter", { ...partitioned, seed })
+            assert.deepStrictEqual(problems, [])
+            assert.strictEqual(okFraction, 1)
+          })
       )
     }
   }
 
   for (const [name, { layer }] of Object.entries({ perNode: perNode!, crdt: crdt!, deltas: deltas! })) {
-    it.effect.each(seeds)(`${name}: count right where messages are lost, repeated and late, seed %s`, (seed) =>
+    it.effect.each(seeds)(`${name}: count correctly if messages are lost, duplicated and delayed, seed %s`, (seed) =>
       Effect.gen(function* () {
         const { problems } = yield* run(layer, "g-counter", {
           ...options,
@@ -43,7 +45,7 @@ describe("the counter's strategies", () => {
   }
 
   for (const [name, { layer }] of Object.entries({ cas: cas!, broadcastCas: broadcastCas! })) {
-    it.effect.each(seeds)(`${name}: count right where messages are lost, seed %s`, (seed) =>
+    it.effect.each(seeds)(`${name}: count correctly if messages are lost, seed %s`, (seed) =>
       Effect.gen(function* () {
         const { problems } = yield* run(layer, "g-counter", { ...options, latency: "10 millis", faults: lossy, seed })
         // The store may not have answered in time, which is no lie.
@@ -56,7 +58,7 @@ describe("the counter's strategies", () => {
   }
 
   for (const [name, { layer }] of Object.entries({ perNode: perNode!, cas: cas! })) {
-    it.effect.each(seeds)(`${name}: keep all that was acknowledged when nodes crash, seed %s`, (seed) =>
+    it.effect.each(seeds)(`${name}: keep all acknowledged additions if nodes crash, seed %s`, (seed) =>
       Effect.gen(function* () {
         const { history, problems } = yield* run(layer, "g-counter", {
           ...options,
@@ -71,7 +73,7 @@ describe("the counter's strategies", () => {
     )
   }
 
-  it.effect("broadcast-cas: starts again after a crash, though it has lost count", () =>
+  it.effect("broadcast-cas: restarts after a crash, although it has lost its count", () =>
     Effect.gen(function* () {
       const { history } = yield* run(broadcastCas!.layer, "g-counter", {
         ...options,
@@ -87,7 +89,7 @@ describe("the counter's strategies", () => {
     })
   )
 
-  describe("where two nodes have a sum together that cannot be told exactly", () => {
+  describe("if the sum of two nodes exceeds the safe integers", () => {
     const max = Number.MAX_SAFE_INTEGER
 
     /** Each of two clients adds the greatest integer, the second a while later, and both read in the end. */
@@ -100,7 +102,7 @@ describe("the counter's strategies", () => {
     }
 
     for (const [name, { layer }] of Object.entries(challenge4.strategies)) {
-      it.effect(`${name}: refuse to tell it, or to add, and round nothing`, () =>
+      it.effect(`${name}: refuse the read or the addition instead of rounding`, () =>
         Effect.gen(function* () {
           const { history } = yield* run(
             layer,

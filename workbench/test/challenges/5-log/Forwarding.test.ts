@@ -23,8 +23,8 @@ const sendTwice = Effect.fnUntraced(function* ({ faults, nodes: [owner, other] }
 
 const synced = Layer.provide(challenge5c.strategies["replicated"]!.layer, Layer.succeed(Durability, "synced"))
 
-describe("a send that is passed on", () => {
-  it.effect("is appended once that the network brings twice, at the offset that its client was told", () =>
+describe("a forwarded send", () => {
+  it.effect("is appended once if it is duplicated, at the offset returned to the client", () =>
     Simulation.run(synced, { size: 2 }, (cluster) =>
       Effect.gen(function* () {
         const { records, sends } = yield* sendTwice(cluster)
@@ -38,7 +38,7 @@ describe("a send that is passed on", () => {
     )
   )
 
-  it.effect("is appended once, also where its owner restarts before a copy of it comes", () =>
+  it.effect("is appended once, even if the owner restarts before the duplicate arrives", () =>
     Simulation.run(synced, { size: 2 }, (cluster) =>
       Effect.gen(function* () {
         const [owner] = cluster.nodes

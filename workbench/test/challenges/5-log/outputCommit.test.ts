@@ -20,9 +20,9 @@ const keyOf = ([first, ...others]: ReadonlyArray<Simulation.SimulatedNode>) => {
 const poll = (node: Simulation.SimulatedNode, key: string) =>
   Effect.map(node.call(Kafka.poll, { offsets: { [key]: 0 } }), ({ msgs }) => msgs[key] ?? [])
 
-describe("a node whose disk says how far it came", () => {
+describe("a node that records its progress on disk", () => {
   for (const name of ["leaderless", "replicated"]) {
-    it.effect(`takes sends again while no other node is there: ${name}`, () =>
+    it.effect(`accepts sends after a restart while all other nodes are down: ${name}`, () =>
       Simulation.run(synced(challenge5c.strategies[name]!.layer), { size: 3 }, ({ nodes }) =>
         Effect.gen(function* () {
           const key = keyOf(nodes)
@@ -51,7 +51,7 @@ describe("a node whose disk says how far it came", () => {
     )
   }
 
-  it.effect("gives no offset again that its disk did not take before it crashed", () =>
+  it.effect("does not reuse an offset that it failed to sync before a crash", () =>
     Simulation.run(synced(challenge5c.strategies["leaderless"]!.layer), { size: 3 }, ({ heal, nodes, partition }) =>
       Effect.gen(function* () {
         const key = keyOf(nodes)
@@ -83,7 +83,7 @@ describe("a node whose disk says how far it came", () => {
     )
   )
 
-  it.effect("takes transactions again that append to lists", () =>
+  it.effect("accepts list-append transactions after a restart", () =>
     Simulation.run(synced(availableAppend.strategies["leaderless"]!.layer), { size: 2 }, ({ nodes }) =>
       Effect.gen(function* () {
         const append = (element: number) => nodes[0].call(ListAppend.txn, { txn: [["append", 1, element]] })

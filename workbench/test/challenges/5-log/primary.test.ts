@@ -20,7 +20,7 @@ const test = (commitStore: typeof LinKv | typeof SeqKv, settings: Settings) =>
   )
 
 describe("logs that only the first node writes", () => {
-  it.effect("keep what was acknowledged where nodes are cut off and crash", () =>
+  it.effect("keep acknowledged records through partitions and crashes", () =>
     Effect.gen(function* () {
       const faults = { nemesis: ["partition", "crash"], nemesisInterval: "1 second", latency: "5 millis" } as const
       const { crashed, names } = yield* test(LinKv, faults)
@@ -29,13 +29,13 @@ describe("logs that only the first node writes", () => {
     })
   )
 
-  it.effect("append a record twice if the network repeats its send", () =>
+  it.effect("append a record twice if the network duplicates its send", () =>
     Effect.map(test(LinKv, { faults: { loss: 0, duplicate: 0.2, reorder: 0 } }), ({ names }) =>
       assert.include(names, "duplicate")
     )
   )
 
-  it.effect("have old commits at the other nodes if these are in seq-kv, where only the first node writes", () =>
+  it.effect("show stale commits on the other nodes if only the first node writes them to seq-kv", () =>
     Effect.map(test(SeqKv, {}), ({ names }) => assert.deepStrictEqual(names, ["lost-commit"]))
   )
 })

@@ -9,7 +9,7 @@ import * as Simulation from "../../../engine/run/Simulation.ts"
 const synced = Layer.provide(challenge5c.strategies["replicated"]!.layer, Layer.succeed(Durability, "synced"))
 
 describe("a log whose owner has restarted", () => {
-  it.effect("shows elsewhere nothing new before what its owner had told nobody when it crashed", () =>
+  it.effect("shows no new records on other nodes before the records that the owner had not replicated", () =>
     Effect.forEach([10, 15, 20, 25, 30], (cutAfter) =>
       Simulation.run(synced, { size: 2 }, ({ heal, nodes: [owner, other], partition }) =>
         Effect.gen(function* () {

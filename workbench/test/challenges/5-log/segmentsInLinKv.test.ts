@@ -38,7 +38,7 @@ const owner = (store: TestStore.TestStore) =>
 const withoutId = ({ msg_id: _msgId, ...body }: TestBody & { readonly msg_id?: number }) => body as TestBody
 
 describe("a log whose owner is silent", () => {
-  it.effect("is appended to by the node that was asked, and polled from the store", () =>
+  it.effect("is appended to by the node that received the send, and polled from the store", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const { node } = yield* besideSilent(store)
@@ -57,7 +57,7 @@ describe("a log whose owner is silent", () => {
     })
   )
 
-  it.effect("has a send once that both have appended, whoever was first", () =>
+  it.effect("contains a send once if both nodes append it, in either order", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const slow = yield* owner(store)
@@ -72,7 +72,7 @@ describe("a log whose owner is silent", () => {
     })
   )
 
-  it.effect("is shown by its owner a while after somebody else has appended to it", () =>
+  it.effect("eventually shows on its owner the records that another node appended", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const idle = yield* owner(store)
@@ -84,8 +84,8 @@ describe("a log whose owner is silent", () => {
   )
 })
 
-describe("a send that the network brings twice", () => {
-  it.effect("is known to the owner after it has started anew", () =>
+describe("a duplicated send", () => {
+  it.effect("is recognised by the owner after a restart", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const { asked, node } = yield* besideSilent(TestStore.make())
@@ -105,7 +105,7 @@ describe("a send that the network brings twice", () => {
 describe("a committed offset", () => {
   const committed = { type: "list_committed_offsets", keys: ["a", "b"] }
 
-  it.effect("is stored with the records that come next, and by itself where none come", () =>
+  it.effect("is stored with the next records, or alone if no records follow", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const node = yield* TestNode.start(layer, { peers: { "lin-kv": store.peer } })
@@ -127,7 +127,7 @@ describe("a committed offset", () => {
     })
   )
 
-  it.effect("is listed after its node has started anew, and at others while it is away", () =>
+  it.effect("is listed after its node restarts, and by other nodes while that node is down", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const first = yield* owner(store).pipe(
@@ -143,9 +143,9 @@ describe("a committed offset", () => {
   )
 })
 
-describe("an owner that starts anew", () => {
+describe("an owner that restarts", () => {
   it.effect.each([{ uptime: 5 }, { uptime: 60 }])(
-    "is back within 2 s after $uptime s at 50 ms a hop, with every record at its offset",
+    "recovers every record within 2 s after $uptime s of uptime, at 50 ms per hop",
     ({ uptime }) =>
       Simulation.run(
         layer,

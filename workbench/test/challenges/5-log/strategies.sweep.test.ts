@@ -111,7 +111,7 @@ const assertUnskipped = (history: History) => {
 }
 
 describe("the log's strategies", () => {
-  it.effect("keep a log on one node", () =>
+  it.effect("keep a log on a single node", () =>
     Effect.gen(function* () {
       const layer = challenge5a.strategies["in-memory"]!.layer
       const { history, problems } = yield* run(layer, "kafka", { ...options, nodeCount: 1, finalReads: true })
@@ -139,7 +139,7 @@ describe("the log's strategies", () => {
           timeLimit: "8 seconds"
         } as const
       }
-    ])(`${name}: lose, repeat and skip nothing where $what`, ({ faults }) =>
+    ])(`${name}: lose, repeat and skip no record if $what`, ({ faults }) =>
       Effect.forEach(seeds, (seed) =>
         Effect.gen(function* () {
           const { history, problems } = yield* run(layer, "kafka", { ...options, ...faults, finalReads: true, seed })
@@ -157,7 +157,7 @@ describe("the log's strategies", () => {
   }
 
   for (const [name, { layer }] of Object.entries(strategies)) {
-    it.effect(`${name}: pass where nodes that lose committed offsets are found out`, () =>
+    it.effect(`${name}: pass the scenario that catches nodes that lose committed offsets`, () =>
       Effect.forEach(seeds, (seed) =>
         Effect.gen(function* () {
           const { problems } = yield* run(layer, "kafka", { ...scenario.options, seed })
@@ -180,7 +180,7 @@ describe("the log's strategies", () => {
           latencyDist: "exponential"
         } as const
       }
-    ])(`${name}: keep acknowledged records and commits where $what`, ({ setting }) =>
+    ])(`${name}: keep acknowledged records and commits if $what`, ({ setting }) =>
       Effect.forEach(seeds, (seed) =>
         Effect.gen(function* () {
           const { history, problems } = yield* run(layer, "kafka", {
@@ -202,7 +202,7 @@ describe("the log's strategies", () => {
       )
     )
 
-    it.effect(`${name}: have all acknowledged records at their offsets after crashes`, () =>
+    it.effect(`${name}: keep all acknowledged records at their offsets after crashes`, () =>
       Effect.forEach(seeds, (seed) =>
         Effect.gen(function* () {
           const { history, problems } = yield* run(layer, "kafka", {
@@ -221,8 +221,8 @@ describe("the log's strategies", () => {
   }
 })
 
-describe("logs that nobody owns", () => {
-  it.effect("give no offset twice, and are the same at all nodes and without skips, where nodes start anew", () =>
+describe("leaderless logs", () => {
+  it.effect("never reuse an offset, skip no record, and agree on all nodes if nodes restart", () =>
     Effect.forEach(sweep(20, 2), (seed) =>
       Effect.gen(function* () {
         const layer = challenge5c.strategies["leaderless"]!.layer
@@ -269,8 +269,8 @@ const recordsElsewhere = (level: DurabilityLevel) =>
     })
   )
 
-describe("a record that its owner has acknowledged and then takes with it when it crashes", () => {
-  it.effect("is at every other node if it was replicated first", () =>
+describe("an acknowledged record whose owner crashes", () => {
+  it.effect("survives on every other node if it was replicated first", () =>
     Effect.gen(function* () {
       for (const log of yield* recordsElsewhere("replicated")) {
         assert.deepStrictEqual(log, [
@@ -281,7 +281,7 @@ describe("a record that its owner has acknowledged and then takes with it when i
     })
   )
 
-  it.effect("is gone if only the owner had it", () =>
+  it.effect("is lost if only the owner had it", () =>
     Effect.gen(function* () {
       for (const log of yield* recordsElsewhere("memory")) {
         assert.isBelow(log.length, 2)
@@ -289,7 +289,7 @@ describe("a record that its owner has acknowledged and then takes with it when i
     })
   )
 
-  it.effect("is not acknowledged as replicated as long as no other node can be reached", () =>
+  it.effect("is not acknowledged as replicated while no other node is reachable", () =>
     Simulation.run(
       owned("replicated"),
       { size: 3 },

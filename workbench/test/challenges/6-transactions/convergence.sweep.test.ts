@@ -18,8 +18,8 @@ const options = {
   finalReads: true
 } as const
 
-describe("transactions on every node's copy", () => {
-  it.effect.each(sweep(200))("agree after any partitions, with clocks that are off by seconds, seed %s", (seed) =>
+describe("transactions on local replicas", () => {
+  it.effect.each(sweep(200))("converge after any partitions, with clocks that are off by seconds, seed %s", (seed) =>
     Effect.gen(function* () {
       const nodeCount = 2 + (Number(seed) % 4)
       const { history, problems } = yield* run(

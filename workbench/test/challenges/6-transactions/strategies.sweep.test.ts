@@ -25,7 +25,7 @@ const partitioned = { ...options, nemesis: ["partition"], nemesisInterval: "1 se
 
 const { "no-replication": noReplication, replicated, "total-order": totalOrder } = challenge6c.strategies
 
-describe("transactions on every node's copy", () => {
+describe("transactions on local replicas", () => {
   it.effect.each([
     { what: "nodes are cut off", setting: partitioned },
     {
@@ -41,7 +41,7 @@ describe("transactions on every node's copy", () => {
         nemesisInterval: "1 second"
       } as const
     }
-  ])("are answered at once and seen whole where $what", ({ setting }) =>
+  ])("are answered at once and become visible atomically if $what", ({ setting }) =>
     Effect.forEach(seeds, (seed) =>
       Effect.gen(function* () {
         const { okFraction, problems } = yield* run(replicated!.layer, "txn-rw-register", { ...setting, seed })
@@ -53,7 +53,7 @@ describe("transactions on every node's copy", () => {
     )
   )
 
-  it.effect("are seen by nobody if they were aborted", () =>
+  it.effect("are never visible if they were aborted", () =>
     Effect.forEach(seeds, (seed) =>
       Effect.gen(function* () {
         const { history, problems } = yield* run(withAborts(replicated!.layer, 0.2), "txn-rw-register", {
@@ -70,7 +70,7 @@ describe("transactions on every node's copy", () => {
     )
   )
 
-  it.effect("are seen on another node within 60 ms", () =>
+  it.effect("are visible on another node within 60 ms", () =>
     Simulation.run(
       replicated!.layer,
       { size: 2 },
@@ -98,7 +98,7 @@ describe("transactions on every node's copy", () => {
     )
   )
 
-  it.effect("are never seen before what they have seen, though a third node hears of it by a detour", () =>
+  it.effect("never become visible before their dependencies, even on a third node that receives them indirectly", () =>
     Simulation.run(
       replicated!.layer,
       { size: 3, latency: 5 },
@@ -133,8 +133,8 @@ describe("transactions on every node's copy", () => {
     )
   )
 
-  describe("make all copies the same", () => {
-    it.effect("which copies without replication are not", () =>
+  describe("convergence", () => {
+    it.effect("fails without replication", () =>
       Effect.gen(function* () {
         const { problems } = yield* run(noReplication!.layer, "txn-rw-register", { ...options, finalReads: true })
         assert.deepStrictEqual(
@@ -150,7 +150,7 @@ const runUnreplicated = (seed: string, consistencyModels: TestOptions["consisten
   run(noReplication!.layer, "txn-rw-register", { ...partitioned, keyCount: 4, consistencyModels, seed })
 
 describe("transactions that are not replicated", () => {
-  it.effect("pass for read-committed, as published, and not for more", () =>
+  it.effect("pass read-committed, as published, but no stronger model", () =>
     Effect.forEach(seeds, (seed) =>
       Effect.gen(function* () {
         assert.isTrue((yield* runUnreplicated(seed, ["read-committed"])).valid)
@@ -165,7 +165,7 @@ describe("transactions that are not replicated", () => {
   )
 })
 
-describe("transactions in one order", () => {
+describe("totally ordered transactions", () => {
   const strict = { ...options, availability: null, consistencyModels: ["strict-serializable"] } as const
 
   it.effect("are strictly serializable on one node", () =>
@@ -183,7 +183,7 @@ describe("transactions in one order", () => {
     { what: "nodes are cut off from each other", setting: { nemesis: ["partition"] as const } },
     { what: "nodes crash", setting: { nemesis: ["crash"] as const } },
     { what: "messages are lost, repeated and late", setting: { faults: unreliable } }
-  ])("are strictly serializable over the store where $what", ({ setting }) =>
+  ])("are strictly serializable over the store if $what", ({ setting }) =>
     Effect.forEach(seeds, (seed) =>
       Effect.gen(function* () {
         const { history, problems } = yield* run(totalOrder!.layer, "txn-rw-register", {

@@ -25,8 +25,8 @@ const start = Effect.fnUntraced(function* (peer: TestPeer) {
 
 const keys = Array.range(0, 99)
 
-describe("transactions in one order over the store", () => {
-  it.effect("are all there after any number of them, for a node that starts anew and for one that fell behind", () =>
+describe("transactions that are totally ordered by the store", () => {
+  it.effect("are all recovered by a restarted node and by a lagging node, however many there are", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const behind = yield* start(store.peer)
@@ -61,7 +61,7 @@ describe("transactions in one order over the store", () => {
     })
   )
 
-  it.effect("take place once where their answer is lost, and a hundred others come before it is looked for", () =>
+  it.effect("are applied once if their reply is lost and a hundred others commit before the retry", () =>
     Effect.gen(function* () {
       const store = TestStore.make()
       const other = yield* start(store.peer)
@@ -91,7 +91,7 @@ describe("transactions in one order over the store", () => {
   )
 
   it.effect.each(["0", "1", "2", "3", "4"])(
-    "are back within 10 s on a node that starts anew after 200 of them, where three in ten messages are lost, seed %s",
+    "are recovered within 10 s by a node that restarts after 200 of them, at 30 % message loss, seed %s",
     (seed) =>
       Simulation.run(
         layer,

@@ -26,7 +26,7 @@ const visible = [
   "an answer before commit"
 ] as const
 
-describe("a store over a Raft that makes a mistake", () => {
+describe("a store over a Raft with a planted bug", () => {
   for (const mistake of visible) {
     it.effect(`is found not to be linearizable within 50 seeds: ${mistake}`, () =>
       Effect.gen(function* () {

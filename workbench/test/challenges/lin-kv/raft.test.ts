@@ -9,7 +9,7 @@ const synced = (strategy: string) =>
   Layer.provide(linKv.strategies[strategy]!.layer, Layer.succeed(Durability, "synced"))
 
 describe.each(["raft", "leases"])("a store over Raft: %s", (strategy) => {
-  it.effect("has what was written at every node, and after all have crashed at once", () =>
+  it.effect("returns a written value on every node, even after all nodes crash at once", () =>
     Simulation.run(synced(strategy), { size: 3 }, ({ nodes }) =>
       Effect.gen(function* () {
         yield* nodes[0].call(KeyValue.write, { key: "a", value: [1] })
@@ -24,7 +24,7 @@ describe.each(["raft", "leases"])("a store over Raft: %s", (strategy) => {
     )
   )
 
-  it.effect("tells who compares with another value, or with none", () =>
+  it.effect("refuses a compare-and-set if the value differs or the key is missing", () =>
     Simulation.run(synced(strategy), { size: 3 }, ({ nodes }) =>
       Effect.gen(function* () {
         const cas = (node: number) => Effect.flip(nodes[node]!.call(KeyValue.cas, { key: "a", from: 1, to: 2 }))
@@ -36,7 +36,7 @@ describe.each(["raft", "leases"])("a store over Raft: %s", (strategy) => {
     )
   )
 
-  it.effect("refuses a node that is cut off for certain, and serves the others within two seconds", () =>
+  it.effect("fails with a definite error on an isolated node, and serves the majority within two seconds", () =>
     Simulation.run(synced(strategy), { size: 3 }, ({ heal, nodes, partition }) =>
       Effect.gen(function* () {
         yield* nodes[0].call(KeyValue.write, { key: "a", value: 1 })

@@ -44,7 +44,7 @@ const anomalies = (args: ReadonlyArray<string>) =>
   )
 
 layer(NodeServices.layer, { excludeTestServices: true })("the page of all anomalies", (it) => {
-  it("has every history", () => {
+  it("includes every example history", () => {
     const files = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
     assert.sameMembers(
       histories.map(({ file }) => file),
@@ -52,7 +52,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the page of all anomal
     )
   })
 
-  it.effect.each(histories)("has a history of $file that shows just that, and none that is smaller", (history) =>
+  it.effect.each(histories)("has a minimal history in $file that shows exactly that anomaly", (history) =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const original = join(root, history.file)

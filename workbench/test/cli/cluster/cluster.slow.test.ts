@@ -23,7 +23,7 @@ const answer = (cluster: string, ...args: ReadonlyArray<string>) =>
   )
 
 describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
-  it.live("is started by one command, answers calls, and refuses malformed ones", () =>
+  it.live("starts with one command, answers calls, and refuses malformed calls", () =>
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const up = yield* start(["cluster", "up", "5b", "--nodes", "3", "--cluster", "demo", "--transport", url])
@@ -53,7 +53,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer, NodeServices.layer]))
   )
 
-  it.live("ends its nodes even if it is killed, and can be removed", () =>
+  it.live("stops its nodes even if it is killed, and can be removed", () =>
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const remove = run(["cluster", "remove", "old", "--transport", url])
@@ -73,7 +73,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer]))
   )
 
-  it.live("also answers over HTTP, but only this machine and its own pages", () =>
+  it.live("also answers over HTTP, but only to this machine and its own pages", () =>
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const there = ["--cluster", "web", "--transport", url]
@@ -100,7 +100,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layer(), Bundle.layer]))
   )
 
-  it.live("runs programs in other languages as nodes, with stores for them", () =>
+  it.live("runs programs in other languages as nodes, and provides their stores", () =>
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const there = ["--cluster", "mine", "--transport", url]

@@ -20,8 +20,8 @@ const keep = (program: string) =>
     commandOf: () => ChildProcess.make("sh", ["-c", program])
   })
 
-describe.skipIf(!NatsServer.isInstalled)("a node that is kept running", () => {
-  it.live("is restarted if it ended because the server was away, but not if it was stopped", () =>
+describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
+  it.live("is restarted if it exited because the server was down, but not if it was stopped", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const server = yield* NatsServer.NatsServer
@@ -57,7 +57,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node that is kept running", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
-  it.live("is restarted if it ends with an error after it has had its name", () =>
+  it.live("is restarted if it exits with an error after it has claimed its name", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
@@ -79,7 +79,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node that is kept running", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
-  it.live("is given up if it cannot start at all, and a cluster without nodes fails", () =>
+  it.live("is abandoned if it cannot start at all, and a cluster without nodes fails", () =>
     Effect.gen(function* () {
       assert.isFalse(yield* keep("exit 2"))
       const { url } = yield* NatsServer.NatsServer

@@ -35,7 +35,7 @@ const faultsOf: { readonly [challenge: string]: ReadonlyArray<string> } = {
 
 describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
   for (const [challenge, faults] of Object.entries(faultsOf)) {
-    it.live(`are right about ${challenge} with ${faults.join(" and with ")}, one test after another`, () =>
+    it.live(`pass ${challenge} with ${faults.join(" and with ")}, one test after another`, () =>
       Effect.gen(function* () {
         const { test } = yield* up(challenge)
         for (const nemesis of faults) {
@@ -75,7 +75,7 @@ describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
-  it.live("keep no data of a test", () =>
+  it.live("keep no data after a test", () =>
     Effect.gen(function* () {
       const { glomers, test } = yield* up("4")
       const read = run(glomers("call", "n0", "read"))

@@ -19,7 +19,7 @@ const modelsOf = (args: ReadonlyArray<string>) =>
   )
 
 describe("ComparisonPlan", () => {
-  it.effect("judges each strategy by what it promises, unless a flag says otherwise", () =>
+  it.effect("judges each strategy by its own guarantees, unless a flag overrides them", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* modelsOf([]), {
         replicated: ["causal", "causal-cerone"],
@@ -33,7 +33,7 @@ describe("ComparisonPlan", () => {
     })
   )
 
-  it.effect("takes every strategy of a challenge at its official setting", () =>
+  it.effect("includes every strategy of a challenge, with the official settings", () =>
     Effect.gen(function* () {
       const { contestants, limits, official, setting } = yield* plan("3d")
       assert.deepStrictEqual(
@@ -49,7 +49,7 @@ describe("ComparisonPlan", () => {
     })
   )
 
-  it.effect("takes the strategies of all parts of a number once each, at the first setting that has limits", () =>
+  it.effect("includes each strategy of a multi-part challenge once, with the first settings that have limits", () =>
     Effect.gen(function* () {
       const { contestants, limits, setting } = yield* plan("3")
       assert.strictEqual(setting.id, "3d")
@@ -66,7 +66,7 @@ describe("ComparisonPlan", () => {
     })
   )
 
-  it.effect("lets flags change the setting for all, and then asks for no limits", () =>
+  it.effect("applies flags to all strategies, and then drops the official limits", () =>
     Effect.gen(function* () {
       const { contestants, limits, official } = yield* plan("3", "--latency", "10", "--nemesis", "partition")
       assert.isFalse(official)
@@ -77,7 +77,7 @@ describe("ComparisonPlan", () => {
     })
   )
 
-  it.effect("says which strategies acknowledge as they do whatever the durability", () =>
+  it.effect("names the strategies that ignore the durability setting", () =>
     Effect.gen(function* () {
       yield* plan("4", "--durability", "synced")
       const said = (yield* TestConsole.errorLines).map(String)

@@ -78,7 +78,7 @@ describe("Measurement", () => {
     )
   })
 
-  it("takes the slowest kind of operation where values are not timed until they are everywhere", () => {
+  it("uses the slowest kind of operation if the workload does not measure propagation latency", () => {
     const { results, ...rest } = report({ messages: 3 })
     const perf = {
       validity: true,

@@ -69,7 +69,7 @@ describe("Plane", () => {
     assert.includeMembers([...texts], ["Pareto frontier", "valid", "not valid", "published"])
   })
 
-  it("keeps names apart where points coincide", () => {
+  it("keeps labels apart if points coincide", () => {
     const svg = Plane.svg("any", [measurement("one", 10, 100), measurement("other", 10, 100)], [])
     const heightOf = (name: string) => new RegExp(`translate\\([\\d.]+ ([\\d.]+)\\)"[^>]*>${name}<`).exec(svg)?.[1]
     assert.isDefined(heightOf("one"))
@@ -77,7 +77,7 @@ describe("Plane", () => {
     assert.isAtLeast(Math.abs(Number(heightOf("one")) - Number(heightOf("other"))), 6)
   })
 
-  it("draws what has no messages or no latency as well, and leaves out what was not measured", () => {
+  it("draws points with zero messages or zero latency, and omits unmeasured points", () => {
     const svg = Plane.svg(
       "any",
       [

@@ -8,7 +8,7 @@ import { run } from "../Process.ts"
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers compare",
   (it) => {
-    it.effect("prints a line of JSON a strategy and draws them", () =>
+    it.effect("prints one line of JSON per strategy, and draws a chart", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const file = `${yield* fileSystem.makeTempDirectoryScoped()}/plane.svg`
@@ -35,7 +35,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("refuses in one line what cannot be compared, with exit code 2", () =>
+    it.effect("refuses an impossible comparison in one line, with exit code 2", () =>
       Effect.map(invoke(["compare", "9z"]), ({ code, stderr, stdout }) => {
         assert.strictEqual(stdout, "")
         assert.match(stderr, /^glomers[^\n]+9z[^\n]+\n$/)
@@ -43,7 +43,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("keeps what draws apart from what a node loads", () =>
+    it.effect("keeps the chart library out of the code that a node loads", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const path = yield* Path.Path

@@ -9,7 +9,7 @@ const callsOf = (workload: keyof typeof workloads) =>
   (workloads[workload] as AnyWorkload).rpcs.calls.flatMap(({ replyType, type }) => [type, replyType])
 
 layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
-  it.effect("lists topics, each of which it has something to say about", () =>
+  it.effect("lists topics, and has a text for each", () =>
     Effect.gen(function* () {
       const { code, stdout } = yield* invoke(["doc"])
       const topics = stdout
@@ -54,7 +54,7 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     })
   )
 
-  it.effect("names its topics where it is asked for another", () =>
+  it.effect("lists its topics if the requested topic is unknown", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* invoke(["doc", "tcp"])
       assert.strictEqual(code, 2)

@@ -6,7 +6,7 @@ import { invoke, invokeSearch } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it) => {
-  it.effect("lets operations overtake messages ever more often, until there is no other order", () =>
+  it.effect("lets operations overtake more and more messages until all orders are covered", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const args = ["explore", "3b", "--strategy", "flood", "--operations", "2", "--out", out]
@@ -20,14 +20,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
     })
   )
 
-  it.effect("says how many orders it left out, be it one", () =>
+  it.effect("reports how many orders it skipped, even if it is only one", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invokeSearch(["explore", "5b", "--waits", "0", "--out", yield* temporaryDirectory])
       assert.match(stdout, /: 2 orders in \S+ s, 1 other pruned as equivalent; these are all in the first 6ms\n/)
     })
   )
 
-  it.effect("runs challenges of one node on one", () =>
+  it.effect("runs single-node challenges on one node", () =>
     Effect.gen(function* () {
       const { code, stdout } = yield* invokeSearch(["explore", "3a", "--out", yield* temporaryDirectory])
       assert.match(stdout, /^1 node, 3 operations, .*; these are all, whatever --waits\nNo order failed/)
@@ -35,7 +35,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
     })
   )
 
-  it.effect("says so where something is wrong without any message between nodes", () =>
+  it.effect("reports a failure that needs no messages between nodes", () =>
     Effect.gen(function* () {
       const args = ["explore", "3a", "--nodes", "2", "--crashes", "1", "--out", yield* temporaryDirectory]
       const { code, stdout } = yield* invokeSearch(args)
@@ -44,7 +44,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
     })
   )
 
-  it.effect("shows the smallest run in which a message must not be lost, which runs again by itself", () =>
+  it.effect("shows the smallest run that fails on a lost message, and that run can be repeated", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const { code, stdout } = yield* invokeSearch([
@@ -67,16 +67,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
     })
   )
 
-  it.effect(
-    "spreads the operations where nodes send from timers, and names the time in which it tried all orders",
-    () =>
-      Effect.gen(function* () {
-        const flags = ["--waits", "1", "--out", yield* temporaryDirectory]
-        const { stdout } = yield* invokeSearch(["explore", "3b", "--strategy", "periodic-sync", ...flags])
-        assert.match(stdout, /^2 nodes, 3 operations, --waits 1: 1 order .*; these are all in the first 6ms,/)
-        assert.match(stdout, /^2 nodes, 3 operations 100 ms apart, --waits 1: \d+ orders in /m)
-        assert.match(stdout, /failed\. Messages after the first \S+ were only delivered in the order of sending\.\n$/)
-      })
+  it.effect("spaces out operations if nodes send from timers, and reports the time span that it covered", () =>
+    Effect.gen(function* () {
+      const flags = ["--waits", "1", "--out", yield* temporaryDirectory]
+      const { stdout } = yield* invokeSearch(["explore", "3b", "--strategy", "periodic-sync", ...flags])
+      assert.match(stdout, /^2 nodes, 3 operations, --waits 1: 1 order .*; these are all in the first 6ms,/)
+      assert.match(stdout, /^2 nodes, 3 operations 100 ms apart, --waits 1: \d+ orders in /m)
+      assert.match(stdout, /failed\. Messages after the first \S+ were only delivered in the order of sending\.\n$/)
+    })
   )
 
   it.effect("says that it was cut off once its CPU time is used up", () =>
@@ -89,7 +87,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
     })
   )
 
-  it.effect("takes one challenge", () =>
+  it.effect("accepts only one challenge", () =>
     Effect.gen(function* () {
       const refused = yield* invoke(["explore", "3b", "3c"])
       assert.deepStrictEqual([refused.code, refused.stderr], [2, "glomers: expected one challenge, got: 3b, 3c\n"])

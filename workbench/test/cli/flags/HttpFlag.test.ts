@@ -8,7 +8,7 @@ describe("--http", () => {
     ["0.0.0.0:80", "0.0.0.0", 80],
     ["build-box:0", "build-box", 0],
     ["[::1]:8080", "::1", 8080]
-  ])("takes %s", (text, host, port) => {
+  ])("accepts %s", (text, host, port) => {
     assert.deepStrictEqual(Option.getOrThrow(CommonFlags.parseHttp(text)), { host, port })
   })
 
@@ -16,7 +16,7 @@ describe("--http", () => {
     assert.isTrue(Option.isNone(CommonFlags.parseHttp(text)))
   )
 
-  it("gives each node of a machine a port of its own, in the words of the flag", () => {
+  it("gives each node on a machine its own port, in the syntax of the flag", () => {
     assert.strictEqual(CommonFlags.httpOfNode({ host: "127.0.0.1", port: 8080 }, 2), "127.0.0.1:8082")
     assert.strictEqual(CommonFlags.httpOfNode({ host: "::", port: 8080 }, 0), "[::]:8080")
     assert.strictEqual(CommonFlags.httpOfNode({ host: "::", port: 0 }, 2), "[::]:0")

@@ -19,14 +19,14 @@ const connect = (args: ReadonlyArray<string>, env: Record<string, string> = {}) 
 }
 
 describe("the flags of a NATS server", () => {
-  it.effect("refuse what is no server's URL", () =>
+  it.effect("refuse an invalid server URL", () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(connect(["--transport", "localhost:4222"]))
       assert.strictEqual(error._tag, "ShowHelp")
     })
   )
 
-  it.effect("show no password of a URL that they refuse", () =>
+  it.effect("hide the password of a refused URL", () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(connect([], { NATS_URL: "http://ada:secret@host" }))
       assert(error._tag === "ShowHelp")
@@ -36,7 +36,7 @@ describe("the flags of a NATS server", () => {
     })
   )
 
-  it.effect("name none to commands that do without one, whatever the environment says", () =>
+  it.effect("ignore NATS_URL for commands that can run without a server", () =>
     Effect.gen(function* () {
       const named = Command.make("test", { transport: NatsFlags.transport }, ({ transport }) =>
         Effect.sync(() => assert.isTrue(Option.isNone(transport)))
@@ -49,7 +49,7 @@ describe("the flags of a NATS server", () => {
   )
 
   describe.skipIf(!NatsServer.isInstalled)("of a real server", () => {
-    it.live("take from the environment what the command line leaves out, and show no secret", () =>
+    it.live("fall back to the environment, and print no secrets", () =>
       Effect.gen(function* () {
         const { url } = yield* NatsServer.NatsServer
         yield* connect(["--transport", url, "--nats-user", "ada", "--nats-password", "secret"])

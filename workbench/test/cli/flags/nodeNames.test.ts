@@ -28,13 +28,13 @@ layer(NodeServices.layer)("the names of nodes", (it) => {
     ["--node z --nodes a,b", ["a", "b", "z"]],
     ["--node-count 2 --nodes a,b,d", ["n0", "n1"]],
     ["--node-count 2 --node a", ["n0", "n1", "a"]]
-  ] as const)("are of %s: %j", ([line, expected]) =>
+  ] as const)("are generated for %s: %j", ([line, expected]) =>
     Effect.gen(function* () {
       assert.deepStrictEqual(Option.getOrUndefined(yield* names(line)) as unknown, expected)
     })
   )
 
-  it.effect("come from a file first, one a line", () =>
+  it.effect("are read from a file first, one per line", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const file = yield* fileSystem.makeTempFileScoped()
@@ -49,7 +49,7 @@ layer(NodeServices.layer)("the names of nodes", (it) => {
     })
   )
 
-  it.effect("come from a file in UTF-16, and from none whose encoding is unknown", () =>
+  it.effect("are read from a UTF-16 file, but not from a file of unknown encoding", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const file = yield* fileSystem.makeTempFileScoped()
@@ -68,14 +68,14 @@ layer(NodeServices.layer)("the names of nodes", (it) => {
     ["--nodes a,,b", 'expected the name of a node, without spaces and slashes, got ""'],
     ["--node a/b", 'expected the name of a node, without spaces and slashes, got "a/b"'],
     ["--node ..", 'expected the name of a node, without spaces and slashes, got ".."']
-  ])("are refused where they would be taken for something else: %s", ([line = "", problem]) =>
+  ])("are refused if they could be mistaken for something else: %s", ([line = "", problem]) =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(names(line))
       assert.deepStrictEqual([error._tag, error.message], ["CannotRun", problem])
     })
   )
 
-  it.effect("are as many as the test has nodes", () =>
+  it.effect("must match the number of nodes", () =>
     Effect.gen(function* () {
       const given = yield* names("--nodes x,y,z")
       const options = testOptions(yield* parseFlags(["--concurrency", "2n"]), { nodeCount: 5 }, 0, given)

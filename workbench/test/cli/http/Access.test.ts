@@ -4,7 +4,7 @@ import { isForeign, isOwnHost } from "../../../cli/http/Listener.ts"
 
 describe("a request's host", () => {
   it.each(["127.0.0.1:8080", "localhost:8080", "LOCALHOST", "[::1]:8080", "192.168.1.7", "build-box:80"])(
-    "is this server's where it is %s",
+    "is accepted if it is %s",
     (host) => assert.isTrue(isOwnHost(host, "Build-Box"))
   )
 
@@ -17,16 +17,14 @@ describe("a request's host", () => {
     "evil.example@127.0.0.1",
     "127.0.0.1:8080/evil.example",
     "[::1].evil.example"
-  ])("is that of a page whose name was made to stand for this machine where it is %s", (host) =>
-    assert.isFalse(isOwnHost(host, "127.0.0.1"))
-  )
+  ])("is refused as DNS rebinding if it is %s", (host) => assert.isFalse(isOwnHost(host, "127.0.0.1")))
 })
 
 describe("a request that changes something", () => {
   const host = "127.0.0.1:8080"
 
   it.each([{ origin: `http://${host}`, "sec-fetch-site": "same-origin" }, { origin: `http://${host}` }, {}])(
-    "is taken from this server's pages and from programs: %j",
+    "is accepted from this server's pages and from programs: %j",
     (headers) => assert.isFalse(isForeign(Headers.fromInput({ host, ...headers })))
   )
 

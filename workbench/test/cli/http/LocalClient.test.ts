@@ -22,7 +22,7 @@ const started = Effect.fnUntraced(function* (behaviour: NodeProgram.NodeLayer) {
 })
 
 describe("a client in the process of a node", () => {
-  it.effect("is answered as others are, and nothing of it goes over the network", () =>
+  it.effect("is answered like any other client, without using the network", () =>
     Effect.gen(function* () {
       const client = yield* started(echo)
       const test = yield* TestTransport
@@ -35,7 +35,7 @@ describe("a client in the process of a node", () => {
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )
 
-  it.effect("keeps an answer as it was when the node goes on", () =>
+  it.effect("keeps a reply unchanged when the node's state changes", () =>
     Effect.gen(function* () {
       const client = yield* started(singleNode)
       yield* client.call("broadcast", { message: 1 })
@@ -45,7 +45,7 @@ describe("a client in the process of a node", () => {
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )
 
-  it.effect("waits for longer than a node waits for others, and not for ever", () =>
+  it.effect("has a longer timeout than calls between nodes, but a finite one", () =>
     Effect.gen(function* () {
       const client = yield* started(slow)
       const inTime = yield* Effect.forkScoped(client.call("slow", { millis: 4500 }))
@@ -56,7 +56,7 @@ describe("a client in the process of a node", () => {
     }).pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
   )
 
-  it.effect("is refused for now before there is a node", () =>
+  it.effect("is refused as temporarily unavailable until the node has started", () =>
     Effect.gen(function* () {
       const { client } = LocalClient.make(n0, yield* Transport)
       assert.strictEqual((yield* Effect.flip(client.call("echo", { echo: 1 })))._tag, "TemporarilyUnavailable")

@@ -39,7 +39,7 @@ const post = Effect.fnUntraced(function* (path: string, body: string) {
 })
 
 describe("the calls of a workload over HTTP", () => {
-  it.live("take and give the fields of messages, integers of any size among them, and no reserved keys", () =>
+  it.live("accept and return message fields, including integers of any size, but no reserved keys", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* post("/read", '{"key":12345678901234567890,"in_reply_to":3,"msg_id":4}'), [
         200,
@@ -49,7 +49,7 @@ describe("the calls of a workload over HTTP", () => {
     }).pipe(Effect.provide(served))
   )
 
-  it.live("answer an error with its code and text, under the status that fits", () =>
+  it.live("answer an error with its code, its text and a matching status", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* post("/read", '{"key":"absent"}'), [404, '{"code":20,"text":"no such key"}'])
       assert.deepStrictEqual(yield* post("/cas", '{"key":"changed"}'), [409, '{"key":"k","code":22,"text":"is 7"}'])
@@ -58,7 +58,7 @@ describe("the calls of a workload over HTTP", () => {
     }).pipe(Effect.provide(served))
   )
 
-  it.live("refuse what is no request, and what is too long", () =>
+  it.live("refuse malformed and oversized requests", () =>
     Effect.gen(function* () {
       for (const body of ["x", "[1]", "7", "null"]) {
         assert.deepStrictEqual(yield* post("/read", body), [400, '{"code":12,"text":"expected a JSON object"}'])
@@ -73,7 +73,7 @@ describe("the calls of a workload over HTTP", () => {
     }).pipe(Effect.provide(served))
   )
 
-  it.live("are shown on a page that loads nothing from elsewhere, from an OpenAPI document", () =>
+  it.live("are documented on a self-contained page, generated from an OpenAPI document", () =>
     Effect.gen(function* () {
       const document = (yield* (yield* HttpClient.get("/openapi.json")).json) as {
         readonly paths: { readonly [path: string]: { readonly post: { readonly responses: object } } }

@@ -45,7 +45,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
   )
 
   it.effect(
-    "writes a README that begins with simulated time, where the language has it, and goes on with processes",
+    "writes a README that starts with simulated time, if the language supports it, and then covers processes",
     () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
@@ -63,7 +63,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
       })
   )
 
-  it.effect("writes a package in TypeScript that needs the versions that this one does", () =>
+  it.effect("writes a TypeScript package with the same dependency versions as glomers", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryDirectory
@@ -84,7 +84,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
     })
   )
 
-  it.effect("writes a package in TypeScript that needs this one from where a global installation has it", () =>
+  it.effect("writes a TypeScript package that depends on the global installation of glomers", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const root = yield* fileSystem.realPath(yield* temporaryDirectory)

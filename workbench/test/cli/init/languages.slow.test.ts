@@ -24,7 +24,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     const language: Language = languages[name]
     const title = `in ${name} passes its own test, and is a valid node`
     if (!isThere(language)) {
-      it.effect.skip(`${title}: its tools are not here`, () => Effect.void)
+      it.effect.skip(`${title}: its tools are not installed`, () => Effect.void)
       continue
     }
     it.effect(title, () =>
@@ -70,11 +70,11 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   it.effect.skipIf(go === undefined)("in Go is valid in simulated time, if Go is 1.21 or later", () => simulate("go"))
 
   // Its README builds it with cargo for a target that rustup installs; the one of a distribution needs neither.
-  it.effect.skipIf(rust === undefined)("in Rust is valid in simulated time, if there is a target for WASI", () =>
+  it.effect.skipIf(rust === undefined)("in Rust is valid in simulated time, if the WASI target is installed", () =>
     simulate("rust", buildRust)
   )
 
-  it.effect.skipIf(go === undefined)("in Go has no data race, if there is a race detector", ({ skip }) =>
+  it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
     Effect.gen(function* () {
       const { executable } = yield* Bundle
       const cwd = yield* temporaryDirectory

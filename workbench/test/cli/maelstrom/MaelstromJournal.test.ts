@@ -27,7 +27,7 @@ const makeRun = Effect.gen(function* () {
 const history: History = [{ index: 0, time: 2_000_000, type: "invoke", process: 2, f: "broadcast", value: 7 }]
 
 layer(NodeServices.layer)("the messages of a run of Maelstrom", (it) => {
-  it.effect("are in their order, and in the time of the history", () =>
+  it.effect("are in order, with times that match the history", () =>
     Effect.gen(function* () {
       const journal = yield* MaelstromJournal.load(yield* makeRun, history)
       const shown = journal.map(({ event, message: { body, dest, id, src }, timeNanos }) =>
@@ -66,7 +66,7 @@ layer(NodeServices.layer)("the messages of a run of Maelstrom", (it) => {
     })
   )
 
-  it.effect("end before a part of one, which a killed run may leave behind", () =>
+  it.effect("end before a partial message, which a killed run may leave behind", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* makeRun

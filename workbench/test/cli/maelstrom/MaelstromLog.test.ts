@@ -6,7 +6,7 @@ const logOf = (lines: ReadonlyArray<string>) => lines.reduce(MaelstromLog.add, M
 const prefix = "INFO [2026-01-02 03:04:05,678] jepsen"
 
 describe("MaelstromLog", () => {
-  it("tells how far the run has come", () => {
+  it("reports the progress of the run", () => {
     const lines = [
       `${prefix} node n0 - maelstrom.db Setting up n0`,
       `${prefix} test runner - jepsen.core Relative time begins now`,
@@ -24,12 +24,12 @@ describe("MaelstromLog", () => {
     assert.strictEqual(stages.at(-1)?.operations, 2)
   })
 
-  it("keeps the last dozen lines as the last words", () => {
+  it("keeps the last twelve lines as the final output", () => {
     const lines = Array.from({ length: 1000 }, (_, i) => `line ${i}`)
     assert.deepStrictEqual(MaelstromLog.lastWords(logOf([...lines, ""])), lines.slice(-12))
   })
 
-  it("gives what an exception says as the last words, without the way to where it was thrown", () => {
+  it("reports an exception's message as the final output, without the stack trace", () => {
     const log = logOf([
       "WARN [2026-01-02 03:04:05,678] main - jepsen.core Test crashed!",
       "ERROR [2026-01-02 03:04:05,678] main - jepsen.cli Oh jeez, I'm sorry, Jepsen broke. Here's why:",

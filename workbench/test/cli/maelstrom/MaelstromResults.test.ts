@@ -10,7 +10,7 @@ describe("MaelstromResults", () => {
     }
   )
 
-  it("names the checkers that are not content, and in a line why", () => {
+  it("names each failed checker, with a one-line reason", () => {
     const results = MaelstromResults.decode(`{
         :stats {:valid? true, :count 3},
         :availability {:valid? false, :ok-fraction 0.5},

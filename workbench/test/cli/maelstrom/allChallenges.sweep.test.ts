@@ -9,7 +9,7 @@ const MAELSTROM = `${import.meta.dirname}/../../maelstrom`
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers maelstrom", (it) => {
   it.effect(
-    "runs all challenges, and the stand-in is content with every one",
+    "runs all challenges, and the fake Maelstrom accepts each one",
     () =>
       Effect.gen(function* () {
         const out = yield* Effect.flatMap(FileSystem.FileSystem, (fileSystem) => fileSystem.makeTempDirectoryScoped())

@@ -29,7 +29,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect.skipIf(Option.isNone(real))("runs the real Maelstrom where it is installed", () =>
+  it.effect.skipIf(Option.isNone(real))("runs the real Maelstrom if it is installed", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* maelstrom(["1", "--time-limit", "2", "--json"], {
         MAELSTROM: Option.getOrElse(real, () => "")
@@ -41,7 +41,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("prints a line of JSON a run with Maelstrom's results", () =>
+  it.effect("prints one line of JSON per run, with Maelstrom's results", () =>
     Effect.gen(function* () {
       const { code, out, stderr, stdout } = yield* maelstrom(["3b", "--json"])
       assert.deepStrictEqual([stderr, code], ["", 0])
@@ -57,7 +57,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("compares what was measured with the official limits, and exits with 1 where it misses one", () =>
+  it.effect("compares measurements with the official limits, and exits with 1 if a limit is exceeded", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* maelstrom(["3d"], {
         FAKE_MAELSTROM_NODES: "1",
@@ -73,7 +73,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   it.effect.each([
     { FAKE_MAELSTROM: "invalid", verdict: "invalid", why: 'workload: errors [["Expected a message with :echo"' },
     { FAKE_MAELSTROM: "unknown", verdict: "unknown", why: "workload: error class java.lang.Double cannot be cast" }
-  ])("exits with 1 and shows why where the verdict is $verdict", ({ FAKE_MAELSTROM, verdict, why }) =>
+  ])("exits with 1 and shows why if the verdict is $verdict", ({ FAKE_MAELSTROM, verdict, why }) =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* maelstrom(["1"], { FAKE_MAELSTROM })
       assert.deepStrictEqual([stderr, code], ["", 1])
@@ -82,7 +82,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("says in one message how to come by Maelstrom where there is none", () =>
+  it.effect("explains in one message how to install Maelstrom if it is missing", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const env = { MAELSTROM: "", PATH: "/nowhere" }
@@ -104,7 +104,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("keeps what reads results apart from what a node loads", () =>
+  it.effect("keeps the results parser out of the code that a node loads", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const path = yield* Path.Path

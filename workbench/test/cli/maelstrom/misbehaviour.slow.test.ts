@@ -7,7 +7,7 @@ import { parsed, temporaryDirectory } from "../Printed.ts"
 import { commandLine, fakes, maelstrom, script } from "./standIn.ts"
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers maelstrom", (it) => {
-  it.effect("leaves the limits aside where the load is not the official one", () =>
+  it.effect("ignores the limits if the load is not the official load", () =>
     Effect.gen(function* () {
       const flags = ["--node-count", "2", "--rate", "10"]
       const { code, stdout } = yield* maelstrom(["3d", "--json", ...flags], { FAKE_MAELSTROM_LATENCIES: "300,700" })
@@ -16,7 +16,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("gives Maelstrom what is no flag of ours, behind the official flags", () =>
+  it.effect("passes unknown flags to Maelstrom, after the official flags", () =>
     Effect.gen(function* () {
       const given = ["3d", "--node-count", "2", "--strategy", "tree", "--log-stderr", "--json", "--rate", "7"]
       const { code, out } = yield* maelstrom(given)
@@ -27,7 +27,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("prints what Maelstrom prints on stderr if asked to", () =>
+  it.effect("forwards Maelstrom's stderr on request", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* maelstrom(["1", "--verbose", "--json"])
       assert.strictEqual(code, 0)
@@ -57,7 +57,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       program: "exit 1",
       stderr: /^glomers: challenge 1: Maelstrom left no results, and ended with exit code 1\n$/
     }
-  ])("exits with 2 and says what happened where Maelstrom $name", ({ env, program, stderr: expected }) =>
+  ])("exits with 2 and says what happened if Maelstrom $name", ({ env, program, stderr: expected }) =>
     Effect.gen(function* () {
       const MAELSTROM = program === undefined ? fakes : yield* script(program)
       const { code, stderr, stdout } = yield* maelstrom(["1"], { ...env, MAELSTROM })
@@ -66,7 +66,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("does not take the results of an earlier run for those of one that left none", () =>
+  it.effect("does not use the results of an earlier run if a run leaves no results", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const first = yield* run(["maelstrom", "1", "--out", out], { MAELSTROM: fakes })
@@ -84,7 +84,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("shows what Maelstrom says of a flag that it does not know", () =>
+  it.effect("shows Maelstrom's error for an unknown flag", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* maelstrom(["1", "--wat"])
       assert.strictEqual(code, 2)
@@ -92,7 +92,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("prints what has been run before it cannot go on", () =>
+  it.effect("prints the completed runs before it aborts", () =>
     Effect.gen(function* () {
       const MAELSTROM = yield* script(`[ "$3" = echo ] || exit 254\nexec '${fakes}/maelstrom' "$@"`)
       const { code, stderr, stdout } = yield* maelstrom(["all"], { MAELSTROM })
@@ -109,7 +109,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     Effect.map(maelstrom(["1"], env), ({ code, stderr }) => assert.deepStrictEqual([code, stderr], [0, ""]))
   )
 
-  it.effect("says that it has to be built where there is no program for Maelstrom to start", () =>
+  it.effect("asks for a build if there is no program for Maelstrom to start", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const { executable } = yield* Bundle
@@ -124,7 +124,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("ends with 130 when it is interrupted, and Maelstrom with it", () =>
+  it.effect("exits with 130 and stops Maelstrom when it is interrupted", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory

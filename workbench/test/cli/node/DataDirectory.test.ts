@@ -9,7 +9,7 @@ import { Storage, StorageOfNode } from "../../../../src/services/Storage.ts"
 import * as LogRecorder from "../../../../test/services/LogRecorder.ts"
 
 layer(NodeServices.layer)("--data-dir", (it) => {
-  it.effect("syncs what lists a folder that it creates, or a power failure might take the folder", () =>
+  it.effect("syncs the parent of a new folder, so the folder survives a power failure", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const path = yield* Path.Path

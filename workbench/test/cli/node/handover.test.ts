@@ -43,7 +43,7 @@ const ask = Effect.gen(function* () {
 })
 
 describe.skipIf(!NatsServer.isInstalled)("a node whose name another process takes", () => {
-  it.live("ends first, so no request is handled twice", () =>
+  it.live("exits first, so no request is handled twice", () =>
     Effect.gen(function* () {
       const former = yield* startNode
       yield* former.errorOutput(/(n0 is up)/)
@@ -60,26 +60,24 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
   it.live.each([
     { what: "folder", reason: /n0 waits for its folder: (.* is in use by process \d+)/ },
     { what: "port", reason: /n0 waits for its port, .*: (port \d+ of 127.0.0.1 is in use)/ }
-  ])(
-    "ends once it is resumed, if it was paused, and the other one waits for its $what until then",
-    ({ reason, what }) =>
-      Effect.gen(function* () {
-        const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
-        const flags = what === "folder" ? ["--data-dir", folder] : []
-        const former = yield* startNodeWith(...flags, "--http", "0")
-        const [port] = /\d+$/.exec(yield* former.errorOutput(/n0 answers at ([^\s"]+)/))!
-        yield* former.errorOutput(/(n0 is up)/)
-        const { answer, replies } = yield* ask
-        yield* answer
-        yield* former.signal("SIGSTOP")
-        const next = yield* startNodeWith(...flags, "--http", port)
-        yield* next.errorOutput(reason)
-        yield* former.signal("SIGCONT")
-        assert.match((yield* former.ending).stderr, /another process is n0/)
-        yield* next.errorOutput(/(n0 is up)/)
-        yield* answer
-        assert.strictEqual(new Set(replies).size, replies.length)
-      }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
+  ])("exits on resuming if it was paused, while the new process waits for its $what", ({ reason, what }) =>
+    Effect.gen(function* () {
+      const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
+      const flags = what === "folder" ? ["--data-dir", folder] : []
+      const former = yield* startNodeWith(...flags, "--http", "0")
+      const [port] = /\d+$/.exec(yield* former.errorOutput(/n0 answers at ([^\s"]+)/))!
+      yield* former.errorOutput(/(n0 is up)/)
+      const { answer, replies } = yield* ask
+      yield* answer
+      yield* former.signal("SIGSTOP")
+      const next = yield* startNodeWith(...flags, "--http", port)
+      yield* next.errorOutput(reason)
+      yield* former.signal("SIGCONT")
+      assert.match((yield* former.ending).stderr, /another process is n0/)
+      yield* next.errorOutput(/(n0 is up)/)
+      yield* answer
+      assert.strictEqual(new Set(replies).size, replies.length)
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
   )
 
   it.live("keeps running if the other process cannot use its folder", () =>
@@ -105,7 +103,7 @@ describe.skipIf(!NatsServer.isInstalled)("a node whose name another process take
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, Bundle.layer, NodeFileSystem.layer]))
   )
 
-  it.live("says where its data was if it starts in a new folder, or in one that was removed", () =>
+  it.live("reports where its data was if it starts in a new or removed folder", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()

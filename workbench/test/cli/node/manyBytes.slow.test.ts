@@ -14,7 +14,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("answers 30,000 requests of one write to a reader that is late and slow", () =>
+  it.effect("answers 30,000 requests from a single write, even if its reader is late and slow", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       yield* node.write(init + echoes(2, 30_000))

@@ -21,7 +21,7 @@ const start = Effect.fnUntraced(function* () {
 
 const garbage = `{"no message": true}\n`.repeat(100_000)
 
-layer(Bundle.layer, { excludeTestServices: true })("a node whose stderr nobody reads", (it) => {
+layer(Bundle.layer, { excludeTestServices: true })("a node whose stderr is not read", (it) => {
   it.effect.each(["the end of stdin", "SIGTERM"])("ends with %s", (end) =>
     Effect.gen(function* () {
       const { exit, node } = yield* start()

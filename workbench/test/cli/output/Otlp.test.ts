@@ -67,7 +67,7 @@ const send = Effect.fnUntraced(function* (url: string) {
 })
 
 describe("Otlp", () => {
-  it.live("repeats a request after the errors that OTLP lists, and after no others", () =>
+  it.live("retries a request only after the errors that OTLP lists as retryable", () =>
     Effect.gen(function* () {
       for (const status of [408, 500]) {
         const { requests, url } = yield* collector([status])
@@ -89,7 +89,7 @@ describe("Otlp", () => {
     })
   )
 
-  it.live("sends nothing to find out whether there is a collector", () =>
+  it.live("checks for a collector without sending any data", () =>
     Effect.gen(function* () {
       const { requests, url } = yield* collector()
       yield* Otlp.prepare(`${url}/v1/traces`)
@@ -124,7 +124,7 @@ const test = Effect.fnUntraced(function* (url: string) {
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "--otlp",
   (it) => {
-    it.effect("sends a run as one trace, in which a client's request leads to what the node asks of its store", () =>
+    it.effect("sends a run as one trace that links a client's request to the node's calls to its store", () =>
       Effect.gen(function* () {
         const { requests, url } = yield* collector()
         const { code } = yield* test(url)
@@ -160,7 +160,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says before the run that nobody listens, or what the collector answers", () =>
+    it.effect("reports a missing collector, or the collector's error, before the run", () =>
       Effect.gen(function* () {
         const gone = yield* Effect.scoped(collector())
         const refused = yield* test(gone.url)

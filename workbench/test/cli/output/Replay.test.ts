@@ -19,7 +19,7 @@ it.effect.each([
   { agent: "pnpm/10.4.1 npm/? node/v24.1.0 linux x64", expected: ["pnpm", "glomers"] },
   { agent: "yarn/4.9.2 npm/? node/v24.1.0 linux x64", expected: ["yarn", "glomers"] },
   { agent: "npm/11.3.0 node/v24.1.0 linux x64", expected: ["node", "node_modules/glomers/dist/glomers.mjs"] }
-])("a command begins as users of $agent type it", ({ agent, expected }) =>
+])("a printed command starts with the prefix that users of $agent type", ({ agent, expected }) =>
   Effect.gen(function* () {
     const { argv } = process
     vi.stubEnv("npm_config_user_agent", agent)
@@ -37,7 +37,7 @@ it.effect.each([
 it.effect.each([
   { json: false, printed: TestConsole.logLines },
   { json: true, printed: TestConsole.errorLines }
-])("a run of more than some seconds says how to repeat it while it goes on, with --json on stderr: $json", (given) =>
+])("a run longer than a few seconds prints how to repeat it while it runs, on stderr with --json: $json", (given) =>
   Effect.gen(function* () {
     const plan = yield* planOf("5b --loss 0.1 --seed 7")
     const run = yield* Effect.forkChild(RepeatNote.during(Effect.sleep("12 seconds"), plan, given))
@@ -86,7 +86,7 @@ it.effect.each([
     again: "test 1 --transport nats://host:4222 --cluster mine --seed 7"
   }
 ] as const)(
-  "the command has the program or the cluster, and the folder of the results: $line",
+  "the repeat command includes the program or cluster, and the results folder: $line",
   ({ again, line, nodes }) =>
     Effect.gen(function* () {
       const plan = yield* nodes.kind === "process" ? planOf("--workload echo", nodes) : planOf("1 --nodes n0")
@@ -95,7 +95,7 @@ it.effect.each([
     }).pipe(Effect.provide(typed(line)))
 )
 
-it.effect("the command of a run that is repeated already is the one that was typed", () =>
+it.effect("the repeat command of a replay is the command that was typed", () =>
   Effect.gen(function* () {
     assert.match(yield* RepeatNote.command(yield* planOf("2")), / replay store\/latest$/)
   }).pipe(Effect.provide(typed("replay store/latest")))

@@ -9,7 +9,7 @@ import { run, start } from "../Process.ts"
 const bin = `${import.meta.dirname}/../../fixtures/nodes/counts-alone.mjs`
 
 layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: true })("glomers pinpoint", (it) => {
-  it.effect("says when a stored run went wrong, which the test names, and always the same", () =>
+  it.effect("is suggested by a failed test, and always finds the same moment in the stored run", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory
@@ -36,7 +36,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
     })
   )
 
-  it.effect("prints the best stretch so far if it is interrupted", () =>
+  it.effect("prints the best interval so far if it is interrupted", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const flags = "--strategy flood --nemesis partition --time-limit 60 --no-shrink --json".split(" ")

@@ -17,7 +17,7 @@ describe("a line of glomers play", () => {
     ["heal", { what: "heal", nodes: [] }],
     ["loss 0.5", { what: "loss", amount: 0.5 }],
     ["help", { what: "help" }]
-  ])("%s is understood", (text, line) => {
+  ])("%s is parsed", (text, line) => {
     assert.deepStrictEqual(read(text), line)
   })
 
@@ -31,7 +31,7 @@ describe("a line of glomers play", () => {
     ["loss 2", "a probability from 0 to 1"],
     ["wait long", "expected wait with seconds"],
     ["n7 read", "unknown command n7"]
-  ])("%s is refused with what is expected", (text, problem) => {
+  ])("%s is refused with the expected syntax", (text, problem) => {
     assert.include(String(read(text)), problem)
   })
 })

@@ -8,7 +8,7 @@ import { run, start } from "../Process.ts"
 const program = Effect.map(Bundle, ({ executable }) => ["--bin", executable, "--", "node", "3b"])
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers play", (it) => {
-  it.effect("does what it is told, line by line, until it is told to quit", () =>
+  it.effect("executes commands line by line until quit", () =>
     Effect.gen(function* () {
       const process = yield* start(["play", "-w", "broadcast", ...(yield* program)])
       const until = Effect.fnUntraced(function* (wanted: string) {
@@ -26,7 +26,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     }).pipe(Effect.scoped)
   )
 
-  it.effect("says so where a node ends", () =>
+  it.effect("reports a node that exits", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* run(["play", "-w", "echo", "--bin", "/bin/false"])
       assert.strictEqual(code, 2)

@@ -26,7 +26,7 @@ describe("passThrough", () => {
     ["maelstrom 3d --json=true --out", "maelstrom 3d --json=true --out --"],
     ["maelstrom 3d --log-level debug -h", "maelstrom 3d --log-level debug -h --"],
     ["maelstrom --rate 5 3d", "maelstrom --rate 5 -- 3d"]
-  ])("makes %s into %s", (given, parsed) => {
+  ])("turns %s into %s", (given, parsed) => {
     assert.deepStrictEqual(Arguments.passThrough(words(given)), words(parsed))
   })
 
@@ -43,7 +43,7 @@ describe("explicit", () => {
     ["test -wecho --bin x -nn7 -w kafka -w=echo -h", "test -w=echo --bin x -n=n7 -w kafka -w=echo -h"],
     ["test 1 -rate 5 --latency -5", "test 1 ---rate 5 --latency -5"],
     ["test 1 --bin x -- --json 1 -rate", "test 1 --bin x -- --json 1 -rate"]
-  ])("makes %s into %s", (given, parsed) => {
+  ])("turns %s into %s", (given, parsed) => {
     assert.deepStrictEqual(Arguments.explicit(words(given)), words(parsed))
   })
 })
@@ -57,13 +57,13 @@ describe("lastOfEach", () => {
     ["test -h 1 -h --rate 5", "test 1 -h --rate 5"],
     ["test 1 --bin x -- --rate 1 --rate 2", "test 1 --bin x -- --rate 1 --rate 2"],
     ["test 1 --bin x --", "test 1 --bin x --"]
-  ])("makes %s into %s", (given, parsed) => {
+  ])("turns %s into %s", (given, parsed) => {
     assert.deepStrictEqual(Arguments.lastOfEach(words(given)), words(parsed))
   })
 })
 
 describe("values", () => {
-  it("are those of each flag, in their order", () => {
+  it("returns the values of each flag in order", () => {
     const line = "-w kafka --rate 5 --log-stderr --node a --rate=6 -wecho --no-ssh --node b -- --rate 7"
     assert.deepStrictEqual(
       Object.fromEntries(Arguments.values(words(line))),
@@ -107,11 +107,11 @@ describe("isNode", () => {
     ["node 3d --strategy=tree", true],
     ["test node", false],
     ["maelstrom 3d -- node 3d", false]
-  ])("knows of %s whether it is a node: %s", (given, is) => {
+  ])("decides whether %s runs a node: %s", (given, is) => {
     assert.strictEqual(Arguments.isNode(words(given)), is)
   })
 
-  it("is false of no command", () => {
+  it("is false without a command", () => {
     assert.isFalse(Arguments.isNode([]))
   })
 })
@@ -123,7 +123,7 @@ describe("operands", () => {
     ["test -w echo --bin x -- a", "a", "", "a"],
     ["test 3d --bin x --", "3d", "3d", ""],
     ["test 3d --bin x -- a -- b", "3d a -- b", "3d", "a -- b"]
-  ])("tells what stands before the -- of %s", (given, positional, before, behind) => {
+  ])("splits the operands of %s at the --", (given, positional, before, behind) => {
     assert.deepStrictEqual(Arguments.operands(words(given), words(positional).filter(Boolean)), {
       operands: words(before).filter(Boolean),
       trailing: words(behind).filter(Boolean)
@@ -136,7 +136,7 @@ describe("the flags that are known without effect/cli", () => {
   const fromEffect = new Set(["--completions", "--log-level", "--help", "-h", "--version", "--wizard"])
   const own = (flags: ReadonlySet<string>) => [...flags].filter((flag) => !fromEffect.has(flag))
 
-  it("are those of the command that runs Maelstrom", () => {
+  it("match the flags of the maelstrom command", () => {
     const flags = declaredFlags(maelstrom)
     const named = (isBoolean: boolean) =>
       flags
@@ -146,7 +146,7 @@ describe("the flags that are known without effect/cli", () => {
     assert.sameMembers(own(Arguments.maelstromFlags.withValue), named(false))
   })
 
-  it("are the switches of all commands, each of which is a switch in all of them", () => {
+  it("include the switches of all commands, and no command gives such a switch a value", () => {
     const flags = [check, compare, doc, init, maelstrom, node, play, replay, sweep, test].flatMap(declaredFlags)
     const named = (isBoolean: boolean) =>
       flags

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Computation from "../../../cli/process/Computation.ts"
 
-it.effect("leaves signals to the system while something is computed, and nobody could hear of them", () =>
+it.effect("removes signal listeners during a blocking computation, and restores them afterwards", () =>
   Effect.gen(function* () {
     const heard: Array<string> = []
     process.on("SIGTERM", () => heard.push("on")).once("SIGTERM", () => heard.push("once"))

@@ -16,7 +16,7 @@ const bash = Effect.fnUntraced(function* (line: string) {
 })
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("stdout", (it) => {
-  it.effect("may be closed by its reader, which ends a command quietly, as SIGPIPE would", () =>
+  it.effect("may be closed by its reader, which ends the command quietly, as SIGPIPE would", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const test = `glomers test 1 --time-limit 1 --seeds 1..100000 --out '${out}'`
@@ -26,20 +26,18 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect.skipIf(process.platform !== "linux")(
-    "may be a device that is full, which is said once, with exit code 2",
-    () =>
-      Effect.gen(function* () {
-        const out = yield* temporaryDirectory
-        for (const args of ["list", "--help", `test 1 --time-limit 1 --json --out '${out}'`]) {
-          const { stderr, stdout } = yield* bash(`glomers ${args} > /dev/full; echo $?`)
-          assert.strictEqual(stdout, "2\n")
-          assert.match(stderr, /^glomers: [^\n]*stdout[^\n]*no space left on device[^\n]*\n$/)
-        }
-      })
+  it.effect.skipIf(process.platform !== "linux")("may be a full device, which is reported once, with exit code 2", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      for (const args of ["list", "--help", `test 1 --time-limit 1 --json --out '${out}'`]) {
+        const { stderr, stdout } = yield* bash(`glomers ${args} > /dev/full; echo $?`)
+        assert.strictEqual(stdout, "2\n")
+        assert.match(stderr, /^glomers: [^\n]*stdout[^\n]*no space left on device[^\n]*\n$/)
+      }
+    })
   )
 
-  it.effect("gets all that was printed before the program ends, however slowly it is read", () =>
+  it.effect("receives all output before the program exits, however slowly it is read", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       // Invalid, and so it does not end by itself but by an exit code.

@@ -28,7 +28,7 @@ const testIn = Effect.fnUntraced(function* (
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })(
   "the workbench on an old Node",
   (it) => {
-    it.effect.each(["test", "maelstrom"])("%s names a command that brings a newer one", (command) =>
+    it.effect.each(["test", "maelstrom"])("%s suggests a command that installs a newer Node", (command) =>
       Effect.gen(function* () {
         const { executable } = yield* Bundle
         const folder = yield* temporaryDirectory
@@ -41,7 +41,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("needs 22.14 where no newer one is installed", () =>
+    it.effect("requires 22.14 if no newer Node is installed", () =>
       Effect.gen(function* () {
         const { status, stderr } = yield* testIn(yield* temporaryDirectory, "test", {}, "22.13.1")
         assert.include(stderr, "the workbench needs Node 24, and this is 22.13.1")
@@ -49,7 +49,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("tests many seeds with flags of Node that no thread can have", () =>
+    it.effect("tests many seeds with Node flags that worker threads do not accept", () =>
       Effect.gen(function* () {
         const { executable } = yield* Bundle
         const flags = ["--stack-trace-limit=50", "--harmony", "--title", "tests"]
@@ -62,7 +62,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     it.effect.each([
       { ends: "exit 7", status: 7, signal: null },
       { ends: "kill -TERM $$", status: null, signal: "SIGTERM" }
-    ])("continues on the package node of the project, and ends as that does: $ends", ({ ends, signal, status }) =>
+    ])("continues on the project's node package, and exits as that process does: $ends", ({ ends, signal, status }) =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const project = yield* temporaryDirectory

@@ -14,7 +14,7 @@ const stored = (stdout: string): string => JSON.parse(stdout).stored
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers replay",
   (it) => {
-    it.effect("runs a stored run again, from its folder or its results alone, to the same history", () =>
+    it.effect("repeats a stored run from its folder or its results alone, with the same history", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const [out, other] = [yield* temporaryDirectory, yield* temporaryDirectory]
@@ -32,41 +32,28 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect(
-      "runs the smallest run again that a test has found, and finds it for a run of many seeds when asked",
-      () =>
-        Effect.gen(function* () {
-          const out = yield* temporaryDirectory
-          const args = [
-            "test",
-            "3b",
-            "--strategy",
-            "flood",
-            "--nemesis",
-            "partition",
-            "--time-limit",
-            "5",
-            "--out",
-            out
-          ]
-          const { code, stdout } = yield* invokeSearch(args)
-          assert.strictEqual(code, 1)
-          assert.match(stdout, /The smallest run with lost has \d nodes, 1 operation and 1 fault \(\d+ tried\):/)
-          const [, smallest] = /^ +\S.* replay (\S+\/smallest)$/m.exec(stdout)!
-          const again = JSON.parse((yield* invoke(["replay", smallest!, "--json", "--out", out])).stdout)
-          assert.strictEqual(again.anomalies[0].name, "lost")
-          assert.lengthOf(again.options.operations, 1)
+    it.effect("repeats the shrunk run of a test, and shrinks a run of many seeds on request", () =>
+      Effect.gen(function* () {
+        const out = yield* temporaryDirectory
+        const args = ["test", "3b", "--strategy", "flood", "--nemesis", "partition", "--time-limit", "5", "--out", out]
+        const { code, stdout } = yield* invokeSearch(args)
+        assert.strictEqual(code, 1)
+        assert.match(stdout, /The smallest run with lost has \d nodes, 1 operation and 1 fault \(\d+ tried\):/)
+        const [, smallest] = /^ +\S.* replay (\S+\/smallest)$/m.exec(stdout)!
+        const again = JSON.parse((yield* invoke(["replay", smallest!, "--json", "--out", out])).stdout)
+        assert.strictEqual(again.anomalies[0].name, "lost")
+        assert.lengthOf(again.options.operations, 1)
 
-          const [found] = (yield* run([...args, "--seeds", "0..0", "--json"])).stdout.trim().split("\n")
-          assert.notProperty(JSON.parse(found!), "smallest")
-          const shrunk = JSON.parse((yield* invokeSearch(["shrink", stored(found!), "--json", "--out", out])).stdout)
-          assert.deepInclude(shrunk.smallest, { name: "lost", operations: 1, faults: 1, isMinimal: true })
-          const { stdout: large } = yield* invoke([...args, "--no-shrink", "--json"])
-          assert.notProperty(JSON.parse(large), "smallest")
-        })
+        const [found] = (yield* run([...args, "--seeds", "0..0", "--json"])).stdout.trim().split("\n")
+        assert.notProperty(JSON.parse(found!), "smallest")
+        const shrunk = JSON.parse((yield* invokeSearch(["shrink", stored(found!), "--json", "--out", out])).stdout)
+        assert.deepInclude(shrunk.smallest, { name: "lost", operations: 1, faults: 1, isMinimal: true })
+        const { stdout: large } = yield* invoke([...args, "--no-shrink", "--json"])
+        assert.notProperty(JSON.parse(large), "smallest")
+      })
     )
 
-    it.effect("runs again what exploring has found", () =>
+    it.effect("repeats a run that exploration found", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const args = ["explore", "3b", "--operations", "2", "--out", out]
@@ -84,7 +71,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("is not needed for what a guided search has found, which says how to run it again", () =>
+    it.effect("is not needed after a guided search, which prints its own repeat command", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -117,7 +104,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says where the run was of another build, and exits with 1 where the new one is not valid", () =>
+    it.effect("reports a run from another build, and exits with 1 if the new run is invalid", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -172,7 +159,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("exits with 2 where the results are of a saved history", () =>
+    it.effect("exits with 2 if the results come from a saved history", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const file = `${yield* temporaryDirectory}/results.json`

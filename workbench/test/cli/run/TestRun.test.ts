@@ -18,8 +18,8 @@ const plan: TestPlan = {
   strict: false
 }
 
-layer(NodeServices.layer, { excludeTestServices: true })("a run whose smallest is looked for", (it) => {
-  it.effect("is stored with the smallest so far where that is interrupted", () =>
+layer(NodeServices.layer, { excludeTestServices: true })("a run that is being shrunk", (it) => {
+  it.effect("is stored with the smallest run so far if shrinking is interrupted", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const directory = yield* temporaryDirectory
@@ -39,7 +39,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("a run whose smallest i
     })
   )
 
-  it.effect("has none where nothing was tested", () =>
+  it.effect("has no smallest run if it had no operations", () =>
     Effect.gen(function* () {
       const output = { directory: yield* temporaryDirectory, keep: "all", shrink: true } as const
       const report = yield* TestRun.run({ ...plan, options: { ...plan.options, operations: [] } }, output)

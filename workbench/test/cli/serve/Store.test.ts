@@ -23,7 +23,7 @@ const withStore = <A, E>(use: Effect.Effect<A, E, Store | FileSystem.FileSystem 
   }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
 
 describe("the store", () => {
-  it.effect("finds what is in it, also through a link", () =>
+  it.effect("finds its files, even through a link", () =>
     withStore(
       Effect.gen(function* () {
         const { locate, root } = yield* Store
@@ -46,7 +46,7 @@ describe("the store", () => {
     "latest/results.json\0.html",
     "\0",
     "not there"
-  ])("has nothing that is outside: %j", (path) =>
+  ])("refuses a path outside the store: %j", (path) =>
     withStore(
       Effect.gen(function* () {
         const { locate } = yield* Store

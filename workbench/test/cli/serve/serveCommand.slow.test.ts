@@ -52,7 +52,7 @@ const statusOf = (url: string, path: string, options: Http.RequestOptions = {}) 
   })
 
 describe("glomers serve", () => {
-  it.live("gives nobody what is outside of the store, and other pages nothing", () =>
+  it.live("serves no files outside the store, and nothing to other origins", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryDirectory
@@ -93,7 +93,7 @@ describe("glomers serve", () => {
     }).pipe(Effect.scoped, Effect.provide(services))
   )
 
-  it.effect("says what is wrong with its flags, and that there is no such store", () =>
+  it.effect("reports invalid flags and a missing store", () =>
     Effect.gen(function* () {
       const flag = yield* invoke(["serve", "--port", "99999"])
       assert.deepStrictEqual([flag.code, flag.stderr.match(/a port from 0 to 65535/)?.length], [2, 1])
@@ -185,7 +185,7 @@ describe("glomers serve", () => {
       }).pipe(Effect.scoped, Effect.provide(services))
   )
 
-  it.live.skipIf(browserPath === undefined)("shows how far a test has come, one after the other, and stops it", () =>
+  it.live.skipIf(browserPath === undefined)("runs tests one at a time, shows their progress, and stops them", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* temporaryDirectory)
       const { complaints, page } = yield* open(`${url}/new`, url)

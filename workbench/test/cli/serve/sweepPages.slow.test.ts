@@ -9,7 +9,7 @@ import * as Process from "../Process.ts"
 const act = <A>(action: () => Promise<A>) => Effect.promise(action)
 
 describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
-  it.live("show what was found with which strategy, how figures are distributed, and run a seed again", () =>
+  it.live("show the findings of each strategy and the distribution of figures, and repeat a seed", () =>
     Effect.gen(function* () {
       const store = yield* temporaryDirectory
       const sweep = ["sweep", "3b", "--time-limit", "1", "--nemesis", "partition", "--search", "random", "--out", store]

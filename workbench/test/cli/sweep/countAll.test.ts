@@ -45,7 +45,7 @@ const resultOf = (seeds: Seeds): RangeResult => {
 const nothing = { shown: () => ({}), counted: () => Effect.void, failed: () => Effect.void }
 
 describe("the count of a sweep", () => {
-  it.effect("has each range once, though workers run some twice, and in any order", () =>
+  it.effect("counts each range once, even if workers repeat or reorder ranges", () =>
     Effect.gen(function* () {
       const folder = yield* SweepRecord.makeFolder(yield* temporaryDirectory, record)
       const waiting: Array<Seeds> = []
@@ -68,7 +68,7 @@ describe("the count of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("confirms results only once they are written, and goes on from there", () =>
+  it.effect("acknowledges results only once they are written, and resumes from there", () =>
     Effect.gen(function* () {
       const folder = yield* SweepRecord.makeFolder(yield* temporaryDirectory, record)
       const confirmed = new Set<number>()

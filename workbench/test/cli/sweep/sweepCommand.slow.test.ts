@@ -20,7 +20,7 @@ const begun = Effect.fnUntraced(
 )
 
 describe("glomers sweep", () => {
-  it.live("sums up what came of all seeds, with the first run of each finding", () =>
+  it.live("summarises all seeds, with the first run of each finding", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const { code, stderr, stdout } = yield* run(["sweep", ...flood, "--seeds", "1..40", "--out", out])
@@ -34,7 +34,7 @@ describe("glomers sweep", () => {
     }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
   )
 
-  it.live("goes on where it was interrupted, and counts no seed twice", () =>
+  it.live("resumes after an interruption, and counts no seed twice", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const command = ["sweep", ...flood, "--seeds", "1..150", "--no-shrink", "--json", "--out"]
@@ -52,7 +52,7 @@ describe("glomers sweep", () => {
     }).pipe(Effect.scoped, Effect.provide([Bundle.layer, NodeServices.layer]))
   )
 
-  it.live("refuses to continue what another process runs, and a damaged record", () =>
+  it.live("refuses to resume a sweep that another process runs, or whose record is damaged", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory
@@ -101,7 +101,7 @@ describe("glomers sweep", () => {
 })
 
 describe.skipIf(!NatsServer.isInstalled)("glomers worker", () => {
-  it.live("gives the figures of a local sweep, also where another is killed in the midst of it", () =>
+  it.live("gives the figures of a local sweep, even if another worker is killed midway", () =>
     Effect.gen(function* () {
       const { here, there } = yield* bothWays("1..150")
       assert.deepStrictEqual([here.code, there.code], [1, 1])

@@ -8,7 +8,7 @@ import { bothWays, counted } from "./sweeping.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("a sweep of 2,000 seeds over two workers", () => {
   it.live(
-    "has exactly the figures of a local one, though one of them is killed in the middle",
+    "has exactly the figures of a local sweep, even if one worker is killed midway",
     () =>
       Effect.gen(function* () {
         const { here, there } = yield* bothWays("1..2000")

@@ -29,7 +29,7 @@ const plan = Effect.fnUntraced(function* (flags: ReadonlyArray<string>, challeng
 }, Effect.provide(NodeServices.layer))
 
 describe("the test of a cluster", () => {
-  it.effect("has the official load, on the nodes that there are and with the latencies that there are", () =>
+  it.effect("uses the official load, with the cluster's own nodes and latencies", () =>
     Effect.gen(function* () {
       const { limits, nodes, options, workload } = yield* plan([], "3d")
       assert.deepStrictEqual(nodes, {
@@ -44,7 +44,7 @@ describe("the test of a cluster", () => {
     })
   )
 
-  it.effect("says what it cannot do to machines, and what the cluster has decided", () =>
+  it.effect("refuses flags that need a simulation or that contradict the cluster", () =>
     Effect.gen(function* () {
       const refusals = [
         [["--latency", "10"], /--latency cannot be combined with --transport/],

@@ -14,7 +14,7 @@ const warnings = {
 }
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (it) => {
-  it.effect.each(Object.entries(warnings))("says why nothing is heard of a node: %s", ([name, warning]) =>
+  it.effect.each(Object.entries(warnings))("explains why a node is silent: %s", ([name, warning]) =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* testOf(name)
       assert.deepStrictEqual([code, stderr], [0, ""])
@@ -22,7 +22,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
     })
   )
 
-  it.effect("gives up a line that never ends", () =>
+  it.effect("gives up on a line that never ends", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* testOf("never-ends-a-line")
       assert.strictEqual(code, 2)
@@ -31,7 +31,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
     })
   )
 
-  it.effect("gives up a node that is silent for ten seconds", () =>
+  it.effect("gives up on a node that is silent for ten seconds", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* testOf("is-silent")
       assert.strictEqual(code, 2)
@@ -43,7 +43,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
     })
   )
 
-  it.effect("reads all that a node logs, which is no harm to a test", () =>
+  it.effect("reads all of a node's logs, so heavy logging does not harm a test", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* testOf("floods-stderr")
       assert.deepStrictEqual([code, stderr], [0, ""])

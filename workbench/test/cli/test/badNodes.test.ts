@@ -35,7 +35,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test --bin", (
   )
 
   it.effect.each(["leaves-a-daemon", "ignores-signals"])(
-    "ends soon after a test, and leaves nothing of the node behind: %s",
+    "exits soon after a test, and leaves no process of the node behind: %s",
     (name) =>
       Effect.gen(function* () {
         const { code, stderr } = yield* testOf(name, "--log-stderr", "--json")

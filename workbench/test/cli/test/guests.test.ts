@@ -37,7 +37,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("are tested in a process with flags that no thread may have", () =>
+    it.effect("are tested in a process with flags that worker threads do not accept", () =>
       Effect.gen(function* () {
         const { executable } = yield* Bundle
         const out = yield* temporaryDirectory
@@ -73,7 +73,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("are replayed with a note where they were built again", () =>
+    it.effect("are replayed with a note if they were rebuilt", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -159,7 +159,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("are played with in simulated time, which passes only when it is told to", () =>
+    it.effect("can be used with glomers play, in which time passes only on command", () =>
       Effect.gen(function* () {
         const playing = yield* start(["play", "-w", "echo", ...echo])
         yield* playing.write('n0 echo "hi"; wait 3600; messages\nn1 echo 7; quit\n')
@@ -170,7 +170,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       }).pipe(Effect.scoped)
     )
 
-    it.effect("are played with in JavaScript too, with what they log except for messages", () =>
+    it.effect("can be used with glomers play in JavaScript too, which shows their logs except for messages", () =>
       Effect.gen(function* () {
         const playing = yield* start(["play", "-w", "broadcast", ...broadcast, "--", "--log"])
         yield* playing.write("n0 broadcast 7; n1 read; quit\n")
@@ -183,7 +183,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       }).pipe(Effect.scoped)
     )
 
-    it.effect("are played with up to the last line, however much they print", () =>
+    it.effect("show all their output in glomers play, however much they print", () =>
       Effect.gen(function* () {
         const playing = yield* start(["play", "-w", "broadcast", ...broadcast])
         yield* playing.write(`${"n0 read\n".repeat(3000)}quit\n`)
@@ -192,7 +192,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       }).pipe(Effect.scoped)
     )
 
-    it.effect("end a game with their own name where they never wait", () =>
+    it.effect("fail under their own name in glomers play if they never wait", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const bin = `${yield* temporaryDirectory}/loop.mjs`
@@ -203,7 +203,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("end with their own name where they never wait", () =>
+    it.effect("fail under their own name if they never wait", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -216,7 +216,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("end with their own name where they allocate without waiting", () =>
+    it.effect("fail under their own name if they allocate without waiting", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory

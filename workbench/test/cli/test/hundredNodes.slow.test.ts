@@ -8,7 +8,7 @@ import { run } from "../Process.ts"
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers test",
   (it) => {
-    it.effect("holds a hundred nodes, each of which is told of all and talks to all, in 140 MB of heap", () =>
+    it.effect("runs a hundred fully connected nodes in 140 MB of heap", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const cluster = ["--node-count", "100", "--topology", "total", "--time-limit", "1", "--rate", "5"]

@@ -12,7 +12,7 @@ const seedsOf = (stdout: string) => parsed(stdout).map(({ seed, valid }) => [see
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers test",
   (it) => {
-    it.effect("prints a line of JSON a run with Maelstrom's keys, and exits with 0 where the run is valid", () =>
+    it.effect("prints one line of JSON per run with Maelstrom's keys, and exits with 0 if the run is valid", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const { code, stderr, stdout } = yield* run(["test", "1", "--time-limit", "2", "--json", "--out", out])
@@ -29,7 +29,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("stores a run, and judges what it stored as it judged the run", () =>
+    it.effect("stores a run, and gives the stored run the same verdict", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -44,7 +44,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("runs as many tests as it is told to, with one seed after the other, until one is not valid", () =>
+    it.effect("runs the requested number of tests with consecutive seeds, and stops at the first invalid run", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const flags = ["--time-limit", "2", "--json", "--out", out, "--test-count", "3"]
@@ -78,7 +78,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("names nodes as it is told to, in messages, logs and what it finds", () =>
+    it.effect("uses the given node names in messages, logs and findings", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -93,7 +93,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("takes flags of Jepsen that have no effect here, and says so in one line", () =>
+    it.effect("accepts Jepsen's flags that have no effect here, and says so in one line", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const flags =
@@ -107,7 +107,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("exits with 1 and shows why where the run is not valid", () =>
+    it.effect("exits with 1 and shows why if the run is invalid", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const { code, stderr, stdout } = yield* invoke(["test", "3a", "-w", "echo", "--time-limit", "1", "--out", out])
@@ -151,7 +151,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("runs seeds on threads, stores those that fail, and says how to repeat each", () =>
+    it.effect("runs seeds on threads, stores failed runs, and says how to repeat each", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -172,7 +172,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("tests a program of somebody else's", () =>
+    it.effect("tests a user's program", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const { executable } = yield* Bundle
@@ -197,7 +197,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says what a program does wrong, with its last words, and exits with 2", () =>
+    it.effect("says what a program does wrong, shows its last log lines, and exits with 2", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -212,7 +212,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("goes on with the other challenges where a node fails in one of all", () =>
+    it.effect("continues with the other challenges of all if a node fails in one", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const bin = yield* program(`${out}/bad`, failing)
@@ -229,7 +229,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says that there is no program, and leaves nothing behind", () =>
+    it.effect("reports a missing program, and leaves no files behind", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
@@ -241,7 +241,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     )
 
     it.effect(
-      "ends at once with 130 when it is interrupted",
+      "exits at once with 130 when it is interrupted",
       () =>
         Effect.gen(function* () {
           const out = yield* temporaryDirectory

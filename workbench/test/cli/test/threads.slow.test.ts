@@ -21,7 +21,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("lets nodes abort transactions, alone and on threads, of which nothing is seen", () =>
+    it.effect("lets nodes abort transactions, with and without threads, and aborted writes stay invisible", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const flags = ["--abort-rate", "0.2", "--time-limit", "2", "--rate", "200", "--json", "--out", out]
@@ -46,7 +46,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("fails the seed in which a node does not start, says why, and goes on with the others", () =>
+    it.effect("fails the seed in which a node does not start, says why, and continues with the other seeds", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const once = (name: string, ...flags: ReadonlyArray<string>) =>
@@ -85,7 +85,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("gives up a program that fails alike with every seed, and exits with 2", () =>
+    it.effect("gives up on a program that fails the same way with every seed, and exits with 2", () =>
       Effect.gen(function* () {
         const out = yield* temporaryDirectory
         const bin = yield* program(`${out}/bad`, failing)

@@ -16,7 +16,7 @@ createInterface({ input: process.stdin }).on("line", (line) => {
 `
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test --watch", (it) => {
-  it.effect("tests a program again when it has changed, and once more when a module beside it has", () =>
+  it.effect("tests a program again when it or a neighbouring module changes", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryDirectory
@@ -47,7 +47,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     }).pipe(Effect.scoped)
   )
 
-  it.effect("needs a program", () =>
+  it.effect("requires a program", () =>
     Effect.map(invoke(["test", "1", "--watch"]), ({ code, stderr }) => {
       assert.strictEqual(code, 2)
       assert.include(stderr, "--watch requires --bin")

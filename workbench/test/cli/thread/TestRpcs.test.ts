@@ -16,7 +16,7 @@ const sent = (exit: Rpc.Exit<typeof Run>) =>
   )
 
 describe("the answer of a worker thread", () => {
-  it.effect("has every number of a report as it was written", () =>
+  it.effect("preserves every number of a report exactly", () =>
     Effect.gen(function* () {
       const ids = parse("[7155483058429902849, 3.0]") as [unknown, unknown]
       const results: TestReport["results"] = {
@@ -50,7 +50,7 @@ describe("the answer of a worker thread", () => {
     })
   )
 
-  it.effect("tells what cannot be run from what went wrong", () =>
+  it.effect("distinguishes a test that cannot run from a run that failed", () =>
     Effect.gen(function* () {
       const refused = yield* sent(Exit.fail(new CannotRun({ text: "no\n  milk" })))
       assert.deepStrictEqual(Exit.getCause(refused), Exit.getCause(Exit.fail(new CannotRun({ text: "no\n  milk" }))))

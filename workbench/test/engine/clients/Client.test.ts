@@ -28,7 +28,7 @@ const completionOf = (idempotent: boolean) => (error: CallError) =>
   withErrors(new Set(idempotent ? ["read"] : []))({ f: "read", value: null }, error)
 
 describe("Client", () => {
-  it.effect("takes a null list", () =>
+  it.effect("accepts null for a list", () =>
     Effect.gen(function* () {
       const reply = yield* clientOf('"type":"read_ok","messages":null').call(calls.read, {})
       assert.deepStrictEqual(reply, { messages: null })
@@ -48,7 +48,7 @@ describe("Client", () => {
     })
   )
 
-  it.effect("fails with a message for people, where a test shows the error", () =>
+  it.effect("fails with a readable message if a test prints the error", () =>
     Effect.gen(function* () {
       const error = yield* errorOf('"type":"read_ok"')
       assert.strictEqual(error.message, "read_ok of n0: messages is missing, expected a list")
@@ -71,7 +71,7 @@ describe("Client", () => {
     ['"code":11.0,"text":"busy"', "unknown", "code is 11.0, expected an integer: busy", false]
   ]
   for (const [fields, name, text, definite] of errors) {
-    it.effect(`takes an error of any form for one: ${fields}`, () =>
+    it.effect(`recognises an error of any form: ${fields}`, () =>
       Effect.gen(function* () {
         const error = yield* errorOf(`"type":"error",${fields}`)
         assert.deepStrictEqual(completionOf(false)(error), { type: definite ? "fail" : "info", error: [name, text] })

@@ -174,13 +174,13 @@ const rows: ReadonlyArray<Row> = [
 
 describe("Replies", () => {
   for (const { accepts, refuses, rpc } of rows) {
-    it(`take from a node what Maelstrom takes: ${rpc.replyType}`, () => {
+    it(`are accepted if Maelstrom accepts them: ${rpc.replyType}`, () => {
       for (const fields of accepts) {
         assert.isTrue(Result.isSuccess(decode(rpc, fields)), `${rpc.replyType} with ${fields}`)
       }
     })
 
-    it(`refuse what Maelstrom refuses, and say which field, what was expected and what came: ${rpc.replyType}`, () => {
+    it(`are refused if Maelstrom refuses them, with the field and its expected and actual value: ${rpc.replyType}`, () => {
       for (const [fields, message] of Object.entries(refuses)) {
         assert.deepStrictEqual(Result.flip(decode(rpc, fields)), Result.succeed(`${rpc.replyType} of n0: ${message}`))
       }
@@ -203,7 +203,7 @@ describe("Replies", () => {
     }
   }
 
-  it("are of their request's type", () => {
+  it("must match their request's type", () => {
     assert.deepStrictEqual(
       ['{"type":"echo","echo":1}', '{"echo":1}', '{"type":null,"echo":1}'].map(refusal),
       ['"echo"', "missing", "null"].map((came) =>
@@ -217,7 +217,7 @@ describe("Replies", () => {
     assert.strictEqual(JSON.stringify(Result.getOrThrow(decode(Kafka.poll, fields))), `{${fields}}`)
   })
 
-  it("are refused in one line, however much is wrong", () => {
+  it("are refused in one line, however many fields are wrong", () => {
     const records = Array.from({ length: 1000 }, (_, at) => `["${"x".repeat(200)}",${at}]`)
     const text = Result.getOrThrow(Result.flip(decode(Kafka.poll, `"msgs":{"k":[${records.join(",")}]}`)))
     assert.match(text, /^poll_ok of n0: msgs\.k\[0\]\[0\] is "x+…, expected an integer; .*; and 997 more$/)

@@ -21,11 +21,11 @@ const reply = (inReplyTo?: string, type = "echo_ok", dest = "c1") =>
   sent("n0", dest, `{"type":"${type}"${inReplyTo === undefined ? "" : `,"in_reply_to":${inReplyTo}`}}`)
 
 describe("UnmatchedReplies", () => {
-  it("are not what answers a request, however late or often", () => {
+  it("ignores late and repeated replies to real requests", () => {
     assert.deepStrictEqual(textsOf(reply("2"), reply("1"), reply("1"), reply("2", "error")), [])
   })
 
-  it("are not what nodes and services send each other", () => {
+  it("ignores messages between nodes and services", () => {
     assert.deepStrictEqual(
       textsOf(sent("n0", "n1", '{"type":"gossip"}'), sent("lin-kv", "n0", '{"type":"read_ok"}')),
       []
@@ -45,18 +45,18 @@ describe("UnmatchedReplies", () => {
       "9007199254740993",
       `n0 sent c1 an echo_ok to a request that c1 did not make, "in_reply_to":9007199254740993${expected}`
     ]
-  ])("are those with in_reply_to %s", (inReplyTo, text) => {
+  ])("reports a reply with in_reply_to %s", (inReplyTo, text) => {
     assert.deepStrictEqual(textsOf(reply(inReplyTo)), [text])
   })
 
-  it("are what a client gets that asked for nothing", () => {
+  it("reports replies to clients that sent no request", () => {
     assert.deepStrictEqual(textsOf(reply("1", "read_ok", "c2"), reply(undefined, "gossip", "c2")), [
       'n0 sent c2 a read_ok to a request that c2 did not make, "in_reply_to":1',
       "n0 sent c2 a gossip without in_reply_to"
     ])
   })
 
-  it("may have no type", () => {
+  it("reports a reply without a type", () => {
     assert.deepStrictEqual(textsOf(sent("n0", "c2", "{}")), ["n0 sent c2 a message without a type without in_reply_to"])
   })
 })

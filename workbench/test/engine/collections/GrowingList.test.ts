@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { GrowingList, ListText, prefixOf, withPrefix } from "../../../engine/collections/GrowingList.ts"
 
 describe("GrowingList", () => {
-  it("gives of every list that it took what was in it, however much came later", () => {
+  it("returns each earlier list unchanged, however many elements were added later", () => {
     const list = new GrowingList()
     const taken = [[], [3], [3, "x", 1], [3], [3, "x", 1, 2]].map(
       (elements) => [elements, list.take(elements)!] as const
@@ -14,7 +14,7 @@ describe("GrowingList", () => {
     }
   })
 
-  it("takes no list that begins otherwise, and none with anything that JSON or somebody may change", () => {
+  it("refuses a list with another prefix, or with elements that are mutable or that JSON may change", () => {
     const list = new GrowingList()
     list.take([1, 2])
     for (const other of [
@@ -32,7 +32,7 @@ describe("GrowingList", () => {
     assert.deepStrictEqual(list.take([1, 2, 3])?.toArray(), [1, 2, 3])
   })
 
-  it("is what the value of an object is made from, for everybody who looks at it", () => {
+  it("exposes the full list as the entry's value", () => {
     const prefix = new GrowingList().take([1, 2])!
     const entry = withPrefix({ f: "read", value: [1, 2], type: "ok" }, prefix)
     assert.deepStrictEqual({ ...entry }, { f: "read", value: [1, 2], type: "ok" })
@@ -50,7 +50,7 @@ describe("ListText", () => {
     { messages: list, type: "read_ok" },
     { 'in_"reply': { messages: [] }, left: undefined, messages: list },
     { messages: list }
-  ])("is the JSON of an object, wherever its list stands", (object) => {
+  ])("is the JSON of an object, regardless of the position of its list", (object) => {
     const whole = JSON.stringify(object)
     const text = new ListText(object, "messages", new GrowingList().take(list)!)
     assert.strictEqual(`${text}`, whole)

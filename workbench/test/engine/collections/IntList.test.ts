@@ -16,7 +16,7 @@ const listOf = (items: ReadonlyArray<number>): IntList => {
 }
 
 describe("Groups", () => {
-  it.prop("hold their members, or the indexes of these, in order", [Members], ([members]) => {
+  it.prop("hold their members, or the members' indexes, in order", [Members], ([members]) => {
     const groupOf = listOf(members.map(([group]) => group))
     const groups = new Groups(count, groupOf, listOf(members.map(([, member]) => member)))
     const indexes = new Groups(count, groupOf)
@@ -42,7 +42,7 @@ const Pairs = Schema.Array(
 ).check(Schema.isMaxLength(300))
 
 describe("PairIndex", () => {
-  it.prop("numbers pairs in the order in which they come, each once", [Pairs], ([pairs]) => {
+  it.prop("numbers distinct pairs in the order of their first appearance", [Pairs], ([pairs]) => {
     const index = new PairIndex()
     const numbers = pairs.map(([first, second]) => index.add(first, second))
     const distinct = [...new Set(pairs.map((pair) => pair.join(" ")))]

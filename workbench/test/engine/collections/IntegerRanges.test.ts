@@ -14,7 +14,7 @@ const subsetSums = (deltas: ReadonlyArray<number>): ReadonlySet<number> => {
 }
 
 describe("IntegerRanges", () => {
-  it("joins ranges that touch and keeps those apart that do not", () => {
+  it("merges adjacent ranges, and keeps other ranges separate", () => {
     assert.deepStrictEqual(IntegerRanges.withShifted([[0, 2]], 3), [[0, 5]])
     assert.deepStrictEqual(IntegerRanges.withShifted([[0, 2]], 4), [
       [0, 2],
@@ -22,7 +22,7 @@ describe("IntegerRanges", () => {
     ])
   })
 
-  it.effect.prop("holds the sums of all selections of additions and nothing else", [Deltas], ([deltas]) =>
+  it.effect.prop("holds exactly the sums of all subsets of the additions", [Deltas], ([deltas]) =>
     Effect.sync(() => {
       const [ranges, sums] = [rangesOf(deltas), subsetSums(deltas)]
       for (let value = -80; value <= 80; value++) {
@@ -41,7 +41,7 @@ describe("IntegerRanges", () => {
     })
   )
 
-  it("holds no fractions and nothing that is not a number", () => {
+  it("contains no fractions and no non-numbers", () => {
     assert.isFalse(IntegerRanges.contains([[0, 5]], 2.5))
     assert.isFalse(IntegerRanges.contains([[0, 5]], "2"))
   })

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { append, getOrInsert } from "../../../engine/collections/MultiMap.ts"
 
 describe("getOrInsert", () => {
-  it("makes and keeps what is missing, and only that", () => {
+  it("creates and stores a value only if the key is missing", () => {
     const sizes = new Map([["a", 0]])
     assert.strictEqual(
       getOrInsert(sizes, "a", () => 1),

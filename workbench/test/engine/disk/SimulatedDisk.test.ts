@@ -4,7 +4,7 @@ import { sweep } from "../../sweep.ts"
 import { fork, run } from "./machine.ts"
 
 describe("SimulatedDisk", () => {
-  it.effect("takes its time: a millisecond for a sync, a tenth for a write, on average", () =>
+  it.effect("takes on average a millisecond per sync, and a tenth of that per write", () =>
     run("1", ({ nowMillis, open }) =>
       Effect.gen(function* () {
         const { log } = yield* open
@@ -25,7 +25,7 @@ describe("SimulatedDisk", () => {
     )
   )
 
-  it.effect("fails while it is failing, and afterwards has what was appended meanwhile", () =>
+  it.effect("returns errors during a fault, and stores the records of that time afterwards", () =>
     run("1", ({ disk, open }) =>
       Effect.gen(function* () {
         const { log } = yield* open
@@ -40,7 +40,7 @@ describe("SimulatedDisk", () => {
     )
   )
 
-  it.effect("does not return while it hangs, and then does", () =>
+  it.effect("blocks while it hangs, and returns afterwards", () =>
     run("1", ({ disk, nowMillis, open }) =>
       Effect.gen(function* () {
         const { log } = yield* open
@@ -57,7 +57,7 @@ describe("SimulatedDisk", () => {
     )
   )
 
-  it.effect("never answers a process of before the crash, and takes nothing from it", () =>
+  it.effect("ignores a process from before the crash, and never answers it", () =>
     run("1", ({ disk, open }) =>
       Effect.gen(function* () {
         const { log } = yield* open
@@ -82,7 +82,7 @@ describe("SimulatedDisk", () => {
     )
   )
 
-  it.effect("forgets what a failed sync should have written, so that the next sync does not bring it back", () =>
+  it.effect("drops the data of a failed sync, so the next sync does not restore it", () =>
     Effect.gen(function* () {
       let lost = 0
       for (const seed of sweep(20, 20)) {

@@ -43,7 +43,7 @@ const outcomes = (file: () => SimulatedFile) =>
   )
 
 describe("SimulatedFile", () => {
-  it("shows what was written before it is synced, and where it was cut", () => {
+  it("shows writes and truncations before they are synced", () => {
     const file = make("abc", "def")
     assert.strictEqual(textOf(file), "abcdef")
     file.truncate(2)
@@ -53,24 +53,24 @@ describe("SimulatedFile", () => {
     assert.strictEqual(textOf(file), "")
   })
 
-  it("keeps what was synced, and of the rest some first writes, the next of which may be torn or be zeros", () => {
+  it("keeps synced data and a prefix of the unsynced writes, and may tear or zero the next write", () => {
     assert.sameMembers(
       [...outcomes(() => make("ab", "cd", "ef"))],
       ["ab", "ab\0\0", "abc", "abc\0", "abcd", "abcd\0\0", "abcde", "abcde\0", "abcdef"]
     )
   })
 
-  it("keeps what is behind a write in its middle, which may be torn", () => {
+  it("keeps the data after an overwritten range, which may be torn", () => {
     assert.strictEqual(textOf(written()), "axydef")
     assert.sameMembers([...outcomes(written)], ["abcdef", "axcdef", "axydef"])
   })
 
-  it("may have been cut, or not, when that was not synced", () => {
+  it("may or may not keep an unsynced truncation", () => {
     assert.sameMembers([...outcomes(() => cut(make("abc"), "x"))], ["a", "a\0", "ax"])
     assert.includeMembers([...outcomes(() => cut(make("abc", "d"), ""))], ["abc", "abcd", "a"])
   })
 
-  it("syncs what was written before the sync began, and not what came meanwhile", () => {
+  it("syncs only the writes that preceded the start of the sync", () => {
     const file = make("", "ab")
     const last = latestChange
     file.append(bytes("cd"))
@@ -81,7 +81,7 @@ describe("SimulatedFile", () => {
   })
 
   it.prop(
-    "reads as a plain array of bytes does",
+    "reads like a plain array of bytes",
     [Schema.Array(Schema.Union([Schema.String, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 5 }))]))],
     ([steps]) => {
       const file = new SimulatedFile()

@@ -51,11 +51,11 @@ const crashes = (seed: string) =>
 
 describe("a log on a simulated disk", () => {
   it.effect.each(sweep(200))(
-    "never loses what was synced, and recovers in order what else survives a crash, in seed %s",
+    "never loses synced records, and recovers other surviving records in order, in seed %s",
     (seed) => crashes(seed)
   )
 
-  it.effect("does the same again under the same seed, and something else under another", () =>
+  it.effect("behaves the same with the same seed, and differently with another seed", () =>
     Effect.gen(function* () {
       const once = yield* crashes("1")
       assert.deepStrictEqual(yield* crashes("1"), once)
@@ -63,7 +63,7 @@ describe("a log on a simulated disk", () => {
     })
   )
 
-  it.effect("now and then finds what was on its way when the machine crashed", () =>
+  it.effect("sometimes recovers records that were being written during the crash", () =>
     Effect.gen(function* () {
       const found = (yield* Effect.forEach(sweep(20), (seed) => crashes(seed))).flat() as Array<[number, number]>
       const survived = found.filter(([, count]) => count > 0)

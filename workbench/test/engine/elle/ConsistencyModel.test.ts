@@ -12,7 +12,7 @@ const forbids = (stronger: ConsistencyModelName, weaker: ConsistencyModelName): 
   [...forbiddenAnomalies([weaker])].every((anomaly) => forbiddenAnomalies([stronger]).has(anomaly))
 
 describe("consistency models", () => {
-  it("forbid all that weaker ones forbid", () => {
+  it("forbid everything that weaker models forbid", () => {
     const chains: ReadonlyArray<ReadonlyArray<ConsistencyModelName>> = [
       ["strict-serializable", "strong-session-serializable", "serializable", "repeatable-read", "read-committed"],
       ["strict-serializable", "strong-snapshot-isolation", "snapshot-isolation", "read-atomic", "read-committed"],
@@ -38,7 +38,7 @@ describe("consistency models", () => {
     assert.throws(() => forbiddenAnomalies(["eventual"]), RangeError, "eventual is no consistency model")
   })
 
-  it("are ruled out by what they or weaker ones forbid", () => {
+  it("are ruled out by anomalies that they or weaker models forbid", () => {
     assert.deepStrictEqual(boundary(["G2-item"]).not, ["repeatable-read"])
     assert.deepStrictEqual(boundary(["G0"]).not, ["read-uncommitted"])
     assert.deepStrictEqual(boundary(["internal"]).not, ["read-atomic"])
@@ -49,7 +49,7 @@ describe("consistency models", () => {
     assert.deepStrictEqual(boundary([]), { not: [], alsoNot: [] })
   })
 
-  it("can be checked if anything is looked for that weaker ones allow", () => {
+  it("are checkable if the checker detects an anomaly that weaker models allow", () => {
     assert.sameMembers(
       [...consistencyModels].filter((model) => !isCheckable(model)),
       [

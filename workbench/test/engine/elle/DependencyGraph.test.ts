@@ -20,7 +20,7 @@ const written = (transaction: Transaction, key: string): number | null | undefin
   registers(transaction).findLast((register) => register[0] === "w" && register[1] === key)?.[2]
 
 describe("dependencyGraph", () => {
-  it.prop("has the write, read and anti-dependencies that the versions of each key tell", [Steps], ([steps]) => {
+  it.prop("has the write, read and anti-dependencies that the versions of each key imply", [Steps], ([steps]) => {
     const history = transactionHistory(clientRuns(steps))
     const versions = versionOrder(history, { accesses: externalAccesses }).graph
     const { writers } = writersOf(history)

@@ -78,12 +78,12 @@ const hasShape: { readonly [shape in Shape]: (relations: ReadonlyArray<number>) 
 }
 
 describe("strong components", () => {
-  it.prop("keep vertices in order whose edges all lead to later ones", [Edges], ([edges]) => {
+  it.prop("keep the order of vertices if all edges lead forward", [Edges], ([edges]) => {
     const forward = edges.filter(([source, target]) => source < target)
     assert.deepStrictEqual([...Digraph.strongComponents(graphOf(forward)).componentOf], vertices.toReversed())
   })
 
-  it.prop("hold the vertices that reach each other, numbered against the edges", [Edges], ([edges]) => {
+  it.prop("group mutually reachable vertices, numbered in reverse topological order", [Edges], ([edges]) => {
     const graph = graphOf(edges)
     const { componentOf } = Digraph.strongComponents(graph)
     const reach = vertices.map((vertex) => reachable(graph, vertex))
@@ -121,7 +121,7 @@ describe("closing edges", () => {
 })
 
 describe("findCycle", () => {
-  it.prop("finds a shortest cycle of a shape if there is one", [Edges], ([edges]) => {
+  it.prop("finds a shortest cycle of a given shape if one exists", [Edges], ([edges]) => {
     const graph = graphOf(edges)
     const cycles = simpleCycles(graph)
     for (const shape of ["G0", "G1c", "G-single-item", "G2-item"] as const) {
@@ -132,7 +132,7 @@ describe("findCycle", () => {
     }
   })
 
-  it.prop("finds nonadjacent anti-dependencies where nothing worse is", [Edges], ([edges]) => {
+  it.prop("finds nonadjacent anti-dependencies if there is no worse cycle", [Edges], ([edges]) => {
     const graph = graphOf(edges)
     const cycles = simpleCycles(graph)
     const found = findCycle(graph, "G-nonadjacent-item", 0)
@@ -155,7 +155,7 @@ describe("findCycle", () => {
 })
 
 describe("realtimeOrder", () => {
-  it.prop("gives pairs from which all pairs of transactions follow that did not overlap", [Steps], ([steps]) => {
+  it.prop("gives pairs whose transitive closure orders all non-overlapping transactions", [Steps], ([steps]) => {
     const { transactions } = transactionHistory(clientRuns(steps))
     const edges = new Digraph.EdgeList()
     for (const [first, second] of realtimeOrder(transactions)) {
@@ -182,7 +182,7 @@ const Place = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: placeCoun
 const Moves = Schema.Array(Schema.Tuple([Place, Place])).check(Schema.isMaxLength(6))
 
 describe("Stretches", () => {
-  it.prop("hold the cycles of their steps with all steps forward, and no more", [Moves], ([steps]) => {
+  it.prop("are exactly the cycles that their steps form with all forward steps", [Moves], ([steps]) => {
     const stretches = new Digraph.Stretches(placeCount)
     const edges = new Digraph.EdgeList()
     for (const [source, target] of steps) {

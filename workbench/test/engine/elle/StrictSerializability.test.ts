@@ -45,15 +45,15 @@ const saysTheSameOfListsWithoutProof = (history: History) => {
 const runs = (await Effect.runPromise(recordedRuns)).filter((name) => name.startsWith("rw-"))
 
 describe("strict serializability", () => {
-  it.prop("is proved of whatever one serial store does", [Steps], ([steps]) => {
+  it.prop("is proved for every history of a serial store", [Steps], ([steps]) => {
     assert.isTrue(isProved(clientRuns(steps)))
   })
 
-  it.each(sweep(200))("is proved where many writes might have come first, seed %s", (seed) => {
+  it.each(sweep(200))("is proved if many writes could have come first, seed %s", (seed) => {
     assert.isTrue(isProved(storeRuns({ seed, transactions: 2000, clients: 3 + (Number(seed) % 30) })))
   })
 
-  it.each(sweep(200))("is proved of lists to which many clients append at once, seed %s", (seed) => {
+  it.each(sweep(200))("is proved for lists to which many clients append concurrently, seed %s", (seed) => {
     const clients = 3 + (Number(seed) % 30)
     assert.isTrue(isProved(storeRuns({ seed, transactions: 2000, clients, over: "lists" }), "lists"))
   })
@@ -77,11 +77,11 @@ describe("strict serializability", () => {
       what: "a client goes on though it does not know how it went",
       history: registerHistory("0 begins w x 1", "0 crashes w x 1", "0 runs r x _", "1 runs r x 1")
     }
-  ])("is not proved where $what", ({ history }) => {
+  ])("is not proved if $what", ({ history }) => {
     assert.isFalse(isProved(history))
   })
 
-  it("is given up soon where one read is wrong, after whatever was right", () => {
+  it("is abandoned quickly if one wrong read follows a correct history", () => {
     const history = storeRuns({ seed: "1", transactions: 40_000, clients: 10 })
     const wrong = serial("w x 1", "w x 2", "r x 1").map((entry) =>
       Object.assign({}, entry, { index: history.length + entry.index, process: 1e6 + Number(entry.process) })
@@ -90,7 +90,7 @@ describe("strict serializability", () => {
     assert.isFalse(isProved([...history, ...wrong]))
   })
 
-  it("has those of unknown outcome where they were seen", () => {
+  it("orders transactions of unknown outcome by the reads that observed them", () => {
     const crashed = ["0 begins w x 1", "0 crashes w x 1"]
     assert.isTrue(isProved(registerHistory(...crashed, "1 runs r x _", "1 runs w y 1", "1 runs r x 1, r y 1")))
     assert.isFalse(isProved(registerHistory(...crashed, "1 runs r x 1, w y 1", "1 runs r x _, r y 1")))
@@ -98,27 +98,27 @@ describe("strict serializability", () => {
 })
 
 describe("a proof of strict serializability", () => {
-  it.prop("leaves nothing to be found of what clients saw", [Steps, Schema.Boolean], ([steps, delayed]) => {
+  it.prop("hides no anomaly in histories of clients", [Steps, Schema.Boolean], ([steps, delayed]) => {
     saysTheSameWithoutProof(clientRuns(steps, { delayed }))
   })
 
-  it.prop("leaves nothing to be found of what replicas did", [CausalSteps, Schema.Boolean], ([steps, whole]) => {
+  it.prop("hides no anomaly in histories of replicas", [CausalSteps, Schema.Boolean], ([steps, whole]) => {
     saysTheSameWithoutProof(causalRuns(steps, { whole }))
   })
 
-  it.each(sweep(200))("leaves nothing to be found where a read may be stale, seed %s", (seed) => {
+  it.each(sweep(200))("hides no anomaly if a read may be stale, seed %s", (seed) => {
     for (const clients of [2, 5, 20]) {
       saysTheSameWithoutProof(storeRuns({ seed, transactions: 50, clients, stale: 0.02 }))
     }
   })
 
-  it.each(sweep(200))("leaves nothing to be found where a list may be stale, seed %s", (seed) => {
+  it.each(sweep(200))("hides no anomaly if a list may be stale, seed %s", (seed) => {
     for (const clients of [2, 5, 20]) {
       saysTheSameOfListsWithoutProof(storeRuns({ seed, transactions: 50, clients, stale: 0.02, over: "lists" }))
     }
   })
 
-  it.effect.each(runs)("leaves nothing to be found in the recorded run %s", (name) =>
+  it.effect.each(runs)("hides no anomaly in the recorded run %s", (name) =>
     Effect.map(loadRun(name), ({ history }) => saysTheSameWithoutProof(history))
   )
 })

@@ -5,7 +5,7 @@ import { causalRuns, longRun } from "./causalRuns.ts"
 describe("visibility in long histories", () => {
   const seeds = ["0", "1", "2", "3", "4"]
 
-  it("breaks no model where replicas keep causal order", () => {
+  it("violates no model if replicas keep causal order", () => {
     for (const seed of seeds) {
       const history = causalRuns(longRun(seed, 3000))
       for (const model of models) {
@@ -14,7 +14,7 @@ describe("visibility in long histories", () => {
     }
   })
 
-  it("is found out where replicas do not", () => {
+  it("is violated if replicas do not keep causal order", () => {
     for (const seed of seeds) {
       const history = causalRuns(longRun(seed, 3000), { ordered: false })
       assert.isNotEmpty(found("causal", history), `seed ${seed}`)
@@ -22,7 +22,7 @@ describe("visibility in long histories", () => {
     }
   })
 
-  it("is found out where replicas show a part of a transaction", () => {
+  it("is violated if replicas expose part of a transaction", () => {
     const histories = seeds.map((seed) => causalRuns(longRun(seed, 3000, 0.7), { whole: false }))
     for (const history of histories) {
       assert.deepStrictEqual(found("causal", history), [])

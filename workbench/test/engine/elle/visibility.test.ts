@@ -63,7 +63,7 @@ describe("visibility", () => {
     }
   })
 
-  it("is not judged where Maelstrom judges by cycles, but told", () => {
+  it("reports a warning if Maelstrom only checks cycles", () => {
     const { validity, warnings } = judged("strict-serializable", serial("w x 1, w z 1", "w x 2", "r z 1, r x 1"))
     assert.isTrue(validity)
     assert.include(
@@ -72,7 +72,7 @@ describe("visibility", () => {
     )
   })
 
-  it("orders versions by who saw which, the same for all clients", () => {
+  it("orders versions by the reads that observed them, consistently for all clients", () => {
     const history = registerHistory(
       "0 begins w x 1",
       "1 begins w x 2",
@@ -97,12 +97,12 @@ describe("visibility", () => {
     assert.isTrue(judged("writes-follow-reads", history).validity)
   })
 
-  it("does not take transactions to be seen as a whole in causal order", () => {
+  it("does not require atomic transactions under causal consistency", () => {
     assert.isTrue(judged("causal", halfSeen).validity)
     assert.isTrue(judged("causal", halfSeenBefore).validity)
   })
 
-  it("has no transactions among their own causes", () => {
+  it("forbids a transaction that causally depends on itself", () => {
     const history = concurrent("r y 1, w x 1", "r x 1, w y 1")
     const [anomaly] = judged("causal", history).anomalies
     assert.strictEqual(anomaly!.name, "missing-read-write-dependency")
@@ -110,7 +110,7 @@ describe("visibility", () => {
     assert.isTrue(judged("causal", concurrent("w x 1, r y 1", "w y 1, r x 1")).validity)
   })
 
-  it("takes what a crashed transaction wrote for seen only if it was", () => {
+  it("treats the writes of a crashed transaction as visible only if they were read", () => {
     const crashed = ["0 begins w x 1, w y 1", "0 crashes w x 1, w y 1"]
     assert.isTrue(
       judged("read-atomic", registerHistory(...crashed, "1 runs r y _, r x _", "1 runs w x 2, r x 2")).validity
@@ -118,13 +118,13 @@ describe("visibility", () => {
     assert.deepStrictEqual(found("read-atomic", registerHistory(...crashed, "1 runs r y _, r x 1")), ["fractured-read"])
   })
 
-  it.prop("of one serial store breaks no model", [Steps], ([steps]) => {
+  it.prop("of a serial store violates no model", [Steps], ([steps]) => {
     for (const model of models) {
       assert.deepStrictEqual(found(model, clientRuns(steps)), [], model)
     }
   })
 
-  it.prop("of replicas in causal order breaks no model", [CausalSteps], ([steps]) => {
+  it.prop("of causally ordered replicas violates no model", [CausalSteps], ([steps]) => {
     const history = causalRuns(steps)
     for (const model of models) {
       assert.deepStrictEqual(found(model, history), [], model)
@@ -132,13 +132,13 @@ describe("visibility", () => {
     }
   })
 
-  it.prop("of replicas in causal order, write by write, breaks no guarantee of sessions", [CausalSteps], ([steps]) => {
+  it.prop("of replicas that order single writes causally violates no session guarantee", [CausalSteps], ([steps]) => {
     for (const model of [...session, "PRAM", "causal"] as const) {
       assert.deepStrictEqual(found(model, causalRuns(steps, { whole: false })), [], model)
     }
   })
 
-  it.prop("of replicas without an order breaks no guarantee that needs none", [CausalSteps], ([steps]) => {
+  it.prop("of unordered replicas violates no guarantee that is independent of order", [CausalSteps], ([steps]) => {
     for (const model of ["read-your-writes", "monotonic-reads", ...atomic.slice(0, 2)] as const) {
       assert.deepStrictEqual(found(model, causalRuns(steps, { ordered: false })), [], model)
     }

@@ -13,7 +13,7 @@ const history = tinyHistory(
 )
 
 describe("History", () => {
-  it("completes an invocation by the next entry of the same process", () => {
+  it("pairs an invocation with the next entry of the same process", () => {
     assert.deepStrictEqual(
       calls(history).map(({ invocation, completion }) => [invocation.index, completion?.index]),
       [
@@ -32,7 +32,7 @@ describe("History", () => {
     assert.isUndefined(counterparts.get(history[1]!))
   })
 
-  it("leaves a completion without an invocation alone", () => {
+  it("leaves a completion without an invocation unpaired", () => {
     const early = tinyHistory([0, "ok", "echo"], [0, "invoke", "echo"])
     assert.deepStrictEqual(early.map(pairs(early).get), [undefined, undefined])
     const twice = tinyHistory([0, "invoke", "echo"], [0, "ok", "echo"], [0, "ok", "echo"])
@@ -40,7 +40,7 @@ describe("History", () => {
     assert.isUndefined(pairs(twice).get(twice[2]!))
   })
 
-  it("tells clients from the nemesis", () => {
+  it("distinguishes clients from the nemesis", () => {
     assert.deepStrictEqual(
       clientOperations(history).map(({ index }) => index),
       [0, 2, 3, 4, 6]

@@ -3,7 +3,7 @@ import { GrowingList, prefixOf } from "../../../engine/collections/GrowingList.t
 import * as Recorder from "../../../engine/history/Recorder.ts"
 
 describe("Recorder", () => {
-  it("shares the begin of its time with the journal, on a clock that goes on between two looks at it", () => {
+  it("shares its time origin with the journal, even if the clock advances between readings", () => {
     let now = 0
     const timeline = { nowNanos: () => (now += 100), after: () => {} }
     const recorder = Recorder.make(timeline)
@@ -12,7 +12,7 @@ describe("Recorder", () => {
     assert.strictEqual(sentNanos - recorder.originNanos - invocation.time, 100)
   })
 
-  it("keeps no copy of a list that the network has as well", () => {
+  it("does not copy a list that the network already stores", () => {
     const recorder = Recorder.make({ nowNanos: () => 0, after: () => {} })
     const prefix = new GrowingList().take([1, 2])!
     const read = recorder.record({ type: "ok", process: 0, f: "read", value: prefix.toArray() })

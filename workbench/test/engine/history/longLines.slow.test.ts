@@ -5,7 +5,7 @@ import * as Zlib from "node:zlib"
 import { load } from "../../../engine/history/HistoryFile.ts"
 
 layer(NodeServices.layer)("a history file", (it) => {
-  it.effect("with a line longer than a string can be is refused in one line", () =>
+  it.effect("is refused in one line if a line exceeds the maximum string length", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const file = `${yield* fileSystem.makeTempDirectoryScoped()}/history.jsonl.gz`

@@ -40,14 +40,14 @@ describe("Edn", () => {
     "rw-g1a-1",
     "rw-internal-1",
     "rw-writeskew-ser-1"
-  ])("reads the results of %s as they are in JSON", (run) =>
+  ])("reads the results of %s as the same values as their JSON", (run) =>
     Effect.gen(function* () {
       const results = Edn.parse(yield* recorded(`${run}/results.edn`))
       assert.deepStrictEqual(results, JSON.parse(yield* recorded(`${run}/results.json`)))
     })
   )
 
-  it.effect.prop("reads what is printed of any JSON", [Schema.Json], ([value]) =>
+  it.effect.prop("reads back any JSON value that it printed", [Schema.Json], ([value]) =>
     Effect.sync(() => {
       assert.deepStrictEqual(Edn.parse(printed(value)), JSON.parse(JSON.stringify(value), exactInteger))
     })
@@ -106,11 +106,11 @@ describe("Edn", () => {
     "#_ 1",
     '#inst "never"',
     "[".repeat(1e6)
-  ])("throws at what is not one value: %s", (text) => {
+  ])("throws unless the text is exactly one value: %s", (text) => {
     assert.throws(() => Edn.parse(text))
   })
 
-  it("keeps numbers apart that a double would not", () => {
+  it("distinguishes numbers that round to the same double", () => {
     const text = "[3 3.0 -4.50 1E3 9223372036854775807 9223372036854775806N 123456789012345678901M 1/4 1.5M]"
     assert.strictEqual(
       JSON.stringify(Edn.parseExact(text)),

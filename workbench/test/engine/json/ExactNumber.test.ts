@@ -4,7 +4,7 @@ import { isExactNumber, parse } from "../../../engine/json/ExactNumber.ts"
 import * as Integer from "../../../engine/json/Integer.ts"
 
 describe("ExactNumber", () => {
-  it("takes numbers that JavaScript holds exactly as they are", () => {
+  it("keeps numbers that JavaScript represents exactly as plain numbers", () => {
     assert.deepStrictEqual(parse(`{"a":[3,-4.5,1e-3,9007199254740991],"b":"1.0"}`), {
       a: [3, -4.5, 0.001, 9007199254740991],
       b: "1.0"
@@ -26,18 +26,18 @@ describe("ExactNumber", () => {
     assert.strictEqual(JSON.stringify(value), kept)
   })
 
-  it("throws what JSON.parse throws", () => {
+  it("throws the same errors as JSON.parse", () => {
     assert.throws(() => parse(`{"a":1.0`), SyntaxError)
   })
 
-  it.effect.prop("writes back what it read", [Schema.Json], ([json]) =>
+  it.effect.prop("writes a number exactly as it was read", [Schema.Json], ([json]) =>
     Effect.sync(() => {
       const text = JSON.stringify(json)
       assert.strictEqual(JSON.stringify(parse(text)), text)
     })
   )
 
-  it.effect.prop("tells every integer from the float of the same value", [Schema.Int], ([integer]) =>
+  it.effect.prop("distinguishes every integer from the float of the same value", [Schema.Int], ([integer]) =>
     Effect.sync(() => {
       const [asInteger, asFloat] = [JSON.stringify(parse(`${integer}`)), JSON.stringify(parse(`${integer}.0`))]
       assert.notStrictEqual(asInteger, asFloat)
@@ -50,7 +50,7 @@ const large = 2n ** 53n
 
 describe("Integer", () => {
   it.each(["0", "-1", "9007199254740991", "9007199254740993", "-123456789012345678901234567890"])(
-    "takes %s out of JSON and puts it back",
+    "decodes %s from JSON and encodes it again",
     (text) => {
       const json = parse(text)
       assert.isTrue(Integer.isInteger(json))
@@ -58,12 +58,12 @@ describe("Integer", () => {
     }
   )
 
-  it.each(["3.0", "0.5", "1e3", "1e400", '"3"', "null", "true", "[]"])("knows that %s is none", (text) => {
+  it.each(["3.0", "0.5", "1e3", "1e400", '"3"', "null", "true", "[]"])("refuses %s", (text) => {
     assert.isFalse(Integer.isInteger(parse(text)))
   })
 
   it.effect.prop(
-    "adds and compares as bigints do, and gives each integer one form",
+    "adds and compares like bigints, and has one representation per integer",
     [Schema.Int, Schema.Int, Schema.Literals([-1, 0, 1])],
     ([near, far, difference]) =>
       Effect.sync(() => {
@@ -83,7 +83,7 @@ describe("Integer", () => {
       })
   )
 
-  it("leaves what is infinite infinite", () => {
+  it("keeps infinite values infinite", () => {
     assert.strictEqual(Integer.plus(Number.POSITIVE_INFINITY, 1), Number.POSITIVE_INFINITY)
   })
 })

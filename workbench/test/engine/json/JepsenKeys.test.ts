@@ -34,7 +34,7 @@ const encoded = {
 }
 
 describe("JepsenKeys", () => {
-  it("encodes the names of fields, in their order, and leaves the keys of records", () => {
+  it("encodes field names in order, and keeps the keys of records unchanged", () => {
     assert.strictEqual(JSON.stringify(Schema.encodeSync(Outer)(decoded)), JSON.stringify(encoded))
   })
 
@@ -42,14 +42,14 @@ describe("JepsenKeys", () => {
     assert.deepStrictEqual(Schema.decodeUnknownSync(Outer)(encoded), decoded)
   })
 
-  it("passes on what no field names", () => {
+  it("passes unknown keys through", () => {
     const more = { "ok-count": 1, "some-more": { "not-ours": 1 } }
     const read = Schema.decodeUnknownSync(Inner)(more)
     assert.deepStrictEqual(read, { okCount: 1, "some-more": { "not-ours": 1 } } as typeof read)
     assert.deepStrictEqual(Schema.encodeSync(Inner)(read), more)
   })
 
-  it("refuses what is no such result", () => {
+  it("refuses a value that does not match the result's schema", () => {
     assert.throws(() => Schema.decodeUnknownSync(Inner)({ "ok-count": "1" }), "okCount")
   })
 })

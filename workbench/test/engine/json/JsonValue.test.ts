@@ -5,19 +5,19 @@ import { ValueIndex } from "../../../engine/json/JsonValue.ts"
 import { parse } from "../../../engine/json/ExactNumber.ts"
 
 describe("JsonValue", () => {
-  it("is the same whatever the order of an object's keys", () => {
+  it("compares objects regardless of key order", () => {
     assert.isTrue(same({ a: 1, b: [{ c: null, d: true }] }, { b: [{ d: true, c: null }], a: 1 }))
     assert.isFalse(same({ a: 1 }, { a: 1, b: null }))
   })
 
-  it("tells an integer, a float and a string apart, whose untyped names are the same", () => {
+  it("distinguishes an integer, a float and a string with the same untyped name", () => {
     const values = [3, parse("3.0"), "3"]
     assert.strictEqual(new Set(values.map(canonical)).size, 3)
     assert.deepStrictEqual(values.map(untyped), ["3", "3", "3"])
     assert.deepStrictEqual(values.map(kind), ["an integer", "a float", "a string"])
   })
 
-  it("does not take integers that share a double for the same without their type", () => {
+  it("gives different untyped names to integers that round to the same double", () => {
     const values = [parse("9007199254740992"), parse("9007199254740993")]
     assert.strictEqual(new Set(values.map(untyped)).size, 2)
     assert.deepStrictEqual(values.map(kind), ["an integer", "an integer"])
@@ -33,13 +33,13 @@ describe("JsonValue", () => {
     assert.deepStrictEqual(ordered.toReversed().toSorted(order), ordered)
   })
 
-  it("orders integers that share a double", () => {
+  it("orders integers that round to the same double", () => {
     const [less, more] = [parse("9007199254740992"), parse("9007199254740993")]
     assert.strictEqual(order(less, more), -1)
     assert.strictEqual(order(more, less), 1)
   })
 
-  it.effect.prop("orders any two values one way", [Schema.Json, Schema.Json], ([left, right]) =>
+  it.effect.prop("orders any two values consistently", [Schema.Json, Schema.Json], ([left, right]) =>
     Effect.sync(() => {
       assert.strictEqual(order(left, right) + order(right, left), 0)
       assert.strictEqual(order(left, left), 0)
@@ -48,7 +48,7 @@ describe("JsonValue", () => {
 })
 
 describe("ValueIndex", () => {
-  it.effect.prop("gives a number to every different value", [Schema.Array(Schema.Json)], ([values]) =>
+  it.effect.prop("gives each distinct value its own number", [Schema.Array(Schema.Json)], ([values]) =>
     Effect.sync(() => {
       const index = new ValueIndex(values)
       assert.strictEqual(index.values.length, new Set(values.map(canonical)).size)
@@ -58,7 +58,7 @@ describe("ValueIndex", () => {
     })
   )
 
-  it("does not take a string for the value that it spells", () => {
+  it("does not confuse a string with the value that it spells", () => {
     const index = new ValueIndex([[1], 2, parse("2.0")])
     assert.deepStrictEqual(
       ["[1]", "2", "2.0"].map((text) => index.get(text)),

@@ -110,7 +110,7 @@ describe("linearize", () => {
     assert.isAbove(verdicts["not-linearizable"], 200)
   })
 
-  it("is decided by a few operations where every write has a value of its own", () => {
+  it("needs only a few operations for its verdict if all written values are unique", () => {
     const verdicts = { linearizable: 0, "not-linearizable": 0, unknown: 0 }
     for (let seed = 0; seed < 3000; seed++) {
       const operations = uniqueWrites(seed)
@@ -124,7 +124,7 @@ describe("linearize", () => {
     assert.isAbove(verdicts["not-linearizable"], 200)
   })
 
-  it("takes a search where a value was written twice, or by a compare-and-set", () => {
+  it("needs a search if a value was written twice, or by a compare-and-set", () => {
     const twice = [write(0, 1, 1), write(2, 3, 1)]
     assert.strictEqual(decisive(twice), twice)
     const cas: ReadonlyArray<RegisterOperation> = [
@@ -133,7 +133,7 @@ describe("linearize", () => {
     assert.strictEqual(decisive(cas), cas)
   })
 
-  it("gives an order in which the object answers as it did, and nothing is before what ended before it began", () => {
+  it("returns an order that explains all results and respects real time", () => {
     for (let seed = 0; seed < 500; seed++) {
       const outcome = linearize(register, randomOperations(seed))
       for (const { order } of outcome.verdict === "linearizable" ? [outcome] : []) {
@@ -149,7 +149,7 @@ describe("linearize", () => {
     }
   })
 
-  it("names the first operation that fits nowhere, and the states that were possible before it", () => {
+  it("names the first operation that cannot be linearized, and the possible states before it", () => {
     const misfit = read(8, 9, 1)
     const operations = [write(0, 1, 1), write(2, 5, 2), write(3, 6, 3), misfit, read(10, 11, 1)]
     const outcome = linearize(register, operations)
@@ -165,7 +165,7 @@ describe("linearize", () => {
     )
   })
 
-  it("lets an operation of unknown outcome take place at any time after it began, or never", () => {
+  it("lets an operation of unknown outcome take effect at any time after its start, or never", () => {
     const unknown = write(0, undefined, 7)
     const before = [write(1, 2, 1), read(3, 4, 1)]
     assert.strictEqual(linearize(register, [unknown, ...before]).verdict, "linearizable")
@@ -178,14 +178,14 @@ describe("linearize", () => {
     )
   })
 
-  it("says that it does not know where it would take more memory than it may", () => {
+  it("returns unknown if the search would exceed its memory limit", () => {
     const writes = Array.makeBy(12, (value) => write(value, 100 + value, value))
     const operations = [...writes, read(200, 201, 99)]
     assert.strictEqual(linearize(register, operations, { maxBytes: 100_000 }).verdict, "unknown")
     assert.strictEqual(linearize(register, operations).verdict, "not-linearizable")
   })
 
-  it("takes a model of any object", () => {
+  it("accepts a model of any object", () => {
     const both = [enqueue(0, 3, "a"), enqueue(1, 2, "b")]
     assert.strictEqual(linearize(queue, [...both, dequeue(4, 5, "b"), dequeue(6, 7, "a")]).verdict, "linearizable")
     assert.strictEqual(linearize(queue, [...both, dequeue(4, 5, "b"), dequeue(6, 7, "b")]).verdict, "not-linearizable")

@@ -36,7 +36,7 @@ const undirected = (pairs: ReadonlyArray<ReadonlyArray<string>>) =>
   [...new Set(pairs.map((pair) => pair.toSorted().join(" ")))].toSorted()
 
 describe("faults in force", () => {
-  it("last from when they were asked to begin until they had ended", () => {
+  it("last from the request to start them until they have ended", () => {
     const crash = [
       action("start-crash", 2, "one", ["crashed", ["n1"]]),
       action("stop-crash", 5, null, ["restarted", ["n1"]]),
@@ -54,7 +54,7 @@ describe("faults in force", () => {
     )
   })
 
-  it("say of disks what their nodes could not do", () => {
+  it("describe a disk fault by the operations that it prevented", () => {
     assert.deepStrictEqual(
       descriptions(
         [],
@@ -66,7 +66,7 @@ describe("faults in force", () => {
     )
   })
 
-  it("last until the end of an action that was interrupted and taken up again", () => {
+  it("last until the end of an action that was interrupted and resumed", () => {
     const [interrupted] = action("stop-crash", 5, null, null)
     assert.deepStrictEqual(
       faults(
@@ -79,7 +79,7 @@ describe("faults in force", () => {
     )
   })
 
-  it("leaves out those that struck nobody, and ends of none", () => {
+  it("omit faults that hit no node, and stops without a fault", () => {
     assert.deepStrictEqual(
       faults(
         [],
@@ -92,7 +92,7 @@ describe("faults in force", () => {
     )
   })
 
-  it("say in words what was done to whom, whatever it is", () => {
+  it("describe every kind of fault and its targets in words", () => {
     assert.deepStrictEqual(
       descriptions(
         [],
@@ -110,7 +110,7 @@ describe("faults in force", () => {
     )
   })
 
-  it("say who was cut off from whom, as far as it concerns the nodes that are looked at", () => {
+  it("name the cut links that concern the selected nodes", () => {
     const split = isolated({ n0: ["n2"], n1: ["n2"], n2: ["n0", "n1"] })
     assert.deepStrictEqual(descriptions([], split), ["n2 was cut off from n0 and n1"])
     assert.deepStrictEqual(descriptions(["n0"], split), ["n0 was cut off from n2"])

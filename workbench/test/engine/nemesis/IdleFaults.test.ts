@@ -13,7 +13,7 @@ const idlePartition = [
 ] as const
 
 describe("IdleFaults", () => {
-  it("names a fault that never struck anybody", () => {
+  it("names a fault that never hit a node", () => {
     assert.deepStrictEqual(idleFaults([]), [])
     assert.deepStrictEqual(idleFaults(history(...idlePartition)), ["partition"])
     assert.deepStrictEqual(
@@ -28,11 +28,11 @@ describe("IdleFaults", () => {
     { name: "a clock that is set", entry: ["start-partition", ["skewed", { n1: { aheadMillis: 0, driftPpm: 1 } }]] },
     { name: "a disk that fails", entry: ["start-partition", ["unable to write to disk", ["n1"]]] },
     { name: "a probability", entry: ["start-partition", 0.5] }
-  ] as const)("takes $name for a strike, once being enough", ({ entry }) => {
+  ] as const)("counts $name as a hit, even if it happens only once", ({ entry }) => {
     assert.deepStrictEqual(idleFaults(history(...idlePartition, entry, ...idlePartition)), [])
   })
 
-  it("takes no end of a fault for a strike", () => {
+  it("does not count the end of a fault as a hit", () => {
     const entries = history(...idlePartition, ["stop-partition", ["isolated", { n0: ["n1"] }]])
     assert.deepStrictEqual(idleFaults(entries), ["partition"])
   })

@@ -37,7 +37,7 @@ const nemesisOf = ({ history }: Effect.Success<ReturnType<typeof run>>) =>
   history.filter(({ process }) => process === "nemesis").map(({ f, value }) => [f, value])
 
 describe("an intervention", () => {
-  it("is read from what it is printed as", () => {
+  it("is parsed back from its printed form", () => {
     const text =
       "2.5 cut n0 n1, 2.500001 cut n3, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, 8 drop n0 n1, " +
       "lose n0 n1 4, delay n0 n1 5 250, repeat n0 n1 5 2.5"
@@ -61,7 +61,7 @@ describe("an intervention", () => {
     assert.strictEqual(Schema.encodeSync(codec)(Schema.decodeUnknownSync(codec)("3 heal n0")), "3 heal n0")
   })
 
-  it.effect("changes nothing that happened before it, to the byte", () =>
+  it.effect("changes no byte of the run before it", () =>
     Effect.gen(function* () {
       const settings = { nemesis: ["partition", "pause"], nemesisInterval: options.recovery } as const
       const before = yield* run("", settings)
@@ -82,7 +82,7 @@ describe("an intervention", () => {
     })
   )
 
-  it.effect("cuts one link, until it is healed, and what is lost there is explained by it", () =>
+  it.effect("cuts one link until it is healed, and explains the losses on that link", () =>
     Effect.gen(function* () {
       const record = yield* run("1 cut n0 n1, 2 cut n3, 3 heal n1 n0, 4 heal")
       assert.deepStrictEqual(
@@ -129,7 +129,7 @@ describe("an intervention", () => {
     })
   )
 
-  it.effect("delays and repeats single messages", () =>
+  it.effect("delays and duplicates single messages", () =>
     Effect.gen(function* () {
       const { journal } = yield* run("delay n0 n1 3 123, repeat n0 n1 3 456.5")
       const ofLink = journal.filter(({ message: { dest, src } }) => src === "n0" && dest === "n1")
@@ -142,7 +142,7 @@ describe("an intervention", () => {
     })
   )
 
-  it.effect("drops what goes one way alone", () =>
+  it.effect("drops messages in one direction only", () =>
     Effect.gen(function* () {
       const { history } = yield* run("1 drop n0 n1, 2 heal")
       assert.deepStrictEqual(
@@ -154,7 +154,7 @@ describe("an intervention", () => {
     })
   )
 
-  it.effect("brings back whom it struck, by itself at the end, and spares whom the nemesis has struck", () =>
+  it.effect("restores its targets at the end, and skips nodes that are already down", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(nemesisOf(yield* run("1 crash n0, 2 pause n0, 3 resume n0, 4 restart n0, 5 pause n1")), [
         ["start-crash-n0", "n0"],
@@ -177,7 +177,7 @@ describe("an intervention", () => {
     })
   )
 
-  it.effect("brings back a node that is not ready when the main phase ends", () =>
+  it.effect("restores a node that is not ready when the main phase ends", () =>
     Effect.gen(function* () {
       const slow: NodeLayer = Layer.unwrap(Effect.delay(Effect.succeed(layer), "1 second"))
       const interventions = Option.getOrThrow(Intervention.parseAll("4 crash n1, 5.5 restart n1"))

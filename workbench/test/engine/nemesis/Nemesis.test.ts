@@ -132,7 +132,7 @@ describe("Nemesis", () => {
     )
   })
 
-  it("takes Maelstrom's kill for a crash", () => {
+  it("treats Maelstrom's kill as a crash", () => {
     assert.deepStrictEqual(Nemesis.parse("kill,pause,crash"), Result.succeed(["crash", "pause"]))
   })
 
@@ -189,7 +189,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("draws only targets that strike somebody, if asked to", () =>
+  it.effect("draws only targets that hit a node, if asked to", () =>
     Effect.gen(function* () {
       const targetsAmong = Effect.fnUntraced(function* (count: number) {
         const targets = ["minority-third", "majority"] as const
@@ -203,7 +203,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("draws only the targets that were asked for, and the usual ones for a fault that knows none of them", () =>
+  it.effect("draws only the requested targets, or the defaults for a fault that supports none of them", () =>
     Effect.gen(function* () {
       const { entries, nemesis } = yield* cluster(["partition", "pause", "crash"], {
         targets: ["all", "minority-third"]
@@ -240,7 +240,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("crashes a minority once and for good, before the time limit", () =>
+  it.effect("crashes a minority once and permanently, before the time limit", () =>
     Effect.gen(function* () {
       const sizes = new Set<number>()
       for (let seed = 0; seed < 50; seed++) {
@@ -267,7 +267,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("leaves one node of two, and the only one", () =>
+  it.effect("leaves one node running in a cluster of one or two", () =>
     Effect.gen(function* () {
       for (const [count, left] of [
         [1, 1],
@@ -280,7 +280,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("sets clocks forward and back and lets them drift, within bounds, and sets them right again", () =>
+  it.effect("moves clocks and lets them drift, within bounds, and resets them", () =>
     Effect.gen(function* () {
       const { clocks, entries, nemesis } = yield* cluster(["clock"], { clockSkew: Duration.millis(300) })
       yield* runFor(nemesis, 400)
@@ -311,7 +311,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("lets disks fail or hang, all in the same way, and work again", () =>
+  it.effect("makes all targeted disks fail or all hang, and repairs them", () =>
     Effect.gen(function* () {
       const { diskFaults, entries, nemesis } = yield* cluster(["disk"], { disks: 4 })
       const seen = new Set<string>()
@@ -334,7 +334,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("strikes no disk that nobody uses, nor those of nodes that are down, whose machines start anew", () =>
+  it.effect("skips unused disks and the disks of crashed nodes", () =>
     Effect.gen(function* () {
       const unused = yield* cluster(["disk"], { disks: 0, targets: ["all"] })
       yield* runFor(unused.nemesis, 100)
@@ -372,7 +372,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("counts its waits from when an action begins, not from when it has taken place", () =>
+  it.effect("measures each wait from the start of an action, not from its completion", () =>
     Effect.gen(function* () {
       const { entries, nemesis } = yield* cluster(["crash"], { restartNode: () => Effect.sleep("1 second") })
       yield* runFor(nemesis, 4000)
@@ -383,7 +383,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("begins nothing after the time limit", () =>
+  it.effect("starts no fault after the time limit", () =>
     Effect.gen(function* () {
       const { entries, nemesis } = yield* cluster(["partition", "pause"], { timeLimit: Duration.seconds(10) })
       const fiber = yield* Effect.forkChild(nemesis.run, { startImmediately: true })
@@ -406,7 +406,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("adds loss and duplication to what the network does anyway", () =>
+  it.effect("adds loss and duplication on top of the network's own rates", () =>
     Effect.gen(function* () {
       const faults = { loss: 0.7, duplicate: 0.1, reorder: 0.2 }
       const { entries, nemesis, network } = yield* cluster(["loss", "duplicate"], { faults })
@@ -428,7 +428,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("pauses minorities and crashes single nodes, and never one that is paused or crashed already", () =>
+  it.effect("pauses minorities and crashes single nodes, but skips nodes that are already paused or crashed", () =>
     Effect.gen(function* () {
       const { entries, nemesis, steps } = yield* cluster(["pause", "crash"], { count: 5 })
       yield* runFor(nemesis, 400)
@@ -445,7 +445,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("crashes nobody while a cluster's only node is paused", () =>
+  it.effect("crashes no node while a cluster's only node is paused", () =>
     Effect.gen(function* () {
       const { entries, nemesis } = yield* cluster(["pause", "crash"], { count: 1 })
       const fiber = yield* Effect.forkChild(nemesis.run, { startImmediately: true })
@@ -459,7 +459,7 @@ describe("Nemesis", () => {
     })
   )
 
-  it.effect("acts once at a time", () =>
+  it.effect("performs one action at a time", () =>
     Effect.gen(function* () {
       const { entries, nemesis } = yield* cluster(["partition", "crash", "pause"], {
         restartNode: () => Effect.sleep("1 second")
@@ -487,7 +487,7 @@ describe("Nemesis", () => {
   )
 
   it.effect.prop(
-    "heals everything that is not for good, whenever it is stopped",
+    "heals all temporary faults whenever it is stopped",
     [Schema.String, Kinds, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 30 }))],
     ([seed, kinds, seconds]) =>
       Effect.gen(function* () {
@@ -506,7 +506,7 @@ describe("Nemesis", () => {
       })
   )
 
-  it.effect.prop("does the same under the same seed", [Schema.String, Kinds], ([seed, kinds]) =>
+  it.effect.prop("behaves the same with the same seed", [Schema.String, Kinds], ([seed, kinds]) =>
     Effect.gen(function* () {
       const run = Effect.gen(function* () {
         const { entries, nemesis } = yield* cluster(kinds, { seed })

@@ -43,7 +43,7 @@ describe("Partition", () => {
     assertSplit(grudge, [[loner], Object.keys(grudge).filter((node) => node !== loner)])
   })
 
-  it.prop("splits off the smaller half as a majority's minority", [...Cluster], ([seed, count]) => {
+  it.prop("splits the nodes into a majority and a minority", [...Cluster], ([seed, count]) => {
     const grudge = draw("majority", seed, count)
     const groups = count === 2 ? [["n0"], ["n1"]] : components(grudge)
     assertSplit(grudge, groups)
@@ -53,7 +53,7 @@ describe("Partition", () => {
     )
   })
 
-  it.prop("splits off less than a third, as many as there can be", [...Cluster], ([seed, count]) => {
+  it.prop("splits off the largest group that is less than a third", [...Cluster], ([seed, count]) => {
     const grudge = draw("minority-third", seed, count)
     const groups = components(grudge)
     assertSplit(grudge, groups)
@@ -62,7 +62,7 @@ describe("Partition", () => {
     assert.isAtLeast(cutOff + 1, count / 3)
   })
 
-  it.prop("lets every node of a ring of majorities hear a majority", [...Cluster], ([seed, count]) => {
+  it.prop("lets every node in a ring of majorities receive from a majority", [...Cluster], ([seed, count]) => {
     const grudge = draw("majorities-ring", seed, count)
     assert.deepStrictEqual(Object.keys(grudge), cluster(count))
     const majorities = cluster(count).map((dest) => cluster(count).filter((src) => hears(grudge, dest, src)))
@@ -85,7 +85,7 @@ describe("Partition", () => {
     }
   })
 
-  it.prop("lets one half hear the other, and not the other way round", [...Cluster], ([seed, count]) => {
+  it.prop("lets messages pass between the halves in one direction only", [...Cluster], ([seed, count]) => {
     const grudge = draw("one-way", seed, count)
     const deaf = Object.keys(grudge).filter((node) => grudge[node]!.length > 0)
     for (const dest of Object.keys(grudge)) {
@@ -96,17 +96,21 @@ describe("Partition", () => {
     assert.include([Math.floor(count / 2), count === 1 ? 0 : Math.ceil(count / 2)], deaf.length)
   })
 
-  it("draws other nodes under other seeds", () => {
+  it("picks different nodes with different seeds", () => {
     for (const kind of [...partitionKinds, "one-way"] as const) {
       const drawn = Array.from({ length: 20 }, (_, seed) => JSON.stringify(draw(kind, String(seed), 5)))
       assert.isAbove(new Set(drawn).size, 3)
     }
   })
 
-  it.prop("says of every kind whether it cuts a link between so many nodes", [...Cluster], ([seed, count]) => {
-    for (const kind of [...partitionKinds, "one-way"] as const) {
-      const cut = Object.values(draw(kind, seed, count)).some((sources) => sources.length > 0)
-      assert.strictEqual(cutsLinks(kind, count), cut, kind)
+  it.prop(
+    "reports for every kind whether it cuts a link in a cluster of a given size",
+    [...Cluster],
+    ([seed, count]) => {
+      for (const kind of [...partitionKinds, "one-way"] as const) {
+        const cut = Object.values(draw(kind, seed, count)).some((sources) => sources.length > 0)
+        assert.strictEqual(cutsLinks(kind, count), cut, kind)
+      }
     }
-  })
+  )
 })

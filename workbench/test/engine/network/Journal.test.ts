@@ -9,7 +9,7 @@ const upTo = (length: number) => Array.from({ length }, (_, index) => index)
 const answer = (messages: ReadonlyArray<number>): Body => ({ type: "read_ok", messages, answers: messages.length })
 
 describe("BodyText", () => {
-  it("keeps a list once that a node tells its clients over and over while it grows", () => {
+  it("stores a growing list once, however often a node sends it to clients", () => {
     const { repeated, whole } = bodyTexts()
     const [n0, n1] = [NodeId.make("n0"), NodeId.make("n1")]
     const answers = [10, 100, 200, 150, 300].map(upTo).map(answer)
@@ -37,7 +37,7 @@ const topology = (size: number): Body => ({
 })
 
 describe("SharedBody", () => {
-  it("gives the same object for a long text that comes again, and nobody can change it", () => {
+  it("returns the same frozen object for a repeated long text", () => {
     const bodyOf = bodyParser()
     const long = topology(1_000)
     bodyOf(message(long))
@@ -49,7 +49,7 @@ describe("SharedBody", () => {
     assert.deepStrictEqual(bodyOf(message(topology(999))), topology(999))
   })
 
-  it("gives everyone an object of their own where the text is short", () => {
+  it("returns a new object each time for a short text", () => {
     const bodyOf = bodyParser()
     const short = topology(5)
     const [first, second, third] = [bodyOf(message(short)), bodyOf(message(short)), bodyOf(message(short))]

@@ -25,7 +25,7 @@ describe("a line of messages.jsonl", () => {
 })
 
 layer(NodeFileSystem.layer)("JournalFile.load", (it) => {
-  it.effect("reads answers back that repeat each other, and what is like them", () =>
+  it.effect("reads back replies with repeated lists, and replies that only resemble them", () =>
     Effect.gen(function* () {
       const [node, client] = [NodeId.make("n1"), NodeId.make("c2")]
       const bodies = [100, 200, 8000, 9000, 9000, 30_000, 7000, 30_001].flatMap((length): ReadonlyArray<Body> => [

@@ -41,7 +41,7 @@ const makeCluster = (options: Partial<Network.NetworkOptions> = {}) => {
 }
 
 describe("Network", () => {
-  it.effect("judges a partition when a message is taken, up to a latency before it is due", () =>
+  it.effect("checks for a partition when the receiver dequeues a message, up to one latency before it is due", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster()
       yield* at(
@@ -59,7 +59,7 @@ describe("Network", () => {
     })
   )
 
-  it.effect("holds up what is sent during a partition until its receiver takes it, and judges it then", () =>
+  it.effect("holds a message sent during a partition until the receiver dequeues it, and checks the link then", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster()
       yield* at(
@@ -75,7 +75,7 @@ describe("Network", () => {
     })
   )
 
-  it.effect("holds up a client's request, and a node's reply to it, behind the message that is waited for", () =>
+  it.effect("queues a client's request and its reply behind the message that the receiver is waiting for", () =>
     Effect.gen(function* () {
       const { at, received, send } = makeCluster()
       yield* at(
@@ -93,7 +93,7 @@ describe("Network", () => {
     })
   )
 
-  it.effect("waits for both of two copies, each of which holds up the other messages", () =>
+  it.effect("waits for both copies of a duplicated message, and each copy delays the other messages", () =>
     Effect.gen(function* () {
       const { at, network, received, send, time } = makeCluster({ latencyDistribution: "uniform" })
       network.faults = { ...network.faults, duplicate: 1 }
@@ -108,7 +108,7 @@ describe("Network", () => {
     })
   )
 
-  it.effect("judges a partition when a message is due, not when it is sent, on the ideal network", () =>
+  it.effect("checks for a partition when a message is due, not when it is sent, on the ideal network", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster({ model: "ideal" })
       yield* at(
@@ -151,7 +151,7 @@ describe("Network", () => {
       })
   )
 
-  it.effect("delivers everything in order with TCP, and after a cut rather than not at all", () =>
+  it.effect("delivers all messages in order with TCP, and delays them during a cut instead of dropping them", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster({ model: "tcp" })
       yield* at(
@@ -208,7 +208,7 @@ describe("Network", () => {
     })
   )
 
-  it.effect("returns what is wrong with what is sent to nobody, and carries on", () =>
+  it.effect("returns an error for a message to an unknown node, and keeps running", () =>
     Effect.gen(function* () {
       const { at, network, received, send } = makeCluster()
       const returned: Array<string | undefined> = []
@@ -223,7 +223,7 @@ describe("Network", () => {
   )
 
   it.effect.each(["constant", "uniform", "exponential"] as const)(
-    "has %s latencies of the mean that is asked for",
+    "has %s latencies with the requested mean",
     (latencyDistribution) =>
       Effect.gen(function* () {
         const { at, received, send } = makeCluster({ latencyDistribution })
@@ -242,38 +242,36 @@ describe("Network", () => {
       })
   )
 
-  it.effect(
-    "loses, repeats and holds back as many messages between servers as it is told to, and none of clients",
-    () =>
-      Effect.gen(function* () {
-        const { at, network, received, send } = makeCluster()
-        const count = 4000
-        network.faults = { loss: 0.1, duplicate: 0.2, reorder: 0.3 }
-        yield* at([
-          0,
-          () => {
-            for (let index = 0; index < count; index++) {
-              send(n0, n1, String(index))
-              send(c0, n0, String(index))
-              send(n0, c0, String(index))
-            }
+  it.effect("loses, duplicates and delays messages between servers at the given rates, but no client messages", () =>
+    Effect.gen(function* () {
+      const { at, network, received, send } = makeCluster()
+      const count = 4000
+      network.faults = { loss: 0.1, duplicate: 0.2, reorder: 0.3 }
+      yield* at([
+        0,
+        () => {
+          for (let index = 0; index < count; index++) {
+            send(n0, n1, String(index))
+            send(c0, n0, String(index))
+            send(n0, c0, String(index))
           }
-        ])
-        const between = received.filter(([dest]) => dest === "n1")
-        const arrivals = [...Map.groupBy(between, ([, name]) => name).values()].map(({ length }) => length)
-        assert.approximately(arrivals.length / count, 0.9, 0.03)
-        assert.approximately(arrivals.filter((copies) => copies === 2).length / arrivals.length, 0.2, 0.03)
-        assert.isTrue(arrivals.every((copies) => copies <= 2))
-        const held = between.filter(([, , at]) => at > 100)
-        assert.approximately(held.length / between.length, 0.3, 0.03)
-        assert.isTrue(held.every(([, , at]) => at < 100 + reorderMillis))
-        assert.deepStrictEqual(
-          received.filter(([dest]) => dest !== "n1").map(([dest, name, at]) => [dest, name, at]),
-          Array.from({ length: count }, (_, index) => [
-            ["n0", String(index), 0],
-            ["c0", String(index), 0]
-          ]).flat()
-        )
-      })
+        }
+      ])
+      const between = received.filter(([dest]) => dest === "n1")
+      const arrivals = [...Map.groupBy(between, ([, name]) => name).values()].map(({ length }) => length)
+      assert.approximately(arrivals.length / count, 0.9, 0.03)
+      assert.approximately(arrivals.filter((copies) => copies === 2).length / arrivals.length, 0.2, 0.03)
+      assert.isTrue(arrivals.every((copies) => copies <= 2))
+      const held = between.filter(([, , at]) => at > 100)
+      assert.approximately(held.length / between.length, 0.3, 0.03)
+      assert.isTrue(held.every(([, , at]) => at < 100 + reorderMillis))
+      assert.deepStrictEqual(
+        received.filter(([dest]) => dest !== "n1").map(([dest, name, at]) => [dest, name, at]),
+        Array.from({ length: count }, (_, index) => [
+          ["n0", String(index), 0],
+          ["c0", String(index), 0]
+        ]).flat()
+      )
+    })
   )
 })

@@ -45,7 +45,7 @@ const history: History = [
 ]
 
 describe("statistics", () => {
-  it("counts sends, receipts and messages, of all, of clients and of servers, and the rest by invoked operations", () => {
+  it("counts sends, receipts and messages for clients, servers and both, in total and per operation", () => {
     assert.deepStrictEqual(statistics(journal, history), {
       all: {
         sendCount: 5,
@@ -67,7 +67,7 @@ describe("statistics", () => {
     })
   })
 
-  it("has no figures by operation where there was none", () => {
+  it("has no per-operation figures if there were no operations", () => {
     assert.notProperty(statistics(journal, []).all, "msgsPerOp")
     assert.strictEqual(statistics([], []).servers.msgCount, 0)
   })

@@ -76,7 +76,7 @@ describe("Topologies", () => {
     )
   })
 
-  it("arrange 25 nodes in a line, and everyone next to everyone", () => {
+  it("arrange 25 nodes in a line and in a full mesh", () => {
     const line = neighbours("line", 25)
     assert.deepStrictEqual([line["n0"], line["n12"], line["n24"]], ["1", "11 13", "23"])
     const total = neighbours("total", 25)

@@ -84,7 +84,7 @@ const byInstant = <A extends { readonly at: number }>(items: ReadonlyArray<A>) =
 
 describe("a node's receiver", () => {
   it.effect.prop(
-    "takes what is due first of what has been sent, judges its link then, and delivers it when it is due",
+    "dequeues the message that is due first, checks its link then, and delivers it when it is due",
     [Messages, Changes],
     ([messages, changes]) =>
       Effect.gen(function* () {

@@ -111,7 +111,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("forgets everything in a crash, and needs an init of its own afterwards, as often as it happens", () =>
+  it.effect("loses all state in every crash, and needs a new init afterwards", () =>
     withNode(({ connect, init, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -127,7 +127,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("sends nothing more once it has crashed, and gets nothing", () =>
+  it.effect("neither sends nor receives messages after a crash", () =>
     withNode(({ connect, init, network, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -145,7 +145,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("ends without a failure when it is asked to, gets nothing more, and can be started again", () =>
+  it.effect("stops cleanly on request, receives no more messages, and can be restarted", () =>
     withNode(({ connect, init, node }) =>
       Effect.gen(function* () {
         const failure = yield* Effect.forkChild(node.failure)
@@ -161,7 +161,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("does nothing after a restart that was begun before the crash", () =>
+  it.effect("does not resume work from before a crash after the restart", () =>
     withNode(({ connect, init, network, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -179,7 +179,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("holds messages while it is paused, and takes them in order afterwards", () =>
+  it.effect("queues messages while it is paused, and handles them in order afterwards", () =>
     withNode(({ connect, init, node, time }) =>
       Effect.gen(function* () {
         yield* init
@@ -203,7 +203,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("holds timers while it is paused: those that are over then go on in order, others on time", () =>
+  it.effect("holds timers while it is paused, then fires overdue timers in order and the others on time", () =>
     withNode(({ connect, init, network, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -222,7 +222,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("runs the timers that are over after a pause before it takes what has arrived meanwhile", () =>
+  it.effect("fires overdue timers after a pause before it handles queued messages", () =>
     withNode(({ connect, init, network, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -241,7 +241,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("crashes at once while it is paused, too, with a request in its hands", () =>
+  it.effect("crashes at once even while it is paused with a pending request", () =>
     withNode(({ connect, init, node, time }) =>
       Effect.gen(function* () {
         yield* init
@@ -256,7 +256,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("is not paused after a restart, whatever it was before", () =>
+  it.effect("is never paused after a restart", () =>
     withNode(({ init, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -268,7 +268,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("ends with its scope while it is paused, too, with a request in its hands", () =>
+  it.effect("stops with its scope even while it is paused with a pending request", () =>
     withNode(({ connect, init, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -279,7 +279,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("has a wall clock of its own, and the same monotonic clock as everyone", () =>
+  it.effect("has its own wall clock, and shares the monotonic clock with all nodes", () =>
     withNode(
       ({ connect, init }) =>
         Effect.gen(function* () {
@@ -294,7 +294,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("can be given another time, which it keeps when it restarts, and drifts from there with its timers", () =>
+  it.effect("keeps a changed clock across restarts, and its timers drift with that clock", () =>
     withNode(({ connect, init, node, time }) =>
       Effect.gen(function* () {
         yield* init
@@ -314,7 +314,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("keeps what it has synced through a crash of its machine", () =>
+  it.effect("keeps synced data through a crash of its machine", () =>
     withNode(
       ({ connect, init, node }) =>
         Effect.gen(function* () {
@@ -329,7 +329,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("has a disk that works again after a restart, whatever it did before", () =>
+  it.effect("has a working disk after a restart, whatever fault the disk had before", () =>
     Effect.forEach(faults, (fault) =>
       withNode(
         ({ connect, init, node }) =>
@@ -350,7 +350,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("does nothing with what its disk has done while it is paused", () =>
+  it.effect("does not handle completed disk operations while it is paused", () =>
     withNode(
       ({ connect, init, network, node }) =>
         Effect.gen(function* () {
@@ -371,7 +371,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("draws the same random numbers in every run, and others after a restart", () =>
+  it.effect("draws the same random numbers in every run, and different numbers after a restart", () =>
     Effect.gen(function* () {
       const draws = withNode(({ connect, init, node }) =>
         Effect.gen(function* () {
@@ -389,7 +389,7 @@ describe("InProcess", () => {
     })
   )
 
-  it.effect("keeps what it logs", () =>
+  it.effect("records its log", () =>
     withNode(({ init, node }) =>
       Effect.gen(function* () {
         yield* init
@@ -398,7 +398,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("keeps in its log what it prints with Console", () =>
+  it.effect("records Console output in its log", () =>
     withNode(
       ({ init, node }) =>
         Effect.gen(function* () {
@@ -413,7 +413,7 @@ describe("InProcess", () => {
     )
   )
 
-  it.effect("fails, with its log, when it sends a message to nobody", () =>
+  it.effect("fails, with its log, when it sends a message to an unknown node", () =>
     withNode(
       ({ init, node }) =>
         Effect.gen(function* () {

@@ -30,7 +30,7 @@ const start = Effect.fnUntraced(function* (jitter: Jitter) {
 const hundredSeconds = 100_000
 
 describe("Jitter", () => {
-  it.effect("stops a node for the mean time and the share of time that are asked for", () =>
+  it.effect("stalls a node for the requested mean duration and share of time", () =>
     Effect.gen(function* () {
       const { changes } = yield* start({ mean: Duration.millis(10), share: 0.1, distribution: "uniform" })
       yield* TestClock.adjust(hundredSeconds)
@@ -42,7 +42,7 @@ describe("Jitter", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.effect("stops a node for as long every time where that is asked for", () =>
+  it.effect("stalls a node for a constant duration on request", () =>
     Effect.gen(function* () {
       const { changes } = yield* start({ mean: Duration.millis(40), share: 0.04, distribution: "constant" })
       yield* TestClock.adjust(hundredSeconds)
@@ -52,7 +52,7 @@ describe("Jitter", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.effect("leaves a node alone when there is none", () =>
+  it.effect("never stalls a node if jitter is off", () =>
     Effect.gen(function* () {
       const { changes } = yield* start(noJitter)
       yield* TestClock.adjust(hundredSeconds)
@@ -76,7 +76,7 @@ describe("Jitter", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.effect("lets a stopped node go on when its scope closes", () =>
+  it.effect("resumes a stalled node when its scope closes", () =>
     Effect.gen(function* () {
       const stopped = yield* Effect.scoped(
         Effect.gen(function* () {

@@ -34,7 +34,7 @@ describe("advice on a program that cannot run", () => {
     assert.isUndefined(misuse(file("module.wasm", "\0asm\x01\0\0\0")))
   })
 
-  it("names the missing first line of a script, and line ends that hide the interpreter", () => {
+  it("names a script's missing shebang, and line endings that hide the interpreter", () => {
     assert.match(
       scriptProblem(file("node.mjs", 'import "node:fs"\n')) ?? "",
       /#!\/usr\/bin\/env node, or a shell runs it$/

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { compare, oracles } from "./oracles.ts"
 
 describe("checkers of tiny histories", () => {
-  it.each(oracles)("say of $name what its definition says", (oracle) => {
+  it.each(oracles)("agree with the definition of $name", (oracle) => {
     const { disagreements, right, wrong } = compare(oracle, { from: 0, to: 100 })
     assert.deepStrictEqual(disagreements, [])
     assert.isAbove(Math.min(right, wrong), 3)

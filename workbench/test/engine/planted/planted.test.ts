@@ -27,7 +27,7 @@ const readThenWrite = Counter.toLayer(
 )
 
 describe("a single strict test", () => {
-  it.effect("does not mind requests without a reply where messages take seconds", () =>
+  it.effect("tolerates unanswered requests if messages take seconds", () =>
     Effect.gen(function* () {
       const slow = "--latency 1000 --latency-dist exponential"
       const plan = yield* planOf(`5b --strict --availability 0 ${slow} --time-limit 10 --seed 1`, false)

@@ -12,7 +12,7 @@ const problemsOf = (index: number): Effect.Effect<unknown> =>
     return Effect.promise(() => thread.terminate())
   })
 
-describe("a right node is called right by every search and under every fault that it survives", () => {
+describe("a correct node is judged valid by every search and under every fault that it tolerates", () => {
   const named = designs.map(({ program, workload }, index) => ({ index, name: `${workload} by ${program[1]}` }))
   it.live.each(named)("$name", ({ index }) =>
     Effect.gen(function* () {

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { designs } from "./designs.ts"
 import { run, searches } from "./run.ts"
 
-describe("a right node is called right", () => {
+describe("a correct node is judged valid", () => {
   // One run of each; right.slow.test.ts has more seeds, and every fault.
   it.effect.each(designs)("$workload by $program.1", (design) =>
     Effect.gen(function* () {

@@ -60,7 +60,7 @@ const endingWith = (
 })
 
 describe("Interpreter", () => {
-  it.effect("begins operations at the rate that is asked for, with gaps of up to twice the mean", () =>
+  it.effect("starts operations at the requested rate, with gaps of up to twice the mean", () =>
     Effect.gen(function* () {
       const { operations } = yield* run(echoNode, echo, { rate: 100, timeLimit: "20 seconds" })
       const times = invocations(operations).map(({ time }) => time)
@@ -73,34 +73,32 @@ describe("Interpreter", () => {
     })
   )
 
-  it.effect("begins none at rate 0", () =>
+  it.effect("starts no operations at rate 0", () =>
     Effect.gen(function* () {
       const { operations } = yield* run(echoNode, echo, { rate: 0 })
       assert.deepStrictEqual(operations, [])
     })
   )
 
-  it.effect(
-    "has no client begin an operation while it has one under way, and all of them busy if there is much to do",
-    () =>
-      Effect.gen(function* () {
-        const { operations } = yield* run(slowNode, echo, { rate: 1000, concurrency: 4, timeLimit: "5 seconds" })
-        const open = new Set<number>()
-        let most = 0
-        for (const { process, type } of operations) {
-          if (type === "invoke") {
-            assert.isFalse(open.has(process), `process ${process} begins two operations`)
-            open.add(process)
-          } else {
-            assert.isTrue(open.delete(process), `process ${process} ends what it has not begun`)
-          }
-          most = Math.max(most, open.size)
+  it.effect("gives each client one operation at a time, and keeps all clients busy under load", () =>
+    Effect.gen(function* () {
+      const { operations } = yield* run(slowNode, echo, { rate: 1000, concurrency: 4, timeLimit: "5 seconds" })
+      const open = new Set<number>()
+      let most = 0
+      for (const { process, type } of operations) {
+        if (type === "invoke") {
+          assert.isFalse(open.has(process), `process ${process} begins two operations`)
+          open.add(process)
+        } else {
+          assert.isTrue(open.delete(process), `process ${process} ends what it has not begun`)
         }
-        assert.strictEqual(open.size, 0)
-        assert.strictEqual(most, 4)
-        // Each of the four is at it all the time, four operations a second.
-        assert.approximately(invocations(operations).length, 80, 4)
-      })
+        most = Math.max(most, open.size)
+      }
+      assert.strictEqual(open.size, 0)
+      assert.strictEqual(most, 4)
+      // Each of the four is at it all the time, four operations a second.
+      assert.approximately(invocations(operations).length, 80, 4)
+    })
   )
 
   it.effect("does not make up for the time in which no client was free", () =>
@@ -113,7 +111,7 @@ describe("Interpreter", () => {
     })
   )
 
-  it.effect("begins no operation after the time limit, and waits for those under way", () =>
+  it.effect("starts no operation after the time limit, and waits for pending operations", () =>
     Effect.gen(function* () {
       const { operations } = yield* run(slowNode, echo, { rate: 1000, timeLimit: "2.1 seconds" })
       assert.isBelow(invocations(operations).at(-1)!.time, seconds(2.1))
@@ -140,7 +138,7 @@ describe("Interpreter", () => {
     })
   )
 
-  it.effect("gives a client's call 5 s, after which the outcome is unknown, unless it had none to begin with", () =>
+  it.effect("times out a call after 5 s, with an unknown outcome unless the operation has no effect", () =>
     Effect.gen(function* () {
       const { history, operations } = yield* run(silentNode, broadcast, { rate: 2, concurrency: 6 })
       const counterparts = pairs(history)
@@ -157,27 +155,25 @@ describe("Interpreter", () => {
     })
   )
 
-  it.effect(
-    "lets a client go on under a number raised by the concurrency after an unknown outcome, and only then",
-    () =>
-      Effect.gen(function* () {
-        const { operations } = yield* run(silentNode, broadcast, { rate: 10, concurrency: 3, timeLimit: "60 seconds" })
-        const byThread = Map.groupBy(operations, ({ process }) => process % 3)
-        assert.strictEqual(byThread.size, 3)
-        for (const [thread, ofThread] of byThread) {
-          let process = thread
-          for (const operation of ofThread) {
-            assert.strictEqual(operation.process, process)
-            if (operation.type === "info") {
-              process += 3
-            }
+  it.effect("raises a client's process number by the concurrency after an unknown outcome, and only then", () =>
+    Effect.gen(function* () {
+      const { operations } = yield* run(silentNode, broadcast, { rate: 10, concurrency: 3, timeLimit: "60 seconds" })
+      const byThread = Map.groupBy(operations, ({ process }) => process % 3)
+      assert.strictEqual(byThread.size, 3)
+      for (const [thread, ofThread] of byThread) {
+        let process = thread
+        for (const operation of ofThread) {
+          assert.strictEqual(operation.process, process)
+          if (operation.type === "info") {
+            process += 3
           }
-          assert.isAbove(process, 9)
         }
-      })
+        assert.isAbove(process, 9)
+      }
+    })
   )
 
-  it.effect("runs the final operations of every client one after another, with the pauses that they ask for", () =>
+  it.effect("runs the final operations of every client in sequence, with their requested pauses", () =>
     Effect.gen(function* () {
       const { operations } = yield* run(echoNode, endingWith(["one", "two", "three"], Duration.seconds(0.5)), {
         concurrency: 2,

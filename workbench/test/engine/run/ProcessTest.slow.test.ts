@@ -4,7 +4,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { judged, single } from "./judgedFixture.ts"
 
 describe("ProcessTest", () => {
-  it.live("starts a node again while its old process is still ending", () =>
+  it.live("restarts a node while its old process is still exiting", () =>
     Effect.gen(function* () {
       const n0 = NodeId.make("n0")
       const { valid } = yield* judged("echo", "echo.mjs", {
@@ -49,7 +49,7 @@ describe("ProcessTest", () => {
     })
   )
 
-  it.live("says why a client waits in vain", () =>
+  it.live("explains why a client gets no reply", () =>
     Effect.gen(function* () {
       const { warnings } = yield* judged("echo", "unmatched-replies.mjs", { ...single, concurrency: 1 }, "str")
       const [first] = warnings

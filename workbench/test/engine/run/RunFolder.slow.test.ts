@@ -9,7 +9,7 @@ import * as JournalFile from "../../../engine/network/JournalFile.ts"
 import * as RunFolder from "../../../engine/run/RunFolder.ts"
 
 layer(NodeServices.layer)("the store", (it) => {
-  it.effect("compresses what would fill gigabytes, where reads repeat each other, and finds it again", () =>
+  it.effect("compresses repetitive reads that would fill gigabytes, and loads them again", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const path = yield* Path.Path

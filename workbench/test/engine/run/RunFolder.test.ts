@@ -28,7 +28,7 @@ const inTemporaryDirectory = <A, E, R>(use: (directory: string) => Effect.Effect
   )
 
 layer(NodeServices.layer)("the store", (it) => {
-  it.effect("keeps a run's results, history, messages and logs in a folder of its workload, time and seed", () =>
+  it.effect("keeps a run's results, history, messages and logs in a folder named by workload, time and seed", () =>
     inTemporaryDirectory(
       Effect.fnUntraced(function* (directory) {
         const fs = yield* FileSystem.FileSystem
@@ -58,7 +58,7 @@ layer(NodeServices.layer)("the store", (it) => {
     )
   )
 
-  it.effect("links to the latest run, of a workload and of all", () =>
+  it.effect("links to the latest run, per workload and overall", () =>
     inTemporaryDirectory(
       Effect.fnUntraced(function* (directory) {
         const fs = yield* FileSystem.FileSystem
@@ -82,7 +82,7 @@ layer(NodeServices.layer)("the store", (it) => {
     )
   )
 
-  it.effect("stores runs that end at once without one in another's way", () =>
+  it.effect("stores runs that end at the same time in separate folders", () =>
     inTemporaryDirectory(
       Effect.fnUntraced(function* (directory) {
         const fs = yield* FileSystem.FileSystem

@@ -30,7 +30,7 @@ const all = (await Effect.runPromise(results)).flatMap(({ name, workload, writte
 )
 
 describe("the results of a run", () => {
-  it.each(all)("are read from those of Maelstrom, and written as they were: $name", ({ workload, written }) => {
+  it.each(all)("are read from Maelstrom's results, and written back unchanged: $name", ({ workload, written }) => {
     const schema = resultsOf(workload)
     const read = Schema.decodeUnknownSync(schema)(written)
     assert.strictEqual(canonical(Schema.encodeSync(schema)(read)), canonical(written))

@@ -54,7 +54,7 @@ const journalOf = (seed: string) =>
   )
 
 describe("Simulation", () => {
-  it.effect("lets time pass only for the cluster, and messages take their latency", () =>
+  it.effect("advances only the cluster's clock, and delays messages by their latency", () =>
     Effect.gen(function* () {
       const before = yield* Clock.currentTimeMillis
       yield* Simulation.run(gossip, { size: 2, latency: "100 millis" }, ({ latency, nodes: [one, other] }) =>
@@ -98,7 +98,7 @@ describe("Simulation", () => {
     )
   )
 
-  it.effect("crashes and restarts nodes with empty memory, and pauses them with a full one", () =>
+  it.effect("clears a node's memory in a crash, and keeps it in a pause", () =>
     Simulation.run(gossip, { size: 2 }, ({ nodes: [one, other] }) =>
       Effect.gen(function* () {
         yield* one.call(Tell, { value: 1 })
@@ -114,7 +114,7 @@ describe("Simulation", () => {
     )
   )
 
-  it.effect("loses messages, and none any more when that is taken back", () =>
+  it.effect("loses messages until the loss is turned off", () =>
     Simulation.run(gossip, { size: 2 }, ({ faults, nodes: [one, other] }) =>
       Effect.gen(function* () {
         yield* faults({ loss: 1 })
@@ -136,7 +136,7 @@ describe("Simulation", () => {
     )
   )
 
-  it.effect("fails when a node ends, whatever the program waits for", () =>
+  it.effect("fails when a node exits, whatever the program is waiting for", () =>
     Effect.gen(function* () {
       const lost = Layer.effectDiscard(
         Effect.gen(function* () {
@@ -153,7 +153,7 @@ describe("Simulation", () => {
     })
   )
 
-  it.effect("goes the same way each time, and another with another seed", () =>
+  it.effect("runs the same with the same seed, and differently with another seed", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* journalOf("1"), yield* journalOf("1"))
       assert.notStrictEqual(yield* journalOf("1"), yield* journalOf("2"))

@@ -52,7 +52,7 @@ const oldest = {
 }
 
 describe("TestOptions", () => {
-  it("are Maelstrom's defaults, as JSON with units in the names of durations", () => {
+  it("default to Maelstrom's values, and name the units of durations in JSON", () => {
     assert.deepStrictEqual(JSON.parse(JSON.stringify(encode(TestOptions.defaults))), {
       ...oldest,
       nemesisTargets: null,
@@ -66,19 +66,19 @@ describe("TestOptions", () => {
     { name: "the defaults", options: TestOptions.defaults },
     { name: "others", options: unusual },
     { name: "those of a total availability", options: TestOptions.make({ availability: "total" }) }
-  ])("are the same after a way as JSON: $name", ({ options }) => {
+  ])("survive a round trip through JSON: $name", ({ options }) => {
     assert.deepStrictEqual(decode(JSON.parse(JSON.stringify(encode(options)))), options)
   })
 
-  it("of the oldest runs mean what they did: a new option needs laterKey or optionalKey", () => {
+  it("of the oldest runs keep their meaning: a new option needs laterKey or optionalKey", () => {
     assert.deepStrictEqual(decode(oldest), TestOptions.defaults)
   })
 
-  it("are the same after a way as structured data, as threads send it", () => {
+  it("survive a structured clone, as between threads", () => {
     assert.deepStrictEqual(decode(structuredClone(encode(unusual))), unusual)
   })
 
-  it("take durations as texts, and what is not given from the defaults", () => {
+  it("accept durations as strings, and fill in defaults", () => {
     const { latency, nemesisInterval, recovery, timeLimit } = unusual
     assert.deepStrictEqual(
       [timeLimit, latency, nemesisInterval, recovery].map(Duration.toMillis),

@@ -125,7 +125,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("has a crashed node begin anew, with its init and its setup", () =>
+  it.effect("restarts a crashed node with init and setup", () =>
     Effect.gen(function* () {
       const options = {
         nodeCount: 3,
@@ -151,7 +151,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("asks only the others in the end when a node has crashed for good, which stays away", () =>
+  it.effect("sends final operations only to the other nodes if a node has crashed permanently", () =>
     Effect.gen(function* () {
       const options = {
         nodeCount: 5,
@@ -175,7 +175,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("restarts all nodes at once where the target is all", () =>
+  it.effect("restarts all nodes at once if the target is all", () =>
     Effect.gen(function* () {
       const { history, journal } = yield* run(broadcastNode.layer, broadcast, {
         nodeCount: 3,
@@ -196,7 +196,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("gets nothing out of a node that has crashed or is paused", () =>
+  it.effect("gets no replies from a crashed or paused node", () =>
     Effect.gen(function* () {
       const { history, journal, originNanos } = yield* run(broadcastNode.layer, broadcast, {
         nodeCount: 3,
@@ -228,7 +228,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("delays messages between servers, services among them, but none to or from a client", () =>
+  it.effect("delays messages between servers and services, but not those to or from a client", () =>
     Effect.gen(function* () {
       const { journal, operations } = yield* run(askingNode, echo, { latency: "100 millis", network: "ideal" })
       const { clients, servers } = delays(journal)
@@ -239,7 +239,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("holds up requests of clients, by one latency at most, behind what a node waits for", () =>
+  it.effect("queues client requests for at most one latency behind the message that a node is waiting for", () =>
     Effect.gen(function* () {
       const { clients, servers } = delays((yield* run(askingNode, echo, { latency: "100 millis" })).journal)
       assert.isAbove(Math.max(...clients), seconds(0.08))
@@ -248,7 +248,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("has in memory once what the reads of a node have in common, in its history and in its journal", () =>
+  it.effect("stores the common part of a node's reads once, in the history and in the journal", () =>
     Effect.gen(function* () {
       const { journal, operations } = yield* run(broadcastNode.layer, workloads.broadcast, { rate: 200 })
       const reads = operations.filter(({ f, type }) => f === "read" && type === "ok")
@@ -258,7 +258,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("tells how far the test has come", () =>
+  it.effect("reports the progress of the test", () =>
     Effect.gen(function* () {
       const told: Array<Progress> = []
       const progress = yield* SubscriptionRef.make(notStarted)
@@ -295,7 +295,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("fails for a node that is a bug from the beginning, with the reason", () =>
+  it.effect("fails for a node that has a defect at startup, with the reason", () =>
     Effect.gen(function* () {
       const broken = Layer.effectDiscard(Effect.die(new TypeError("x is not a function")))
       const error = yield* Effect.flip(run(broken, echo))
@@ -305,7 +305,7 @@ describe("TestProgram", () => {
     })
   )
 
-  it.effect("fails for the first of several nodes that fail at about the same time, in whatever order they do", () =>
+  it.effect("fails for the first of several nodes that fail at about the same time, in any order", () =>
     Effect.gen(function* () {
       const endsSooner = Layer.effectDiscard(
         Effect.gen(function* () {
@@ -352,7 +352,7 @@ describe("TestProgram", () => {
   )
 
   it.effect.each([0, 50])(
-    "is stopped and judged if nodes forward the same value without end, at a latency of %s ms",
+    "is stopped and judged if nodes forward the same value endlessly, at a latency of %s ms",
     Effect.fnUntraced(function* (latency) {
       const options = { nodeCount: 5, latency: Duration.millis(latency) }
       const record = yield* run(floodingNode, broadcast, options)

@@ -34,7 +34,7 @@ const timedOut: ReadonlyArray<TinyEntry> = [
 ]
 
 describe("Unanswered", () => {
-  it("shows a reply that matches no request with the operation of that node that waited in vain", () => {
+  it("shows an unmatched reply next to the operation that timed out on the same node", () => {
     const stray = { name: "unmatched-reply", message: "n0 sent c1 an echo_ok without in_reply_to." }
     assert.deepStrictEqual(warningsOf(timedOut, [strayAt(1, "n0")]), [{ ...stray, operations: [0, 3] }])
     assert.deepStrictEqual(warningsOf(timedOut, [strayAt(-50, "n0")]), [{ ...stray, operations: [] }])
@@ -44,7 +44,7 @@ describe("Unanswered", () => {
     )
   })
 
-  it("knows the timeouts of counters, too", () => {
+  it("also recognises the timeouts of counters", () => {
     const timeout = { error: "indeterminate: timeout: no reply to add from n0 within 5s", exception: true }
     const history: ReadonlyArray<TinyEntry> = [
       [0, "invoke", "add", 1],
@@ -53,7 +53,7 @@ describe("Unanswered", () => {
     assert.deepStrictEqual(warningsOf(history, [strayAt(0, "n0")])[0]?.operations, [0, 1])
   })
 
-  it("tells of output that is no message yet where a request of that node was not answered", () => {
+  it("reports a node's incomplete output if a request to that node was not answered", () => {
     const complaints = { n0: "has printed half a line", n1: "has printed half a line" }
     assert.deepStrictEqual(warningsOf(timedOut, [], complaints), [
       { name: "unfinished-output", message: "n0 has printed half a line.", operations: [0, 3] }

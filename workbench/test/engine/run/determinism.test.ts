@@ -59,7 +59,7 @@ const texts = ({ history, journal, logs }: TestRecord) => ({
 })
 
 describe.each(subjects)("a test of $workload", (subject) => {
-  it.effect("is the same for the same seed, to the byte", () =>
+  it.effect("is identical byte for byte for the same seed", () =>
     Effect.gen(function* () {
       const once = yield* run(subject, "a seed")
       const twice = yield* run(subject, "a seed")
@@ -78,7 +78,7 @@ describe.each(subjects)("a test of $workload", (subject) => {
     })
   )
 
-  it.effect("is another one for another seed", () =>
+  it.effect("differs for another seed", () =>
     Effect.gen(function* () {
       const one = texts(yield* run(subject, "a seed"))
       const other = texts(yield* run(subject, "another"))
@@ -93,7 +93,7 @@ describe.each([
   { what: "a program in JavaScript", workload: "broadcast" as const, node: guest("broadcast.mjs") },
   { what: "WebAssembly", workload: "echo" as const, node: guest("echo.wasm") }
 ])("futures of a run of $what", ({ node, workload }) => {
-  it.effect.each([undefined, 3])("have the same messages up to their moment, with %s change points", (changePoints) =>
+  it.effect.each([undefined, 3])("have the same messages until they diverge, with %s change points", (changePoints) =>
     Effect.gen(function* () {
       const timeLimit = Duration.seconds(2)
       const all = { ...options, timeLimit, seed: "a seed", ...(changePoints !== undefined && { changePoints }) }

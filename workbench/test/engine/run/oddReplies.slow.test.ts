@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { judged, single } from "./judgedFixture.ts"
 
 describe("ProcessTest", () => {
-  it.live("is valid for a log whose offsets no double holds, which it keeps apart", () =>
+  it.live("is valid for a log whose offsets exceed the precision of a double", () =>
     Effect.gen(function* () {
       const { anomalies, results } = yield* judged("kafka", "large-offsets.mjs", { ...single, rate: 200 })
       assert.deepStrictEqual(anomalies, [])
@@ -11,7 +11,7 @@ describe("ProcessTest", () => {
     })
   )
 
-  it.live("finds the bug of a log that is asked for what it calls offset -1", () =>
+  it.live("finds the bug of a log that is polled at its own offset -1", () =>
     Effect.gen(function* () {
       const { anomalies } = yield* judged("kafka", "offset-minus-one.mjs", {
         ...single,
@@ -41,7 +41,7 @@ describe("ProcessTest", () => {
     floats: /has \d+\.0 for it: a float for an integer\.$/
   }
   for (const [how, message] of Object.entries(oddReads)) {
-    it.live(`says why values are lost that are answered as ${how}`, () =>
+    it.live(`explains the loss of values that are returned as ${how}`, () =>
       Effect.gen(function* () {
         const { anomalies, valid } = yield* judged("broadcast", "odd-reads.mjs", { nodeCount: 2, concurrency: 2 }, how)
         assert.isFalse(valid)

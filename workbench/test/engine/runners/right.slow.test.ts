@@ -50,7 +50,7 @@ const blamed = Effect.fnUntraced(function* <A, E>(
   return found
 })
 
-describe("applications that are right", { timeout: seeds * 30_000 }, () => {
+describe("correct applications", { timeout: seeds * 30_000 }, () => {
   it.live("are not blamed: entities", () =>
     Effect.map(blamed(account.layer, deposits), (found) => assert.deepStrictEqual(found, []))
   )

@@ -20,7 +20,7 @@ const faults = Option.getOrThrow(Intervention.parseAll("1 crash n0, 2 crash n1, 
 const inputs = Array.from({ length: 30 }, (_, index) => index)
 
 describe("smallest", () => {
-  it.effect("finds the two inputs that a failure needs, in the time that it has", () =>
+  it.effect("finds the two inputs that a failure needs, within its time limit", () =>
     Effect.gen(function* () {
       const repeat = program((chosen) => {
         return chosen.faults.length > 0 && chosen.inputs.includes(3) && chosen.inputs.includes(17)

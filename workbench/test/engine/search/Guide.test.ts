@@ -41,7 +41,7 @@ const runs = (needsLatencies: boolean) => {
 const isDelay = ({ what }: Intervention) => what === "delay"
 
 describe("a guided search", () => {
-  it("does again what led to something new, and not what did not", () => {
+  it("repeats only the faults that reached new states", () => {
     assert.isAbove(
       inCommon((run) => (run === 0 ? [1] : [])),
       0
@@ -52,7 +52,7 @@ describe("a guided search", () => {
     )
   })
 
-  it("varies the order of messages, or delays some where a test needs their latencies", () => {
+  it("varies the order of messages, or delays some if a test needs latencies", () => {
     assert.isTrue(
       runs(false).every(({ changePoints, interventions }) => changePoints === 3 && !interventions!.some(isDelay))
     )
@@ -60,7 +60,7 @@ describe("a guided search", () => {
     assert.isTrue(runs(true).some(({ interventions }) => interventions!.some(isDelay)))
   })
 
-  it("never strikes two nodes at a time, and none when one has crashed for good", () => {
+  it("never hits two nodes at a time, and hits none after a permanent crash", () => {
     for (const faults of faultsOf(300, (run) => [run])) {
       let struck: string | undefined
       for (const each of faults) {
@@ -74,7 +74,7 @@ describe("a guided search", () => {
     }
   })
 
-  it.effect("knows that something new happened where a node was cut off", () =>
+  it.effect("detects a new state when a node was cut off", () =>
     Effect.gen(function* () {
       const run = Effect.fnUntraced(function* (more: TestOptions.Settings) {
         const settings = { nodeCount: 3, concurrency: 3, rate: 10, timeLimit: "5 seconds", ...more } as const

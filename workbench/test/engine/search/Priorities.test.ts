@@ -35,7 +35,7 @@ describe("random priorities", () => {
     })
   )
 
-  it.effect("let requests overlap that are far apart, and hold none back for longer than half a second", () =>
+  it.effect("let distant requests overlap, and delay none for more than half a second", () =>
     Effect.gen(function* () {
       const spans: Array<ReadonlyArray<readonly [from: number, to: number]>> = []
       for (let seed = 0; seed < 10; seed++) {
@@ -64,7 +64,7 @@ describe("random priorities", () => {
     { name: "sequential", challenge: challenge2 },
     { name: "sharded", challenge: challenge5b },
     { name: "total-order", challenge: challenge6c }
-  ])("let clients of a store do as much as latencies do: $name", ({ challenge, name }) =>
+  ])("let the clients of a store complete as many operations as with latencies: $name", ({ challenge, name }) =>
     Effect.gen(function* () {
       const options = TestOptions.make({ nodeCount: 3, concurrency: 3, rate: 500, timeLimit: "2 seconds", seed: "3" })
       const { layer } = challenge.strategies[name]!

@@ -5,7 +5,7 @@ import { bugs } from "./numberedBroadcast.ts"
 import { lost } from "./runs.ts"
 
 describe("a thousand random seeds", () => {
-  it.effect.each(bugs)("do not show that a node $bug, which exploring does", ({ layer }) =>
+  it.effect.each(bugs)("miss that a node $bug, which exploration finds", ({ layer }) =>
     Effect.gen(function* () {
       for (let seed = 0; seed < 1000; seed++) {
         const options = TestOptions.make({

@@ -8,7 +8,7 @@ import { explore, lost, values } from "./runs.ts"
 const { flood, replicated } = challenge3b.strategies
 
 describe("exploring a small run", () => {
-  it.effect.each(bugs)("finds the order in which a node $bug, and gives it again", ({ layer }) =>
+  it.effect.each(bugs)("finds the order in which a node $bug, and reproduces it", ({ layer }) =>
     Effect.gen(function* () {
       const options = values(2, 4)
       const { found } = yield* explore(layer, options, { waits: 3 })
@@ -20,7 +20,7 @@ describe("exploring a small run", () => {
     })
   )
 
-  it.effect("finds the message that a flood must not lose, and nothing where none is lost", () =>
+  it.effect("finds the message that flooding must not lose, and no failure without losses", () =>
     Effect.gen(function* () {
       const options = values(3, 2)
       assert.deepInclude(yield* explore(flood!.layer, options), { isComplete: true })
@@ -29,7 +29,7 @@ describe("exploring a small run", () => {
     })
   )
 
-  it.effect("says whether an operation could still begin before what the last one sent has arrived", () =>
+  it.effect("reports whether more orders exist in which an operation overtakes earlier messages", () =>
     Effect.gen(function* () {
       const options = values(2, 2)
       assert.deepInclude(yield* explore(flood!.layer, options), { executions: 1, isComplete: true, isBounded: true })
@@ -39,7 +39,7 @@ describe("exploring a small run", () => {
     })
   )
 
-  it.effect("finds what one client writes between another's read and write, once operations may overlap", () =>
+  it.effect("finds a write between another client's read and write, once operations may overlap", () =>
     Effect.gen(function* () {
       const operations = [0, 1].map((client) => ({ time: client * 1e6, client, f: "broadcast", value: client }))
       const both = { ...values(2, 2), operations }
@@ -52,7 +52,7 @@ describe("exploring a small run", () => {
     })
   )
 
-  it.effect("finds the crash that a flood does not survive, and gives it again", () =>
+  it.effect("finds the crash that flooding does not survive, and reproduces it", () =>
     Effect.gen(function* () {
       const options = values(2, 1)
       const { found } = yield* explore(flood!.layer, options, { crashes: 1 })
@@ -61,7 +61,7 @@ describe("exploring a small run", () => {
     })
   )
 
-  it.effect("tries all orders of replication with two nodes and two values, and loses none", () =>
+  it.effect("tries all orders of replication with two nodes and two values, and loses no value", () =>
     Effect.gen(function* () {
       const { executions, isComplete } = yield* explore(replicated!.layer, values(2, 2), { waits: 1 })
       assert.isTrue(isComplete)

@@ -36,7 +36,7 @@ const isAlike = <N extends object, E, M, F, H>(machine: Machine<N, E, M, F, H>, 
 }
 
 describe("searching all states", () => {
-  it("takes only those nodes for one that go on alike: there are as many orders where it takes none", () => {
+  it("merges only equivalent states: the number of orders is the same without merging", () => {
     const replicated = replicationMachine.make(replicas)
     const raft = raftMachine.make({ size: 2, operations: ["write", "read"] })
     isAlike(replicated, { drops: 0, crashes: 1, timers: 0 })
@@ -44,14 +44,14 @@ describe("searching all states", () => {
     isAlike(raft, { drops: 0, crashes: 1, timers: 0 })
   })
 
-  it("finds nothing wrong with replication, whatever message is lost and whoever crashes", () => {
+  it("finds no bug in replication, whichever message is lost and whichever node crashes", () => {
     const searched = searchStates(replicationMachine.make(replicas), { drops: 1, crashes: 1, timers: 0, atMost })
     assert.isUndefined(searched.found)
     assert.isTrue(searched.isComplete)
     assert.isAbove(searched.orders(), searched.states)
   })
 
-  it("finds nothing wrong with Raft, whatever message is lost and whoever crashes", () => {
+  it("finds no bug in Raft, whichever message is lost and whichever node crashes", () => {
     const machine = raftMachine.make({ size: 3, operations: ["write", "read"] })
     const searched = searchStates(machine, { drops: 1, crashes: 1, timers: 0, atMost })
     assert.isUndefined(searched.found)
@@ -137,7 +137,7 @@ describe("searching all states", () => {
     assert.isUndefined(search(Server.step, states).found)
   })
 
-  it("finds the message that must not be lost where replicas never compare what they have", () => {
+  it("finds the message that must not be lost if replicas never compare their items", () => {
     const machine = replicationMachine.make({
       ...replicas,
       step: (replica, event, now) =>
@@ -150,7 +150,7 @@ describe("searching all states", () => {
     assert.strictEqual(found!.wrong, "not every item is everywhere")
   })
 
-  it("finds that an item is lost which was confirmed before anybody had it", () => {
+  it("finds the loss of an item that was confirmed before any peer had it", () => {
     const machine = replicationMachine.make({
       ...replicas,
       step: (replica, event, now) =>

@@ -48,7 +48,7 @@ describe("Services", () => {
     }
   })
 
-  it("keep stores of their own", () => {
+  it("have separate stores", () => {
     const call = cluster()
     call("lin-kv", { type: "write", key: "x", value: 1, msg_id: 1 })
     assert.deepInclude(call("lin-kv", { type: "read", key: "x", msg_id: 2 })[0]!, { type: "read_ok", value: 1 })
@@ -65,7 +65,7 @@ describe("Services", () => {
     )
   })
 
-  it("answer with the id of the request, whatever it is, and with null where it has none", () => {
+  it("answer with the request's id of any type, or with null if it has no id", () => {
     const call = cluster()
     assert.deepStrictEqual(call("lin-kv", { type: "write", key: "x", value: 1 }), [
       { src: NodeId.make("lin-kv"), type: "write_ok", in_reply_to: null }
@@ -74,7 +74,7 @@ describe("Services", () => {
     assert.deepInclude(call("lin-kv", { type: "nonsense", msg_id: null })[0]!, { code: 10, in_reply_to: null })
   })
 
-  it("answer what they do not know with an error, and go on", () => {
+  it("answer an unknown request with an error, and keep running", () => {
     const call = cluster()
     assert.deepStrictEqual(call("lin-tso", { type: "read", key: "x", msg_id: 1 }), [
       {
@@ -128,7 +128,7 @@ describe("Services", () => {
   ]
   for (const service of keyValueServices) {
     for (const key of [{ key: "x" }, { key: null }, {}]) {
-      it(`${service}: cas of ${JSON.stringify(key)}, where what is absent is null`, () => {
+      it(`${service}: cas of ${JSON.stringify(key)} treats absent fields as null`, () => {
         for (const [stored, cas, ofOthers, ofLwwKv] of requests) {
           const call = cluster(() => first)
           const ask = (body: object) => call(service, { type: "", ...key, ...body, msg_id: 1 })[0]!
@@ -142,7 +142,7 @@ describe("Services", () => {
         }
       })
 
-      it(`${service}: write and read of ${JSON.stringify(key)}, where what is absent is null`, () => {
+      it(`${service}: write and read of ${JSON.stringify(key)} treat absent fields as null`, () => {
         const call = cluster(() => first)
         const ask = (body: object) => call(service, { type: "", ...body, msg_id: 1 })[0]!
         assert.deepStrictEqual(errorOf(ask({ type: "read", ...key })), [20, "key does not exist"])

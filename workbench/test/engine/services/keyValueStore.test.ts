@@ -31,7 +31,7 @@ const Requests = Schema.Array(
 )
 
 describe("keyValueStore", () => {
-  it("reads what was written and knows no other keys", () => {
+  it("reads written keys, and finds no other keys", () => {
     assert.deepStrictEqual(
       run({ type: "read", key: "x" }, { type: "write", key: "x", value: [1] }, { type: "read", key: "x" }),
       [[20, "key does not exist"], {}, { value: [1] }]
@@ -51,7 +51,7 @@ describe("keyValueStore", () => {
     )
   })
 
-  it("says in a failed cas what there is, as Clojure prints it", () => {
+  it("reports the current value in a failed cas, as Clojure prints it", () => {
     assert.deepStrictEqual(
       run(
         { type: "write", key: "x", value: { a: [1, "t", null], b: true } },
@@ -74,14 +74,14 @@ describe("keyValueStore", () => {
     )
   })
 
-  it("is not changed by a value that it has already, however that is written", () => {
+  it("is unchanged by a write of an equal value, however that value is spelled", () => {
     const [store] = machine.step(machine.initial, { type: "write", key: "x", value: { a: [1], b: 2 } })
     const value = { b: 2, a: [1] }
     assert.strictEqual(machine.step(store, { type: "write", key: "x", value })[0], store)
     assert.strictEqual(machine.step(store, { type: "cas", key: "x", from: value, to: value })[0], store)
   })
 
-  it.prop("gives back the very same state if and only if nothing changed", [Requests], ([requests]) => {
+  it.prop("returns the identical state if and only if nothing changed", [Requests], ([requests]) => {
     let store = machine.initial
     for (const request of requests) {
       const read = () => machine.step(store, { type: "read", key: request.key })[1]

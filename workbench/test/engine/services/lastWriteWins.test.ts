@@ -52,7 +52,7 @@ const Requests = Schema.Array(
 )
 
 describe("lastWriteWins", () => {
-  it.prop("answers as if every merge went through all keys", [Schema.String, Requests], ([seed, requests]) => {
+  it.prop("answers as if every merge visited all keys", [Schema.String, Requests], ([seed, requests]) => {
     const service = lastWriteWins(Seeds.random(seed, "lww-kv"))
     const expected = reference(Seeds.random(seed, "lww-kv"))
     for (const [key, value] of requests) {
@@ -63,7 +63,7 @@ describe("lastWriteWins", () => {
     }
   })
 
-  it("answers from replicas that do not know of each other until they are merged", () => {
+  it("answers from replicas that are independent until they are merged", () => {
     const service = lastWriteWins(draws(0, 0, 0, 1, 1, 1, 1, 0, 1, 0, 1, 1))
     assert.deepStrictEqual(run(service, write(1), read(), read(), read()), [
       {},
@@ -73,7 +73,7 @@ describe("lastWriteWins", () => {
     ])
   })
 
-  it("keeps the value with the later timestamp, and of two at the same time the one that is merged into the other", () => {
+  it("keeps the value with the later timestamp, and the incoming value on a tie", () => {
     const twoWrites = [0, 0, 0, 0, 0, 1] as const
     assert.deepStrictEqual(run(lastWriteWins(draws(...twoWrites, 0, 1, 1)), write(1), write(2), read()).at(-1), {
       value: 1

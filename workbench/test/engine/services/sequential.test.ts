@@ -39,7 +39,7 @@ const n2 = NodeId.make("n2")
 
 describe("sequential", () => {
   it.prop(
-    "shows each client states in order, none older than the last 32, and every change on the newest",
+    "shows each client states in order, from the last 32, and applies every change to the newest state",
     [Schema.String, Requests, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 }))],
     ([seed, requests, changesBefore]) => {
       const service = makeVersions(Seeds.random(seed, "seq-kv"))
@@ -73,7 +73,7 @@ describe("sequential", () => {
     )
   })
 
-  it("may show a client the same stale state for ever, until that client changes something", () => {
+  it("may show a client the same stale state until that client changes something", () => {
     const service = makeVersions(oldest)
     assert.strictEqual(versionOf(service, "n1", "change"), 1)
     for (let change = 0; change < 10; change++) {
@@ -93,7 +93,7 @@ describe("sequential", () => {
     assert.strictEqual(versionOf(service, "n1", "read"), 10)
   })
 
-  it("lets a write take place in the past if it changed nothing then", () => {
+  it("lets a write take effect in the past if it changed nothing then", () => {
     const service = sequential(keyValueStore, oldest)
     service.handle(n1, { type: "write", key: "x", value: 1 })
     // The first attempt sees the state before the write, in which there is no x.
@@ -106,7 +106,7 @@ describe("sequential", () => {
     assert.deepStrictEqual(outcome(service.handle(n2, { type: "read", key: "x" })), { value: 2 })
   })
 
-  it("judges a cas that a past state would let through by the newest", () => {
+  it("checks a cas against the newest state if a past state would accept it", () => {
     const service = sequential(keyValueStore, oldest)
     service.handle(n1, { type: "write", key: "x", value: 1 })
     service.handle(n2, { type: "write", key: "x", value: 2 })
@@ -118,7 +118,7 @@ describe("sequential", () => {
   })
 
   it.prop(
-    "shows each client its own last change at its stalest, and makes every change to the newest",
+    "in stale mode shows each client its own last change, and applies every change to the newest state",
     [Requests],
     ([requests]) => {
       const service = makeStalest()
@@ -133,7 +133,7 @@ describe("sequential", () => {
     }
   )
 
-  it("forgets at its stalest nothing that a client has seen, be it a hundred states ago", () => {
+  it("in stale mode keeps the state that a client last saw, even a hundred states later", () => {
     const service = stalest(keyValueStore)
     service.handle(n1, { type: "write", key: "x", value: 1 })
     for (let value = 0; value < 100; value++) {

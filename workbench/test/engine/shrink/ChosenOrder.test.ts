@@ -9,12 +9,12 @@ import { explore, lost, values } from "../search/runs.ts"
 
 const { flood } = challenge3b.strategies
 
-describe("an order that was found", () => {
+describe("an explored order of messages", () => {
   it.effect.each([
     ...bugs.map(({ bug, layer }) => ({ bug, layer, bounds: { waits: 3 }, options: values(2, 4) })),
     { bug: "floods once, with a message lost", layer: flood!.layer, bounds: { drops: 1 }, options: values(3, 2) },
     { bug: "floods once, with a crash", layer: flood!.layer, bounds: { crashes: 1 }, options: values(2, 1) }
-  ])("is one of latencies as well, where a node $bug", ({ bounds, layer, options }) =>
+  ])("can be reproduced with latencies if a node $bug", ({ bounds, layer, options }) =>
     Effect.gen(function* () {
       const { found } = yield* explore(layer, options, bounds)
       const scheduled = { ...options, schedule: found!.schedule }

@@ -3,7 +3,7 @@ import { Effect, Schema } from "effect"
 import * as DeltaDebugging from "../../../engine/shrink/Shrink.ts"
 
 describe("delta debugging", () => {
-  it.effect("finds what a failure needs, in few tries", () =>
+  it.effect("finds the elements that a failure needs, in few tries", () =>
     Effect.gen(function* () {
       let tried = 0
       const needed = [17, 400, 401]
@@ -21,7 +21,7 @@ describe("delta debugging", () => {
   )
 
   it.effect.prop(
-    "leaves nothing that could be left out alone, whatever fails",
+    "leaves no element that could be removed on its own, for any failure",
     [Schema.Array(Schema.Int), Schema.Int],
     ([items, salt]) =>
       Effect.gen(function* () {

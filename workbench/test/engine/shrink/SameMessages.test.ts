@@ -21,8 +21,8 @@ const recordOf = (
   })
 })
 
-describe("messages of one run in another", () => {
-  it("are those that were sent at the same times over the same links, whatever their numbers", () => {
+describe("matching messages of two runs", () => {
+  it("are sent at the same times over the same links, regardless of their numbers", () => {
     const before = recordOf(100, [
       [1, n0, n1],
       [2, n0, n2],
@@ -53,7 +53,7 @@ describe("messages of one run in another", () => {
     )
   })
 
-  it("are those that say the same where times are others", () => {
+  it("have the same content if their times differ", () => {
     const before = recordOf(0, [
       [1, n0, n1, { value: 1, msg_id: 1 }],
       [2, n0, n1, { value: 2, msg_id: 2 }],

@@ -16,7 +16,7 @@ const planted = (workload: string, bug: string) => {
 }
 
 describe("shrinking", () => {
-  it.effect("leaves one value and one link of a cluster that loses what it sends into a partition", () =>
+  it.effect("reduces a loss in a partition to one value and one link", () =>
     Effect.gen(function* () {
       const { isMinimal, run, size } = yield* shrink(
         ...planted("broadcast", "loses what it sends into a partition"),
@@ -28,7 +28,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("needs no random priorities for that where a run was found with some", () =>
+  it.effect("removes random priorities that the failure does not need", () =>
     Effect.gen(function* () {
       const [scenario, bug] = planted("broadcast", "loses what it sends into a partition")
       const options = { ...scenario.options, changePoints: 3 }
@@ -38,7 +38,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("keeps to the message that was lost when those before it are gone", () =>
+  it.effect("keeps losing the same message when earlier messages are removed", () =>
     Effect.gen(function* () {
       const { run, size } = yield* shrink(...planted("unique ids", "is dead after its first error"), Duration.infinity)
       assert.deepStrictEqual(size, { nodes: 1, operations: 1, faults: 1 })
@@ -46,7 +46,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("knows that message by what it says where no run is like another", () =>
+  it.effect("identifies the lost message by its content if runs are not repeatable", () =>
     Effect.gen(function* () {
       const { layer } = challenge3b.strategies.flood!
       const [n0, n1] = [NodeId.make("n0"), NodeId.make("n1")]
@@ -64,7 +64,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("looks under other seeds for what happens now and then", () =>
+  it.effect("tries other seeds for an intermittent failure", () =>
     Effect.gen(function* () {
       const { size } = yield* shrink(
         ...planted("broadcast", "now and then acknowledges a value and drops it"),
@@ -74,7 +74,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("leaves two transactions that read what the other one writes", () =>
+  it.effect("leaves two transactions that read each other's writes", () =>
     Effect.gen(function* () {
       const { run, size } = yield* shrink(
         ...planted("txn-rw-register under read-committed", "lets two transactions read what the other one writes"),
@@ -122,7 +122,7 @@ describe("shrinking", () => {
     }).pipe(Effect.provideService(CpuTime, () => 0))
   )
 
-  it.effect("reads no further tests once the time is up", () =>
+  it.effect("inspects no further candidates once the time is up", () =>
     Effect.gen(function* () {
       let read = 0
       const toJSON = () => {

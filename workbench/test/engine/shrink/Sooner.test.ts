@@ -14,15 +14,15 @@ const timesOf = ({ interventions = [], operations = [] }: TestOptions.TestOption
   ...interventions.map((each) => ("seconds" in each ? each.seconds : undefined))
 ]
 
-describe("a test in less time", () => {
-  it("has the same order, with pauses that are no longer than they were", () => {
+describe("a test with compressed time", () => {
+  it("keeps the order of operations, and lengthens no pause", () => {
     const dense = Sooner.dense(options)!
     assert.deepStrictEqual(timesOf(dense), [0, 0.01, 0.11, 0.06])
     assert.isUndefined(Sooner.dense(dense))
     assert.deepStrictEqual(timesOf(Sooner.fromTheStart(options)!), [0, 0.01, 6, 2])
   })
 
-  it("ends when nothing more is to be done", () => {
+  it("ends when no work is left", () => {
     assert.deepStrictEqual(Sooner.all(options).timeLimit, Duration.seconds(1))
     assert.deepStrictEqual(Sooner.shortest(options)!.timeLimit, Duration.seconds(10))
   })

@@ -17,26 +17,26 @@ const counts = (outcomes: number, draw: () => number): ReadonlyArray<number> => 
 const assertShare = (count: number, share: number) => assert.closeTo(count / draws, share, 0.015)
 
 describe("Draw", () => {
-  it("gives every integer below a bound as often, and no other", () => {
+  it("draws every integer below a bound equally often, and no other number", () => {
     const random = Seeds.random("0", "draw")
     for (const count of counts(5, () => Draw.integerBelow(random, 5))) {
       assertShare(count, 1 / 5)
     }
   })
 
-  it("gives every thing as often", () => {
+  it("draws every element equally often", () => {
     const random = Seeds.random("0", "draw")
     for (const count of counts(3, () => Draw.pick(random, [0, 1, 2]))) {
       assertShare(count, 1 / 3)
     }
   })
 
-  it("is true as often as it should be", () => {
+  it("is true with the given probability", () => {
     const random = Seeds.random("0", "draw")
     assertShare(counts(2, () => Number(Draw.chance(random, 0.3)))[1]!, 0.3)
   })
 
-  it("gives every order as often", () => {
+  it("draws every permutation equally often", () => {
     const random = Seeds.random("0", "draw")
     const orders = ["012", "021", "102", "120", "201", "210"]
     for (const count of counts(6, () => orders.indexOf(Draw.shuffle(random, [0, 1, 2]).join("")))) {
@@ -44,7 +44,7 @@ describe("Draw", () => {
     }
   })
 
-  it("gives each index twice as often as the one before", () => {
+  it("draws each index twice as often as the previous index", () => {
     const random = Seeds.random("0", "draw")
     for (const [index, count] of counts(4, () => Draw.exponentialIndex(random, 4)).entries()) {
       assertShare(count, 2 ** index / 15)

@@ -12,21 +12,18 @@ const takeAll = (queue: EventQueue.EventQueue): Array<EventQueue.Event> => {
 const nothing = () => undefined
 
 describe("EventQueue", () => {
-  it.effect.prop(
-    "hands out events by their instant, those of one instant as they were added",
-    [Instants],
-    ([instants]) =>
-      Effect.sync(() => {
-        const queue = EventQueue.make()
-        const added = instants.map((instant) => queue.add(instant, nothing))
-        const byInstant = Order.mapInput(Order.Number, (event: EventQueue.Event) => event.atNanos)
-        const byAddition = Order.mapInput(Order.Number, (event: EventQueue.Event) => added.indexOf(event))
-        assert.deepStrictEqual(takeAll(queue), Array.sort(added, Order.combine(byInstant, byAddition)))
-      })
+  it.effect.prop("returns events by time, and simultaneous events in insertion order", [Instants], ([instants]) =>
+    Effect.sync(() => {
+      const queue = EventQueue.make()
+      const added = instants.map((instant) => queue.add(instant, nothing))
+      const byInstant = Order.mapInput(Order.Number, (event: EventQueue.Event) => event.atNanos)
+      const byAddition = Order.mapInput(Order.Number, (event: EventQueue.Event) => added.indexOf(event))
+      assert.deepStrictEqual(takeAll(queue), Array.sort(added, Order.combine(byInstant, byAddition)))
+    })
   )
 
   it.effect.prop(
-    "hands out what is left in order when events are added and taken in turn",
+    "keeps the order when additions and removals alternate",
     [Schema.Array(Schema.Tuple([Schema.Boolean, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 }))]))],
     ([steps]) =>
       Effect.sync(() => {
@@ -48,7 +45,7 @@ describe("EventQueue", () => {
   )
 
   it.effect.prop(
-    "leaves out what was cancelled",
+    "skips cancelled events",
     [Schema.Array(Schema.Tuple([Schema.Boolean, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 }))]))],
     ([entries]) =>
       Effect.sync(() => {
@@ -69,7 +66,7 @@ describe("EventQueue", () => {
       })
   )
 
-  it("has nothing to hand out when it is empty", () => {
+  it("returns nothing when it is empty", () => {
     const queue = EventQueue.make()
     assert.isUndefined(queue.take())
     queue.add(1, nothing)

@@ -5,7 +5,7 @@ import * as VirtualTime from "../../../engine/simulation/VirtualTime.ts"
 import { simulate } from "./simulate.ts"
 
 describe("MonotonicTime", () => {
-  it.effect("sleeps until a time, and not at all if it is over", () =>
+  it.effect("sleeps until a given time, and not at all if that time has passed", () =>
     simulate(
       VirtualTime.make(),
       Effect.gen(function* () {
@@ -17,7 +17,7 @@ describe("MonotonicTime", () => {
     )
   )
 
-  it("counts nanoseconds of any duration", () => {
+  it("converts any duration to nanoseconds", () => {
     assert.deepStrictEqual([Duration.zero, Duration.seconds(2.5), Duration.nanos(7n), Duration.infinity].map(toNanos), [
       0,
       2_500_000_000,

@@ -6,7 +6,7 @@ import { realTime } from "../../../engine/simulation/Timeline.ts"
 const millis = 1_000_000
 
 describe("RealTime", () => {
-  it.effect("begins at 0, whatever the clock says", () =>
+  it.effect("starts at 0, regardless of the clock", () =>
     Effect.gen(function* () {
       yield* TestClock.adjust("5 seconds")
       const time = yield* realTime
@@ -16,7 +16,7 @@ describe("RealTime", () => {
     })
   )
 
-  it.effect("runs events in the order in which they are due, those of one instant as they were set", () =>
+  it.effect("runs events by due time, and simultaneous events in the order of scheduling", () =>
     Effect.gen(function* () {
       const time = yield* realTime
       const happened: Array<string> = []
@@ -34,7 +34,7 @@ describe("RealTime", () => {
     })
   )
 
-  it.effect("never runs an event at once, nor those that are set by one whose turn it is", () =>
+  it.effect("never runs an event synchronously, even if another event schedules it", () =>
     Effect.gen(function* () {
       const time = yield* realTime
       const happened: Array<string> = []
@@ -49,7 +49,7 @@ describe("RealTime", () => {
     })
   )
 
-  it.effect("lets nothing happen any more when its scope is closed", () =>
+  it.effect("runs no more events after its scope closes", () =>
     Effect.gen(function* () {
       const scope = yield* Scope.make()
       const time = yield* Scope.provide(realTime, scope)
@@ -63,7 +63,7 @@ describe("RealTime", () => {
     })
   )
 
-  it.live("has events happen no sooner than a millisecond before they are due, and soon after", () =>
+  it.live("runs events at most a millisecond early, and soon after they are due", () =>
     Effect.gen(function* () {
       const time = yield* realTime
       const late: Array<number> = []
@@ -77,7 +77,7 @@ describe("RealTime", () => {
     })
   )
 
-  it.live("spends no timer on a thousand delays of nothing, one after another", () =>
+  it.live("uses no timer for a thousand consecutive zero delays", () =>
     Effect.gen(function* () {
       const time = yield* realTime
       yield* Effect.callback<void>((resume) => {

@@ -21,7 +21,7 @@ const settledAfter = async (turns: number): Promise<void> => {
 const digest = (size: number) => Effect.promise(() => globalThis.crypto.subtle.digest("SHA-256", new Uint8Array(size)))
 
 describe("VirtualTime", () => {
-  it.effect("runs events by their instant, those of one instant in the order in which they were set", () =>
+  it.effect("runs events by time, and simultaneous events in the order of scheduling", () =>
     Effect.gen(function* () {
       const noted = yield* notes((time, note) =>
         Effect.sync(() => {
@@ -37,7 +37,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("jumps over the time in which nothing happens", () =>
+  it.effect("skips idle time", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const [slept] = yield* simulate(time, Effect.timed(Effect.sleep("30 days")))
@@ -76,7 +76,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("runs what became runnable first, first", () =>
+  it.effect("runs fibers in the order in which they became runnable", () =>
     Effect.gen(function* () {
       const noted = yield* notes((_, note) =>
         Effect.forEach(
@@ -89,7 +89,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("passes no time for a sleep that was interrupted", () =>
+  it.effect("does not advance time for an interrupted sleep", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       yield* simulate(
@@ -130,7 +130,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("dies with a clear message when it waits for what can no longer happen", () =>
+  it.effect("dies with a clear message on a deadlock", () =>
     Effect.gen(function* () {
       const exit = yield* Effect.exit(
         simulate(VirtualTime.make(), Effect.flatMap(Deferred.make<void>(), Deferred.await))
@@ -140,7 +140,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("fails as the effect fails", () =>
+  it.effect("fails with the effect's error", () =>
     Effect.gen(function* () {
       const exit = yield* Effect.exit(
         simulate(VirtualTime.make(), Effect.andThen(Effect.sleep("1 second"), Effect.fail("no luck")))
@@ -149,7 +149,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("begins at the same wall-clock time every time, and tells it in every unit", () =>
+  it.effect("always starts at the same wall-clock time, and reports it in every unit", () =>
     Effect.gen(function* () {
       const times = yield* simulate(
         VirtualTime.make(),
@@ -163,7 +163,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("has clocks that are ahead of others, and that can be set without touching sleeps", () =>
+  it.effect("has clocks with offsets, which can be changed without affecting sleeps", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const machine = new MachineClock(250)
@@ -191,7 +191,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("has clocks that drift, with all that they time", () =>
+  it.effect("has clocks that drift, together with their timers", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const machine = new MachineClock()
@@ -209,7 +209,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("wakes nobody early whose clock slows down meanwhile", () =>
+  it.effect("does not end a sleep early if the clock slows down", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const machine = new MachineClock()
@@ -226,7 +226,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("holds what a sleep wakes up for as long as the clock's gate is closed", () =>
+  it.effect("holds fibers that wake up while the clock's gate is closed", () =>
     Effect.gen(function* () {
       const noted = yield* notes((time, note) => {
         const held: Array<() => void> = []
@@ -250,7 +250,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("gives a program all its randomness", () =>
+  it.effect("provides all of a program's randomness", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const drawn = yield* time.run(Effect.provide(Random.next, time.layer({ random: Seeds.random("1", "program") })))
@@ -258,7 +258,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("looks at the host every few thousand events", () =>
+  it.effect("yields to the host every few thousand events", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       let slices = 0
@@ -271,7 +271,7 @@ describe("VirtualTime", () => {
     })
   )
 
-  it.effect("settles promises, however many follow each other, before time passes", () =>
+  it.effect("settles promise chains of any length before time passes", () =>
     Effect.gen(function* () {
       const noted = yield* notes((time, note) =>
         Effect.forEach(

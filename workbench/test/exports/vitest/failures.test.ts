@@ -42,7 +42,7 @@ const failureOf = Effect.fnUntraced(function* <E>(test: Effect.Effect<unknown, E
 }, Effect.provide(NodeServices.layer))
 
 describe("it.simulate", () => {
-  it.live("fails with the proof, the command that runs the seed again, and the folder with all of it", () =>
+  it.live("fails with the proof, the command that repeats the seed, and the run's folder", () =>
     Effect.gen(function* () {
       const test = simulate.run(lonely, { workload: "g-counter", nodeCount: 2, seed: "3" }, context)
       const { message, messages, results } = yield* failureOf(test)
@@ -76,7 +76,7 @@ describe("it.simulate", () => {
     })
   )
 
-  it.live("fails with the seed and the log where a node ends", () =>
+  it.live("fails with the seed and the log if a node exits", () =>
     Effect.gen(function* () {
       const broken = Layer.effectDiscard(Effect.andThen(Effect.logInfo("so far"), Effect.die("no more")))
       const { message } = yield* failureOf(simulate.run(broken, { workload: "echo", seed: "3" }, context))
@@ -85,13 +85,13 @@ describe("it.simulate", () => {
     })
   )
 
-  it.live("says nothing of what is valid", () =>
+  it.live("prints nothing for a valid run", () =>
     simulate.run(lonely, { workload: "g-counter", nodeCount: 1, seed: "3" }, context)
   )
 })
 
 describe("it.cluster", () => {
-  it.live("adds to what the program fails with how to run it again, and where all messages are", () =>
+  it.live("adds the repeat command and the location of the messages to the program's error", () =>
     Effect.gen(function* () {
       const test = cluster.run(
         lonely,
@@ -108,7 +108,7 @@ describe("it.cluster", () => {
 })
 
 describe("the timeout", () => {
-  it("is the testTimeout of Vitest, or a minute if that has its default", ({ onTestFinished }) => {
+  it("is Vitest's testTimeout, or a minute if testTimeout has its default", ({ onTestFinished }) => {
     onTestFinished(() => vi.resetConfig())
     for (const [testTimeout, expected] of [
       [90_000, 90_000],

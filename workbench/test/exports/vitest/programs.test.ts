@@ -16,7 +16,7 @@ it.simulate(
 )
 
 it.cluster(
-  "a program in JavaScript is a cluster in one's own hands",
+  "a program in JavaScript runs as a cluster that the test controls",
   { program: `${guests}/broadcast.mjs` },
   { size: 2 },
   ({ nodes: [one, two] }) =>

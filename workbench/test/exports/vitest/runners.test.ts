@@ -9,7 +9,7 @@ const context = { task: { name: "counts", file: { filepath: `${process.cwd()}/te
 const options = { runners: 2, timeLimit: "10 minutes", shardingConfig: { shardsPerGroup: 12 } } as const
 
 describe("it.runners", () => {
-  it.live("repeats a run to the byte, and logs alike", () =>
+  it.live("repeats a run and its logs byte for byte", () =>
     Effect.gen(function* () {
       const [one, again, other] = yield* Effect.forEach(["7", "7", "8"], (seed) =>
         Effect.map(Application.run(layer, options, { seed }, lostMessage.program), ({ record }) =>
@@ -22,7 +22,7 @@ describe("it.runners", () => {
     })
   )
 
-  it.live("sends the same messages in another future, until that begins", () =>
+  it.live("sends the same messages in another future until the runs diverge", () =>
     Effect.gen(function* () {
       const fromNanos = 12e9
       const [before, after] = yield* Effect.forEach([undefined, { fromNanos, seed: "1" }], (future) =>
@@ -37,7 +37,7 @@ describe("it.runners", () => {
     })
   )
 
-  it.live("keeps what is in memory as long as nothing fails", () =>
+  it.live("keeps in-memory state as long as nothing fails", () =>
     Effect.gen(function* () {
       const balances = Effect.gen(function* () {
         const account = (yield* Account.client)("ada")
@@ -67,7 +67,7 @@ describe("it.runners", () => {
     })
   )
 
-  it.live("starts a runner again that ends, but not an application that cannot start", () =>
+  it.live("restarts a runner that exits, but not an application that cannot start", () =>
     Effect.gen(function* () {
       let starts = 0
       const ending = Layer.effectDiscard(
@@ -84,7 +84,7 @@ describe("it.runners", () => {
     })
   )
 
-  it.live("needs a Node with SQLite, and says which have it", () =>
+  it.live("requires a Node with SQLite, and names the versions that have it", () =>
     Effect.gen(function* () {
       const spy = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)
       const exit = yield* Effect.exit(runners.run(layer, options, () => Effect.void, "1", context))

@@ -8,7 +8,7 @@ const context = { task: { name: "waits", file: { filepath: `${process.cwd()}/tes
 
 describe("it.simulated", () => {
   it.simulated(
-    "lets a program wait without real time, and without a hand on its clock",
+    "lets a program sleep without real time passing or a manual clock adjustment",
     Effect.gen(function* () {
       const ticks = yield* Effect.forkScoped(Effect.forever(Effect.sleep("1 hour")))
       const [waited] = yield* Effect.timed(
@@ -20,7 +20,7 @@ describe("it.simulated", () => {
     { seeds: 3 }
   )
 
-  it.live("draws other numbers with another seed, and the same with the same", () =>
+  it.live("draws the same numbers with the same seed, and different numbers with another seed", () =>
     Effect.gen(function* () {
       const [one, again, other] = yield* Effect.forEach(["1", "1", "2"], (seed) => run(Random.next, seed, context))
       assert.strictEqual(one, again)
@@ -28,7 +28,7 @@ describe("it.simulated", () => {
     })
   )
 
-  it.live("fails as the program does, and says how to repeat its seed", () =>
+  it.live("fails with the program's error, and says how to repeat its seed", () =>
     Effect.gen(function* () {
       const late = Effect.andThen(Effect.sleep("1 day"), Effect.die(new Error("too late")))
       const exit = yield* Effect.exit(run(late, "7", context))

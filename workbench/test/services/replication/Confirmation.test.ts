@@ -17,7 +17,7 @@ const timed = <A, E>(effect: Effect.Effect<A, E>, seconds: number) =>
 const untilSettled = Effect.sleep("4 seconds")
 
 describe("whenConfirmed", () => {
-  it.effect("completes with the first message that tells", () =>
+  it.effect("completes with the first message that confirms the item", () =>
     Cluster.run({ size: 3 }, (cluster) =>
       Effect.gen(function* () {
         const seq = yield* cluster.append(0, 1)
@@ -36,7 +36,7 @@ describe("whenConfirmed", () => {
     star: Topology.star,
     nobody: Topology.neighbours(() => ({ targets: [] }))
   })) {
-    it.effect(`asks for a sign after a second where there is none: ${name}`, () =>
+    it.effect(`requests a confirmation after a second without one: ${name}`, () =>
       Cluster.run({ size: 3, topology }, (cluster) =>
         Effect.gen(function* () {
           yield* untilSettled
@@ -47,7 +47,7 @@ describe("whenConfirmed", () => {
     )
   }
 
-  it.effect("asks for a sign of every item, also of one that was sent while it waited for another", () =>
+  it.effect("requests a confirmation for every item, even for an item sent while it waited for another", () =>
     Cluster.run({ size: 2 }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.append(0, 1)
@@ -60,7 +60,7 @@ describe("whenConfirmed", () => {
     )
   )
 
-  it.effect("waits as long as nobody can be reached, and no longer", () =>
+  it.effect("waits only as long as no peer is reachable", () =>
     Cluster.run({ size: 3 }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.cut([0], [1, 2])
@@ -72,7 +72,7 @@ describe("whenConfirmed", () => {
     )
   )
 
-  it.effect("counts a node's own items in order, also those that are not sent yet", () =>
+  it.effect("counts a node's own items in order, including unsent items", () =>
     Cluster.run({ size: 2, flush: Flush.after("1 second") }, (cluster) =>
       Effect.gen(function* () {
         yield* untilSettled
@@ -87,7 +87,7 @@ describe("whenConfirmed", () => {
     )
   )
 
-  it.effect("does not take confirmed items of a flush for the item that it waits for", () => {
+  it.effect("does not mistake the confirmed items of a flush for the awaited item", () => {
     const made: Array<string> = []
     const atFlush = {
       isWanted: () => made.length < 5,
@@ -104,7 +104,7 @@ describe("whenConfirmed", () => {
     )
   })
 
-  it.effect("does not keep a node waiting that is alone", () =>
+  it.effect("completes at once on a single node", () =>
     Cluster.run({ size: 1 }, (cluster) =>
       Effect.gen(function* () {
         const seq = yield* cluster.append(0, 1)

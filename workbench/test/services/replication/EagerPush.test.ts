@@ -13,7 +13,7 @@ const sleepToGrid = (millis: number) =>
   Effect.flatMap(Clock.currentTimeMillis, (now) => Effect.sleep(400 - (now % 400) + millis))
 
 describe("EagerPush, through a hub on a grid", () => {
-  it.effect("takes in what has arrived while the hub's process was not run before it flushes", () =>
+  it.effect("processes the messages that arrived while the hub was stalled before it flushes", () =>
     Cluster.run(star, ({ append, nodes, replicas }) =>
       Effect.gen(function* () {
         yield* sleepToGrid(-100)
@@ -35,7 +35,7 @@ describe("EagerPush, through a hub on a grid", () => {
     )
   )
 
-  it.effect("sends what arrives after the hub's flush without waiting for the next one", () =>
+  it.effect("sends items that arrive after the hub's flush without waiting for the next flush", () =>
     Cluster.run(star, ({ append, nodes, replicas }) =>
       Effect.gen(function* () {
         yield* sleepToGrid(-100)
@@ -82,14 +82,14 @@ const spread = (size: number, isLost: (src: number, dest: number) => boolean) =>
   return { messages, reached: machines.filter(({ state }) => state.size > 0).length }
 }
 
-describe("EagerPush, where everyone is everyone's neighbour", () => {
-  it("tells each node of a large cluster some times, and not as often as there are nodes", () => {
+describe("EagerPush, in a full mesh", () => {
+  it("sends a bounded number of messages per node in a large cluster", () => {
     const { messages, reached } = spread(60, () => false)
     assert.strictEqual(reached, 60)
     assert.isAtMost(messages, 59 + 59 * 4)
   })
 
-  it("reaches those whom the first message did not reach by way of others", () => {
+  it("reaches the nodes that missed the first message through other nodes", () => {
     const { reached } = spread(60, (src, dest) => src === 0 && dest % 2 === 1)
     assert.isAtLeast(reached, 57)
   })

@@ -81,7 +81,7 @@ const suffer = Effect.fnUntraced(function* (cluster: Cluster.Cluster, { size, st
 
 describe("Journal", () => {
   it.effect.prop(
-    "has everything that was acknowledged, and nothing twice, whenever nodes crash and whatever disks lose or tear",
+    "keeps every acknowledged item exactly once, despite crashes and lost or torn writes",
     [Fate],
     ([fate]) =>
       Cluster.run({ size: fate.size, durability: "synced", seed: String(fate.seed) }, (cluster) =>

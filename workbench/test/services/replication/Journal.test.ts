@@ -21,7 +21,7 @@ const crashAll = ({ nodes }: Cluster.Cluster) =>
   })
 
 describe("a replica whose items are synced", () => {
-  it.effect("has all that was acknowledged when all nodes crash at once, again and again", () =>
+  it.effect("keeps all acknowledged items through repeated crashes of all nodes", () =>
     Cluster.run({ size: 3, durability: "synced", flush: Flush.after("1 second") }, (cluster) =>
       Effect.gen(function* () {
         const acknowledged: Array<number> = []
@@ -42,7 +42,7 @@ describe("a replica whose items are synced", () => {
     )
   )
 
-  it.effect("brings the others what it had told nobody before it crashed", () =>
+  it.effect("sends its peers the items that it had not replicated before it crashed", () =>
     Cluster.run({ size: 3, durability: "synced", flush: Flush.after("1 minute") }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.append(0, 7)
@@ -56,7 +56,7 @@ describe("a replica whose items are synced", () => {
     )
   )
 
-  it.effect("goes on from a checkpoint, and with no item twice, where it has noted thousands", () =>
+  it.effect("recovers from a checkpoint without duplicates after thousands of items", () =>
     Cluster.run({ size: 2, durability: "synced" }, (cluster) =>
       Effect.gen(function* () {
         const all = Array.from({ length: 1_500 }, (_, item) => item)
@@ -72,7 +72,7 @@ describe("a replica whose items are synced", () => {
     )
   )
 
-  it.effect("leaves an append open that its disk does not take, and has it once when the disk works again", () =>
+  it.effect("leaves an append undecided while its disk fails, and stores it once when the disk recovers", () =>
     Cluster.run({ size: 2, durability: "synced", topology: Topology.neighbours(() => ({ targets: [] })) }, (cluster) =>
       Effect.gen(function* () {
         const { nodes, replicas } = cluster
@@ -123,7 +123,7 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
 })
 
 describe("Journal", () => {
-  it.effect("makes a checkpoint again that failed, ten times a second at most, before anything counts as synced", () =>
+  it.effect("retries a failed checkpoint at most ten times a second, before any item counts as synced", () =>
     Effect.gen(function* () {
       const { done, journal } = yield* open([], 2)
       yield* journal.checkpoint([], [])
@@ -137,7 +137,7 @@ describe("Journal", () => {
     })
   )
 
-  it.effect("makes it again as soon where the wall clock was set back", () =>
+  it.effect("retries a checkpoint just as soon if the wall clock was set back", () =>
     Effect.gen(function* () {
       const time = VirtualTime.make()
       const machine = new VirtualTime.MachineClock()
@@ -158,7 +158,7 @@ describe("Journal", () => {
     })
   )
 
-  it.effect("keeps items at their places where a checkpoint between them is missing", () =>
+  it.effect("keeps items at their positions if a checkpoint between them is missing", () =>
     Effect.gen(function* () {
       const { journal } = yield* open([
         { nodeIds: ["n0", "n1"], view: { logs: [[0, 5]] }, version: [2], elements: ["a", "b"] },
@@ -176,7 +176,7 @@ describe("Journal", () => {
     })
   )
 
-  it.effect("refuses what another cluster has left", () =>
+  it.effect("refuses the data of another cluster", () =>
     Effect.gen(function* () {
       for (const entry of [
         { nodeIds: ["n0", "n2"], view: { logs: [] }, version: [], elements: [] },

@@ -7,7 +7,7 @@ import * as Cluster from "./Cluster.ts"
 import { flushes, isWhole, topologies } from "./everyReplication.ts"
 
 describe("Replication", () => {
-  it.effect("tells what is known to all at most once in two seconds to the same node", () =>
+  it.effect("sends the counts that all nodes share to each peer at most once in two seconds", () =>
     Cluster.run({ size: 4, topology: Topology.star, flush: Flush.after("100 millis") }, (cluster) =>
       Effect.gen(function* () {
         for (let item = 0; item < 200; item++) {
@@ -34,7 +34,7 @@ describe("Replication", () => {
     ["tree", 7, 6],
     ["ring", 4, 5]
   ] as const) {
-    it.effect(`takes ${messages} messages to bring an item to ${size - 1} nodes: ${name}`, () =>
+    it.effect(`takes ${messages} messages to deliver an item to ${size - 1} nodes: ${name}`, () =>
       Cluster.run({ size, topology: topologies[name]! }, (cluster) =>
         Effect.gen(function* () {
           yield* Effect.sleep("200 millis")
@@ -48,7 +48,7 @@ describe("Replication", () => {
     )
   }
 
-  it.effect("asks ever less often while nobody answers, and soon again once somebody is there", () =>
+  it.effect("backs off while no peer answers, and speeds up once a peer does", () =>
     Cluster.run(
       {
         size: 3,
@@ -69,7 +69,7 @@ describe("Replication", () => {
     )
   )
 
-  it.effect("sends nothing that all nodes have already, and compares now and then", () =>
+  it.effect("sends no items that all nodes already have, and compares counts periodically", () =>
     Cluster.run({ size: 5 }, (cluster) =>
       Effect.gen(function* () {
         // Until every node has found somebody who knows something.
@@ -88,7 +88,7 @@ describe("Replication", () => {
     )
   )
 
-  it.effect("shows nobody what waits for the next flush, so that nobody asks for it", () =>
+  it.effect("does not announce items before they are flushed", () =>
     Cluster.run({ size: 2, flush: Flush.after("30 seconds") }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.append(0, 1)
@@ -100,7 +100,7 @@ describe("Replication", () => {
     )
   )
 
-  it.effect("is delayed and nothing else by clocks that differ", () =>
+  it.effect("is only delayed by clock skew", () =>
     Cluster.run(
       {
         size: 4,

@@ -40,7 +40,7 @@ const counts = ({ replicas }: Cluster.Cluster, origin: string, nodes: ReadonlyAr
   nodes.map((node) => Cluster.deliveredOf(replicas[node]!, origin).length)
 
 describe("Replication, when a node crashes", () => {
-  it.effect("goes on through another hub when the hub is gone, and through the hub when it is back", () =>
+  it.effect("switches to another hub while the hub is down, and back when it returns", () =>
     Cluster.run(star, (cluster) =>
       Effect.gen(function* () {
         const { journal, nodes } = cluster
@@ -70,7 +70,7 @@ describe("Replication, when a node crashes", () => {
     )
   )
 
-  it.effect("passes on through another hub also what those send that have nothing to say themselves", () =>
+  it.effect("reaches idle nodes through another hub as well", () =>
     Cluster.run(star, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.nodes[0]!.crash
@@ -81,7 +81,7 @@ describe("Replication, when a node crashes", () => {
     )
   )
 
-  it.effect("sends what the hub has not taken to its successor after two seconds", () =>
+  it.effect("sends items that the hub has not confirmed to its successor after two seconds", () =>
     Effect.forEach(["1", "2", "3", "4"], (seed) =>
       Cluster.run({ ...star, seed }, (cluster) =>
         Effect.gen(function* () {
@@ -95,7 +95,7 @@ describe("Replication, when a node crashes", () => {
     )
   )
 
-  it.effect("finds a hub also when several of the first nodes are gone", () =>
+  it.effect("finds a hub even if several of the first nodes are down", () =>
     Cluster.run(star, (cluster) =>
       Effect.gen(function* () {
         for (const node of [0, 1, 2]) {
@@ -110,7 +110,7 @@ describe("Replication, when a node crashes", () => {
   )
 
   for (const topology of [Topology.star, Topology.direct, Topology.ring]) {
-    it.effect("gives a node that comes back what is still kept, its own items among it", () =>
+    it.effect("sends a restarted node the retained items, including its own", () =>
       Cluster.run({ size: 5, topology }, (cluster) =>
         Effect.gen(function* () {
           const { nodes, replicas } = cluster
@@ -149,7 +149,7 @@ describe("Replication, when a node crashes", () => {
     )
   }
 
-  it.effect("gives a node that comes back what nobody has kept, as a snapshot, within two round trips", () =>
+  it.effect("sends a restarted node a snapshot of the discarded items within two round trips", () =>
     Cluster.run({ size: 3 }, (cluster) =>
       Effect.gen(function* () {
         const { nodes, replicas } = cluster
@@ -174,7 +174,7 @@ describe("Replication, when a node crashes", () => {
     )
   )
 
-  it.effect("brings a large state in parts of bounded size, also where many get lost", () =>
+  it.effect("transfers a large state in parts of bounded size, even if many parts are lost", () =>
     Effect.forEach(["1", "2", "3"], (seed) =>
       Cluster.run({ size: 2, seed, repair: { ...RepairPolicy.standard, maxItems: 10 } }, (cluster) =>
         Effect.gen(function* () {
@@ -199,7 +199,7 @@ describe("Replication, when a node crashes", () => {
     )
   )
 
-  it.effect("goes on under a number above its last one where its clock has stepped back", () =>
+  it.effect("uses a higher incarnation number even if its clock has stepped back", () =>
     Effect.suspend(() => {
       let skew = 0
       return Cluster.run({ size: 3, skewMillis: () => skew }, (cluster) =>
@@ -225,7 +225,7 @@ describe("Replication, when a node crashes", () => {
   )
 
   it.effect.prop(
-    "takes nothing from the others, however often it comes and goes",
+    "causes no loss of the other nodes' items, however often the node restarts",
     [Fate],
     ([{ loss, seed, steps, topology }]) =>
       Cluster.run({ size: 4, topology: topologies[topology], seed: String(seed) }, (cluster) =>

@@ -67,7 +67,7 @@ export const suffer = (cluster: Machines.Machines, { happenings, size }: typeof 
 
 describe("step", () => {
   it.effect.prop(
-    "brings every item of a living node to every node once and in order, whatever is lost, repeated, late or restarted",
+    "delivers every item of a live node everywhere once and in order, despite loss, duplicates, delays and restarts",
     [Fate],
     ([fate]) =>
       Effect.sync(() => {
@@ -98,7 +98,7 @@ describe("step", () => {
     { arbitrary: { runs: 200 }, timeout: 60_000 }
   )
 
-  it("catches up where a node restarts that had told of more than it gave, and has lost that", () => {
+  it("recovers if a restarted node had announced items that it never sent", () => {
     const cluster = Machines.make({ size: 2, topology: Topology.direct, maxItems: 3, hasSnapshots: false })
     const { machines, network } = cluster
     cluster.settle(2)

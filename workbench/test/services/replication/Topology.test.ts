@@ -74,7 +74,7 @@ describe("Topology", () => {
     assert.deepStrictEqual(eccentricities(Topology.star, 9), [1, 2, 2, 2, 2, 2, 2, 2, 2])
   })
 
-  it("goes by way of a hub only where straight would take many more messages", () => {
+  it("uses a hub only if direct sends would take many more messages", () => {
     assert.deepStrictEqual(eccentricities(Topology.directOrStar, 5), [1, 1, 1, 1, 1])
     assert.deepStrictEqual(eccentricities(Topology.directOrStar, 6), [1, 2, 2, 2, 2, 2])
   })
@@ -83,7 +83,7 @@ describe("Topology", () => {
     assert.deepStrictEqual(targets(Topology.tree(2), 6), [[1, 2], [0, 3, 4], [0, 5], [1], [1], [2]])
   })
 
-  it("is a circle also where it is small", () => {
+  it("forms a ring even with few nodes", () => {
     assert.deepStrictEqual(targets(Topology.ring, 1), [[]])
     assert.deepStrictEqual(targets(Topology.ring, 2), [[1], [0]])
     assert.deepStrictEqual(targets(Topology.ring, 4), [
@@ -94,13 +94,13 @@ describe("Topology", () => {
     ])
   })
 
-  it("makes the first node that can be reached the hub", () => {
+  it("makes the first reachable node the hub", () => {
     assert.deepStrictEqual(targets(Topology.star, 4), [[1, 2, 3], [0], [0], [0]])
     assert.deepStrictEqual(targets(Topology.star, 4, ["n0"]), [[1, 2, 3], [0, 2, 3], [1], [1]])
     assert.deepStrictEqual(targets(Topology.star, 4, ["n0", "n1", "n2", "n3"])[3], [0, 1, 2])
   })
 
-  it("can do without a node only where there is another to take its place", () => {
+  it("marks a node as replaceable only if another node can take its role", () => {
     assert.deepStrictEqual(
       roles(Topology.star, 3).map(({ replaceable }) => replaceable),
       [false, true, true]
@@ -110,7 +110,7 @@ describe("Topology", () => {
     }
   })
 
-  it("asks for the neighbours anew each time", () => {
+  it("reads the current neighbours each time", () => {
     let given: ReadonlyArray<NodeId> = []
     const topology = Topology.neighbours(() => ({ targets: given }))
     assert.deepStrictEqual(targets(topology, 2), [[], []])
@@ -118,7 +118,7 @@ describe("Topology", () => {
     assert.deepStrictEqual(targets(topology, 2)[0], [1])
   })
 
-  it("knows which neighbours tell everyone whom a node would tell itself", () => {
+  it("finds the origins whose items already reach all neighbours directly", () => {
     assert.deepStrictEqual(covering("total"), ["n1 n2 n3", "n0 n2 n3", "n0 n1 n3", "n0 n1 n2"])
     assert.deepStrictEqual(covering("line"), ["n1", "", "", "n2"])
     assert.deepStrictEqual(covering("grid"), ["", "", "", ""])

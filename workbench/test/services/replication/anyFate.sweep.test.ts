@@ -57,7 +57,7 @@ const suffer = Effect.fnUntraced(function* (cluster: Cluster.Cluster, { faults, 
 
 describe("Replication", () => {
   it.effect.prop(
-    "brings every item to every node once and in order, and keeps nothing afterwards, whatever went wrong before",
+    "delivers every item to every node once and in order after any faults, and then discards it",
     [Fate],
     ([fate]) =>
       Cluster.run(
@@ -82,7 +82,7 @@ describe("Replication", () => {
     { arbitrary: { runs: sweep(100).length }, timeout: 100_000 }
   )
 
-  it.effect("brings what was missed from one half to the other in some seconds, each time", () =>
+  it.effect("exchanges the missed items between two halves within seconds of each partition", () =>
     Effect.forEach(
       sweep(20, 3).map((count) => String(Number(count) - 1)),
       (seed) =>

@@ -12,7 +12,7 @@ describe("Replication", () => {
     ["tree", 250],
     ["ring", 400]
   ] as const) {
-    it.effect(`keeps the items of some seconds only while there are new ones all the time: ${topology}`, () =>
+    it.effect(`retains only a few seconds of items under continuous load: ${topology}`, () =>
       Cluster.run({ size: 7, topology: topologies[topology]!, flush: Flush.after("200 millis") }, (cluster) =>
         Effect.gen(function* () {
           for (let item = 0; item < 1200; item++) {
@@ -27,7 +27,7 @@ describe("Replication", () => {
     )
   }
 
-  it.effect("catches up within a repair period after ten seconds in which a node heard nothing", () =>
+  it.effect("catches up within a repair period after a node received nothing for ten seconds", () =>
     Cluster.run({ size: 5, topology: Topology.star, flush: flushes["grid"]! }, (cluster) =>
       Effect.gen(function* () {
         yield* cluster.cut([2], [0, 1, 3, 4])

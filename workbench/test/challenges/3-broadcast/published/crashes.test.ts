@@ -24,19 +24,19 @@ const shown = (strategy: string, crashed: "n0" | "n1", seconds: number) =>
         .map(({ completion }) => completion?.value)
   )
 
-describe("a crash of a node of another author's design", () => {
+describe("a node crash in a published design", () => {
   it.effect.each(["queues", "queues-5", "vector-gossip-silent", "periodic-sync-few"])(
     "loses a value that the node has not sent yet: %s",
     (strategy) => Effect.map(shown(strategy, "n0", 0.05), (values) => assert.deepStrictEqual(values, [[], []]))
   )
 
   it.effect.each(["queues", "queues-5"])(
-    "takes from the node what it had acknowledged to its neighbours: %s",
+    "loses the values that the node had acknowledged to its neighbours: %s",
     (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], []]))
   )
 
   it.effect.each(["periodic-sync-few", "primary-backup-few", "primary-backup-asks", "vector-gossip-silent"])(
-    "is made up for by the next comparison: %s",
+    "is repaired by the next synchronization: %s",
     (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], [7]]))
   )
 })

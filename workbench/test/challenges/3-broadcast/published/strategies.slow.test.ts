@@ -35,10 +35,10 @@ const { strategies } = challenge3b
 const flood = strategies["flood"]!
 const faultTolerant = Object.entries(strategies).filter(([name]) => !["replicated", "simple", "flood"].includes(name))
 
-describe("the designs of other authors", () => {
+describe("a published design", () => {
   for (const [name, strategy] of [["flood", flood], ...faultTolerant] as const) {
     for (const seed of seeds) {
-      it.effect(`brings every value to every node: ${name}, seed ${seed}`, () =>
+      it.effect(`delivers every value to every node: ${name}, seed ${seed}`, () =>
         Effect.gen(function* () {
           const { anomalies, results, valid } = yield* run(strategy, { ...efficient, seed })
           assert.deepStrictEqual(anomalies, [])
@@ -61,7 +61,7 @@ describe("the designs of other authors", () => {
     }
   }
 
-  it.effect("loses values in partitions where nothing is repaired", () =>
+  it.effect("loses values in partitions if it has no repair", () =>
     Effect.map(run(flood, { ...partitioned, seed: seeds[0]! }), ({ anomalies, valid }) => {
       assert.isFalse(valid)
       assert.isNotEmpty(anomalies)
@@ -72,7 +72,7 @@ describe("the designs of other authors", () => {
     { name: "flood", strategy: flood, type: "tell", perValue: 2 * 40 - 24 },
     { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell", perValue: 24 },
     { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell_ok", perValue: 24 }
-  ])("costs $perValue messages $type a value on 25 nodes: $name", ({ perValue, strategy, type }) =>
+  ])("costs $perValue $type messages per value on 25 nodes: $name", ({ perValue, strategy, type }) =>
     Effect.map(run(strategy, efficient), ({ history, journal }) => {
       const values = history.filter(({ f, type }) => f === "broadcast" && type === "ok").length
       const sent = journal.filter(({ event, message }) => event === "send" && message.body.type === type).length

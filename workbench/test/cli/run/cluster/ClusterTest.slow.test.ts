@@ -63,7 +63,7 @@ const test = Effect.fnUntraced(function* (settings: TestOptions.Settings) {
 })
 
 describe.skipIf(!NatsServer.isInstalled)("a test of a cluster on NATS", () => {
-  it.live("has clients, faults and messages like any other, and one cluster is for one test", () =>
+  it.live("has clients, faults and messages like any other test, and a cluster serves only one test", () =>
     Effect.gen(function* () {
       const challenge = find("5b")!
       yield* start(findStrategy(challenge, defaultStrategy(challenge))!.layer)
@@ -76,7 +76,7 @@ describe.skipIf(!NatsServer.isInstalled)("a test of a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("waits for a supervisor that is away for a moment", () =>
+  it.live("waits for a supervisor that is briefly unavailable", () =>
     Effect.gen(function* () {
       yield* start(kafka.control)
       yield* Effect.forEach(["n0", "n1"], supervise)
@@ -98,7 +98,7 @@ describe.skipIf(!NatsServer.isInstalled)("a test of a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("refuses to pause and crash nodes that nobody starts again", () =>
+  it.live("refuses to pause or crash nodes that have no supervisor", () =>
     Effect.gen(function* () {
       yield* start(kafka.control)
       assert.match((yield* Effect.flip(test({ nemesis: ["crash"] }))).message, /require glomers cluster up/)

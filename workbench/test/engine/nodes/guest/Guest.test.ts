@@ -37,7 +37,7 @@ const waitByClock = (millis: number) => (machine: Machine) => {
 }
 
 describe("a guest", () => {
-  it.effect("sees time pass while it reads the clock, and gets what arrives meanwhile afterwards", () =>
+  it.effect("sees time pass while it polls the clock, and receives the messages of that time afterwards", () =>
     Simulation.run(guest({ wait: waitByClock(20) }), { size: 1 }, ({ nodes: [node] }) =>
       Effect.gen(function* () {
         const began = yield* node.call(Ask, { how: "" })
@@ -52,7 +52,7 @@ describe("a guest", () => {
     )
   )
 
-  it.effect("fails when it reads the clock for ever", () =>
+  it.effect("fails if it polls the clock forever", () =>
     Effect.gen(function* () {
       const program = guest({ wait: waitByClock(3_600_000) })
       const error = yield* Simulation.run(program, { size: 2 }, ({ nodes: [, node] }) =>
@@ -79,7 +79,7 @@ describe("a guest", () => {
     )
   )
 
-  it.effect("fails when it prints a line that is no message", () =>
+  it.effect("fails if it prints a line that is not a message", () =>
     Effect.gen(function* () {
       const program = guest({ greet: ({ stdout }) => stdout("hello\n") })
       const error = yield* Simulation.run(program, { size: 1 }, ({ nodes: [node] }) =>
@@ -122,7 +122,7 @@ describe("the guests of a run", () => {
     assert.deepStrictEqual(ended, ends)
   })
 
-  it("may use 2 GiB of memory together, and the one that uses the most fails", () => {
+  it("may use 2 GiB of memory together, after which the largest guest fails", () => {
     const { accounts, ended } = open()
     accounts[1]!.allocated(1.5 * 2 ** 30)
     accounts[0]!.allocated(0.5 * 2 ** 30)
@@ -131,7 +131,7 @@ describe("the guests of a run", () => {
     assert.deepStrictEqual(ended, ["n1 uses 1536 MiB of memory, expected all nodes together to use at most 2048"])
   })
 
-  it("may use the memory of those that have crashed", () => {
+  it("may reuse the memory of crashed guests", () => {
     const { accounts, ended } = open()
     accounts[1]!.allocated(1.5 * 2 ** 30)
     accounts[1]!.close()

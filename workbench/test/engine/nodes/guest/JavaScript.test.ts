@@ -71,14 +71,14 @@ describe("a node in JavaScript", () => {
       }
     }
   ] satisfies ReadonlyArray<{ readonly form: string; readonly files: Readonly<Record<string, string>> }>)(
-    "runs as it is: $form",
+    "runs unmodified: $form",
     ({ files }) =>
       Effect.gen(function* () {
         assert.strictEqual(yield* ask(write(files)), "hi!")
       })
   )
 
-  it.effect("has the time of the simulation, and none of the real one", () =>
+  it.effect("sees only simulated time", () =>
     Effect.gen(function* () {
       const wait = `(async () => {
         const [began, started] = [Date.now(), performance.now()]
@@ -97,7 +97,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("has randomness that its seed decides", () =>
+  it.effect("gets its randomness from the seed", () =>
     Effect.gen(function* () {
       const random = `[Math.random(), randomUUID(), randomBytes(4).toString("hex"), randomInt(1e9), crypto.randomUUID()].join()`
       const before = `import { randomBytes, randomInt, randomUUID } from "node:crypto"`
@@ -108,7 +108,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("waits for Node's own threads in no simulated time", () =>
+  it.effect("spends no simulated time waiting for Node's thread pool", () =>
     Effect.gen(function* () {
       const before = `import { scrypt } from "node:crypto"
         import { brotliCompress, createGzip, gzip } from "node:zlib"
@@ -127,7 +127,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("is told its arguments and variables, and nothing else of this machine", () =>
+  it.effect("sees its arguments and variables, but nothing else of the host machine", () =>
     Effect.gen(function* () {
       process.env["LOUD"] = "1"
       const seen = `[process.argv.slice(2), process.env.LOUD, process.cwd(), os.hostname(), os.tmpdir()].join()`
@@ -148,7 +148,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("goes on after an error that it listens for", () =>
+  it.effect("keeps running after an error that it has a listener for", () =>
     Effect.gen(function* () {
       const before = `let count = 0
         process.on("uncaughtException", () => count++)
@@ -158,7 +158,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("has in its log what it wrote before it ended, also while its disk was busy", () =>
+  it.effect("logs its last output before it exits, even while its disk is busy", () =>
     Effect.gen(function* () {
       const source = `import fs from "node:fs"; fs.writeFileSync("a", "x"); console.error("the reason"); process.exit(3)`
       const error = yield* Effect.flip(
@@ -195,7 +195,7 @@ describe("a node in JavaScript", () => {
     [`fs.readFileSync(0)`, "fs.readFileSync of stdin", `import fs from "node:fs"`],
     [`fs.writeFileSync("/opt/x", "")`, "fs.open /opt/x", `import fs from "node:fs"`],
     [`fs.watch(".")`, "fs.watch", `import fs from "node:fs"`]
-  ] as const)("fails with one line that says what to do instead of %s", ([call, name, before]) =>
+  ] as const)("fails with one line that suggests an alternative to %s", ([call, name, before]) =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(answers(call, before))
       assert.include(error.message, `n0 ended: Error: ${name}`)
@@ -204,7 +204,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("that fails is the one that is named, whatever runs besides", () =>
+  it.effect("is blamed for its own failure, even while other nodes are running", () =>
     Effect.gen(function* () {
       const program = write({
         "node.mjs": nodeOf(
@@ -234,7 +234,7 @@ describe("a node in JavaScript", () => {
     })
   )
 
-  it.effect("reads init first after a restart, whatever is on its way to it", () =>
+  it.effect("receives init first after a restart, even if other messages are in flight", () =>
     Effect.gen(function* () {
       const test = { nodeCount: 3, rate: 50, timeLimit: "3 seconds", latency: "100 millis" } as const
       const { result } = yield* JudgedTest.run(

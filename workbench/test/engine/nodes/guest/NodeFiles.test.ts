@@ -77,7 +77,7 @@ describe("the files of a node in JavaScript", () => {
     })
   )
 
-  it.effect("throw errors of Node while the disk fails, which synchronous calls can catch", () =>
+  it.effect("throw Node's errors during a disk fault, which synchronous calls can catch", () =>
     Effect.gen(function* () {
       const program = write({
         "node.mjs": nodeOf(
@@ -110,7 +110,7 @@ describe("the files of a node in JavaScript", () => {
     })
   )
 
-  it.effect("are lost in some crashes where they are not synced", () =>
+  it.effect("are lost in some crashes if they are not synced", () =>
     Effect.gen(function* () {
       const program = write({
         "node.mjs": nodeOf(
@@ -168,7 +168,7 @@ describe("the files of a node in JavaScript", () => {
     })
   )
 
-  it.effect("show a node that fails on a torn last line, when the nemesis crashes it", () =>
+  it.effect("expose a node that fails on a torn last line after the nemesis crashes it", () =>
     Effect.gen(function* () {
       const [first] = yield* wrongAfterCrashes("trusting")
       assert.strictEqual(first?.name, "failed-after-crash")
@@ -177,7 +177,7 @@ describe("the files of a node in JavaScript", () => {
     })
   )
 
-  it.effect("do not blame a node that ends because its disk fails, also after a crash", () =>
+  it.effect("do not blame a node that exits because its disk fails, even after a crash", () =>
     Effect.gen(function* () {
       const interventions = Option.getOrThrow(Intervention.parseAll("1 crash n0, 2 restart n0, 3 fail-disk n0"))
       const error = yield* Effect.flip(keepLines("careful", { interventions }))
@@ -185,7 +185,7 @@ describe("the files of a node in JavaScript", () => {
     })
   )
 
-  it.effect("have folders, streams and errors as those of Node", () =>
+  it.effect("support folders, streams and errors as Node does", () =>
     Effect.gen(function* () {
       const program = write({
         "node.mjs": nodeOf(

@@ -20,7 +20,7 @@ const file = (name: string, content: string) => {
 const echo = join(import.meta.dirname, "../../../fixtures/guests/echo.wasm")
 
 describe("a program's file", () => {
-  it("is known by what it holds, or by its name where it is a script", () => {
+  it("is recognised by its content, or by its name if it is a script", () => {
     const kinds = [
       echo,
       file("module.txt", "\0asm\x01\0\0\0"),
@@ -40,7 +40,7 @@ describe("a program's file", () => {
     ["MZ…GCC: (GNU) 14.2.0…", /is built from C or C\+\+ .*: clang --target=wasm32-wasip1/],
     ["\x7fELF…", /is built for this machine; .*, which Go, Rust, C and Zig compile to$/],
     ["#!/usr/bin/python3\n", /cannot run in simulated time, .* Ruby; without --simulated it runs as processes$/]
-  ] as const)("that is built for this machine says how to build it for simulated time: %j", ([content, message]) =>
+  ] as const)("that is a native binary gets advice on building for simulated time: %j", ([content, message]) =>
     Effect.gen(function* () {
       const problem = yield* Effect.flip(ProgramFile.check(file("program", content)))
       assert.match(problem.message, message)
@@ -48,7 +48,7 @@ describe("a program's file", () => {
     })
   )
 
-  it("in JavaScript says where Vitest takes the flags that Node needs for it", () => {
+  it("in JavaScript gets advice on passing the required Node flags to Vitest", () => {
     const module = join(import.meta.dirname, "../../../../engine/nodes/guest/ProgramFile.ts")
     const script = `
       import { Effect } from "effect"
@@ -82,7 +82,7 @@ describe("nodes that run a program in WebAssembly", () => {
   it.effect.each([
     { what: "is not there", file: "nowhere.wasm", problem: /nowhere\.wasm: there is no such file$/ },
     { what: "is a folder", file: "", problem: /: is a folder, expected the program in it$/ }
-  ])("fail as a node that cannot be started where the program $what", ({ file, problem }) =>
+  ])("fail to start if the program $what", ({ file, problem }) =>
     Effect.gen(function* () {
       const nodes = { program: join(folder, file) }
       const error = yield* Effect.flip(Simulation.run(nodes, { size: 1 }, () => Effect.void))

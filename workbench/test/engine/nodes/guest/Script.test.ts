@@ -22,7 +22,7 @@ describe("a node in a browser", () => {
     })
   )
 
-  it.effect("has modules that export and import as those of Node", () =>
+  it.effect("has modules that export and import as in Node", () =>
     Effect.gen(function* () {
       const files = {
         "node.mjs": nodeOf(
@@ -44,7 +44,7 @@ export default 5
     })
   )
 
-  it.effect("reads its stdin in a loop as well, in simulated time", () =>
+  it.effect("can also read stdin in a loop, in simulated time", () =>
     Effect.gen(function* () {
       const source = `
 import { createInterface } from "node:readline"
@@ -61,7 +61,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     })
   )
 
-  it.effect("names in its errors the lines of its files", () =>
+  it.effect("names the lines of its own files in errors", () =>
     Effect.gen(function* () {
       const source = 'import process from "node:process"\n\nthrow new Error("no")\n//# sourceURL=node.mjs'
       const error = yield* Effect.flip(answer({ "node.mjs": source }))
@@ -69,7 +69,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     })
   )
 
-  it.effect("fails with one line where it imports what no browser has", () =>
+  it.effect("fails with one line if it imports a module that browsers lack", () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(answer({ "node.mjs": `import fs from "node:fs"` }))
       assert.match(error.message, /^n0 ended: Error: node:fs is not in the browser: glomers test runs /)

@@ -126,7 +126,7 @@ describe.each([
   { language: "C", compiler: Toolchains.clang, build: inC },
   { language: "Zig", compiler: Toolchains.zig, build: inZig }
 ])("a program in $language", ({ build, compiler }) => {
-  it.effect.skipIf(compiler === undefined)("has after a crash what it has synced", () =>
+  it.effect.skipIf(compiler === undefined)("keeps synced data after a crash", () =>
     Effect.gen(function* () {
       for (const seed of seeds) {
         assert.deepStrictEqual(yield* afterCrash(build(), [3, 1, 2], seed), [3, 1, 2])
@@ -141,7 +141,7 @@ const inRuby = { program: join(root, "workbench/test/fixtures/guests/set.rb") }
 const hasRuby = Exit.isSuccess(Effect.runSyncExit(check(inRuby.program)))
 
 describe.skipIf(!hasRuby)("a program in Ruby", () => {
-  it.effect("has after a crash what it has synced", () =>
+  it.effect("keeps synced data after a crash", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* afterCrash(inRuby, [3, 1, 2], "0"), [3, 1, 2])
     })
@@ -149,7 +149,7 @@ describe.skipIf(!hasRuby)("a program in Ruby", () => {
 })
 
 describe.skipIf(Toolchains.rust === undefined)("a program in Rust", () => {
-  it.effect("has after a crash what it has synced", () =>
+  it.effect("keeps synced data after a crash", () =>
     Effect.gen(function* () {
       for (const seed of seeds) {
         assert.deepStrictEqual(yield* afterCrash(inRust(), [3, 1, 2], seed), [3, 1, 2])
@@ -157,7 +157,7 @@ describe.skipIf(Toolchains.rust === undefined)("a program in Rust", () => {
     })
   )
 
-  it.effect("may lose in a crash what it has not synced, from some element on", () =>
+  it.effect("may lose a suffix of its unsynced data in a crash", () =>
     Effect.gen(function* () {
       const left = yield* Effect.forEach(seeds, (seed) => afterCrash(inRust("unsynced"), [3, 1, 2], seed))
       for (const elements of left) {
@@ -170,7 +170,7 @@ describe.skipIf(Toolchains.rust === undefined)("a program in Rust", () => {
     })
   )
 
-  it.effect("ends with its own error where the disk fails, and waits where it hangs", () =>
+  it.effect("exits with its own error if the disk fails, and waits if the disk hangs", () =>
     Effect.gen(function* () {
       const failed = (yield* Effect.flip(strike("failing"))) as NodeFailed
       assert.match(failed.message, /^n0 exited with code 1,/)
@@ -189,7 +189,7 @@ describe.skipIf(Toolchains.go === undefined)("a program in Go", () => {
     })
   )
 
-  it.effect("lists its folders, and gets errors of the disk as its own", () =>
+  it.effect("lists its folders, and receives disk errors as native errors", () =>
     Simulation.run(inGo(), { size: 1 }, ({ nodes: [node] }) =>
       Effect.gen(function* () {
         for (const element of [1, 2, 3, 4, 5]) {

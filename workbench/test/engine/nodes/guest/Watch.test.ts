@@ -48,7 +48,7 @@ describe("a watched run", () => {
       file: "node.mts",
       make: () => JavaScript.program(write({ "node.mts": source(": number"), "maelstrom.mjs": library }), [])
     }
-  ])("is the same run, with variables, logs and sending lines: %#", ({ file, make }) =>
+  ])("equals the unwatched run, and records variables, logs and the lines that sent messages: %#", ({ file, make }) =>
     Effect.gen(function* () {
       const watch: Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
       const { journal } = yield* run(make(), watch)

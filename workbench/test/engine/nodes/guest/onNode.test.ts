@@ -24,7 +24,7 @@ const simulated = (program: string) =>
   Simulation.run({ program }, { size: 1 }, ({ nodes: [node] }) => Effect.delay(node.log, "1 second"))
 
 describe("a program in simulated time", () => {
-  it.effect.each(programs)("gets from each call what it gets on Node: $name", ({ program }) =>
+  it.effect.each(programs)("gets the same result from each call as on Node: $name", ({ program }) =>
     Effect.gen(function* () {
       process.env["PASSED_ON"] = "1"
       const expected = onNode(program)

@@ -14,7 +14,7 @@ const record = (...pieces: ReadonlyArray<string>) => {
 }
 
 describe("Stderr", () => {
-  it.effect("puts lines together that came in pieces, the last one, too", () =>
+  it.effect("reassembles lines that arrive in chunks, including the last line", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* record("on", "e\ntw", "o\n\nfo", "ur"), ["one", "two", "", "four"])
     })
@@ -33,7 +33,7 @@ describe("Stderr", () => {
     })
   )
 
-  it.effect("keeps no more than the beginning of a line that is too long to read", () =>
+  it.effect("keeps only the beginning of an overlong line", () =>
     Effect.gen(function* () {
       const [line] = yield* record("x".repeat(1_000_000))
       assert.strictEqual(line, "x".repeat(4000))

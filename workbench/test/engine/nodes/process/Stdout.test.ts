@@ -18,7 +18,7 @@ const complaintsOf = (...pieces: ReadonlyArray<string>) => {
 }
 
 describe("ProcessOutput", () => {
-  it("takes a message, whatever its body holds", () => {
+  it("accepts a message with any body", () => {
     const bodies = [
       `{"type":"echo_ok","in_reply_to":1}`,
       `{"type":"gossip","msg_id":null,"in_reply_to":null}`,
@@ -36,7 +36,7 @@ describe("ProcessOutput", () => {
     assert.strictEqual(JSON.stringify(Result.getOrThrow(decode(line))), line)
   })
 
-  it("refuses everything else, and says what was expected and what came", () => {
+  it("refuses any other line, and shows the expected and actual value", () => {
     const problems = {
       "": /^printed an empty line on stdout, where each line has to be a message$/,
       '\0{"src":"n0","dest":"c1","body":{}}': /^printed a NUL character on stdout, /,
@@ -60,7 +60,7 @@ describe("ProcessOutput", () => {
     }
   })
 
-  it("tells what of a node's output is no line yet", () => {
+  it("reports output that is not yet a complete line", () => {
     const nothing = "has printed nothing on stdout: output that is buffered has to be flushed after each message"
     assert.deepStrictEqual(complaintsOf("", '{"a"', ":1}", "\n", "{}\n{", "}\n{}\n"), [
       nothing,
@@ -84,7 +84,7 @@ describe("ProcessOutput", () => {
     assert.match(Result.getOrThrow(Result.flip(noted[64]!)), /^printed more than 67108864 .* without a newline: x+…$/)
   })
 
-  it("takes an id of any size, and JSON of a thousand levels", () => {
+  it("accepts an id of any size, and JSON of a thousand levels", () => {
     const nested = `${"[".repeat(998)}"[[["${"]".repeat(998)}`
     const message = `"src":"n0","dest":"c1","body":{"echo":${nested}}}`
     const decoded = Result.getOrThrow(decode(`{"id":9007199254740993,${message}`))
@@ -97,7 +97,7 @@ describe("ProcessOutput", () => {
     assert.strictEqual(JSON.stringify(Result.getOrThrow(decode(line))), line)
   })
 
-  it("refuses JSON that is deeper, at any depth", () => {
+  it("refuses more deeply nested JSON, at any depth", () => {
     for (const depth of [999, 1e5, 1e6]) {
       const nested = `${"[".repeat(depth)}${"]".repeat(depth)}`
       const line = `{"src":"n0","dest":"c1","body":{"echo":${nested}}}`
@@ -108,7 +108,7 @@ describe("ProcessOutput", () => {
     }
   })
 
-  it("tells of several messages in one line", () => {
+  it("reports several messages on one line", () => {
     const message = '{"src":"n0","dest":"c1","body":{"type":"hello"}}'
     for (const line of [message + message, `${message} ${message}`]) {
       assert.match(Result.getOrThrow(Result.flip(decode(line))), /^printed several messages in one line on stdout, /)
@@ -116,7 +116,7 @@ describe("ProcessOutput", () => {
     assert.match(Result.getOrThrow(Result.flip(decode(`{"a"}{${message}`))), /is not JSON/)
   })
 
-  it("shows no more of a line than can be read", () => {
+  it("shortens a long line in its error", () => {
     const problem = Result.getOrThrow(Result.flip(decode("x".repeat(1_000_000))))
     assert.match(problem, /x… \(1000000 characters\)$/)
     assert.isBelow(problem.length, 400)

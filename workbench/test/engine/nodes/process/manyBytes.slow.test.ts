@@ -16,7 +16,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("tells of a node that does not read a million messages", () =>
+  it.live("reports a node that leaves a million messages unread", () =>
     Effect.gen(function* () {
       const deliver = yield* Deferred.make<(message: Message) => void>()
       const network: Network.Network = {

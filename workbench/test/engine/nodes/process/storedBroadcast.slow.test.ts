@@ -5,7 +5,7 @@ import { Broadcast } from "../../../../../src/protocol/WorkloadCalls.ts"
 import * as Cluster from "../processCluster.ts"
 
 layer(NodeFileSystem.layer, { excludeTestServices: true })("a process that stores its values", (it) => {
-  it.effect("still has all that it acknowledged when it was killed in the midst of more", () =>
+  it.effect("keeps all acknowledged values if it is killed during further writes", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
