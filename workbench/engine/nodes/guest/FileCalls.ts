@@ -5,7 +5,7 @@
  * and can only be read. So are the files around a program that is itself stored below the temporary directory. Files
  * have no owners, permissions or symbolic links.
  */
-import { Data } from "effect"
+import { Data, Record } from "effect"
 import { Buffer } from "node:buffer"
 import * as RealFs from "node:fs"
 import * as Path from "node:path"
@@ -41,11 +41,8 @@ interface FileOptions extends RealFs.RmOptions {
   readonly withFileTypes?: boolean
 }
 
-interface Part {
+interface Part extends RealFs.ReadOptions {
   readonly buffer?: NodeJS.ArrayBufferView
-  readonly offset?: number | null | undefined
-  readonly length?: number | null | undefined
-  readonly position?: number | bigint | null | undefined
 }
 
 /** A path as the program gave it, and what is there. `entry` is undefined for a file of this machine. */
@@ -185,17 +182,13 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       size,
       blocks: Math.ceil(size / 4096) * 8
     }
-    const times = Object.entries({ atime: accessed, mtime: modified, ctime: changed, birthtime: created })
-    const fields =
-      options?.bigint === true
-        ? [
-            ...Object.entries(numbers).map(([name, value]) => [name, BigInt(value)]),
-            ...times.map(([name, nanos]) => [`${name}Ms`, nanos / 1_000_000n]),
-            ...times.map(([name, nanos]) => [`${name}Ns`, nanos])
-          ]
-        : [...Object.entries(numbers), ...times.map(([name, nanos]) => [`${name}Ms`, Number(nanos) / 1e6])]
-    const prototype = options?.bigint === true ? bigStats : (RealFs.Stats.prototype as object)
-    return Object.assign(Object.create(prototype) as object, Object.fromEntries(fields))
+    const isBig = options?.bigint === true
+    const fields = Object.entries({ atime: accessed, mtime: modified, ctime: changed, birthtime: created }).map(
+      ([name, nanos]) =>
+        isBig ? { [`${name}Ms`]: nanos / 1_000_000n, [`${name}Ns`]: nanos } : { [`${name}Ms`]: Number(nanos) / 1e6 }
+    )
+    const stats = Object.create(isBig ? bigStats : RealFs.Stats.prototype) as object
+    return Object.assign(stats, isBig ? Record.map(numbers, BigInt) : numbers, ...fields) as object
   }
   const stat = (call: string) => (path: PathLike, options?: RealFs.StatSyncOptions) => {
     const place = locate(path)
@@ -500,7 +493,7 @@ const checkedByNode = (call: () => unknown): void => {
 }
 
 /** The part of a buffer that a call is given, as an object or as arguments. */
-type PartArguments = [offset?: number | Part | null, length?: number | null, position?: number]
+type PartArguments = [offset?: number | Part | null, length?: number, position?: number]
 
 const partGiven = (...[given, length, position]: PartArguments): Part =>
   typeof given === "object" ? { ...given } : { offset: given, length, position }

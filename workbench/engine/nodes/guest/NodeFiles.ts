@@ -23,7 +23,7 @@ export interface Options extends Omit<FileCalls.Options, "flush"> {
   readonly adopt: <A>(value: A) => A
 }
 
-type AnyFunction = (...args: Array<any>) => any
+export type AnyFunction = (...args: Array<any>) => any
 
 /** The module, with `promises` in it. */
 export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Record<string, unknown>> => {
@@ -88,7 +88,7 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
   })
   const exists = (path: RealFs.PathLike) => Result.isSuccess(Result.try(() => calls.access(path)))
   const streamOptions = (given: unknown) => ({
-    ...(typeof given === "string" ? { encoding: given as BufferEncoding } : (given as { readonly fd?: number })),
+    ...((typeof given === "string" ? { encoding: given } : given) as { fd?: number; encoding?: BufferEncoding }),
     fs: callbacks
   })
   const callbacks = {
@@ -158,10 +158,13 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
     ...Object.fromEntries(Object.entries(synchronous).map(([name, work]) => [`${name}Sync`, work])),
     existsSync: exists,
     openAsBlob: async (path: RealFs.PathLike) => new Blob([await asynchronous.readFile(path)]),
-    createReadStream: (path: RealFs.PathLike, options?: { readonly fd?: number }) =>
-      (options?.fd ?? FileCalls.descriptorOf(path)) === 0
-        ? stdin
-        : RealFs.createReadStream(path, streamOptions(options)),
+    createReadStream: (path: RealFs.PathLike, given?: unknown) => {
+      const options = streamOptions(given)
+      if ((options.fd ?? FileCalls.descriptorOf(path)) !== 0) {
+        return RealFs.createReadStream(path, options)
+      }
+      return options.encoding ? stdin.setEncoding(options.encoding) : stdin
+    },
     createWriteStream: (path: RealFs.PathLike, options?: unknown) =>
       RealFs.createWriteStream(path, streamOptions(options))
   }
@@ -202,13 +205,11 @@ const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
   result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
 
 /** What programs import from the real module besides: constants, classes, and functions that fail. */
-const others = (real: object) =>
-  mapFunctions(real, (work, name) => {
-    const refuse = () => {
-      throw new Error(`fs.${name} is not simulated: use readFile, writeFile, appendFile, open, rename or rm`)
-    }
-    return /^[A-Z]/.test(name) ? work : refuse
-  })
+const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : () => refuse(name)))
+
+const refuse = (name: string): never => {
+  throw new Error(`fs.${name} is not simulated: use readFile, writeFile, appendFile, open, rename or rm`)
+}
 
 /** A module with other functions. */
 export const mapFunctions = (

@@ -9,19 +9,19 @@ import { Buffer } from "node:buffer"
 import { Console } from "node:console"
 import * as Crypto from "node:crypto"
 import { EventEmitter } from "node:events"
+import { realpathSync } from "node:fs"
 import { createRequire, isBuiltin } from "node:module"
 import { constants } from "node:os"
 import { relative, resolve } from "node:path"
 import { Readable, type Transform, Writable } from "node:stream"
-import { callbackify, format, promisify, types } from "node:util"
+import { callbackify, promisify, types } from "node:util"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import { abortSignalOf, dateOf, type EventLoop, randomnessOf } from "./EventLoop.ts"
 import type { Machine } from "./Guest.ts"
 import * as NodeFiles from "./NodeFiles.ts"
-import { mapFunctions } from "./NodeFiles.ts"
+import { type AnyFunction, mapFunctions } from "./NodeFiles.ts"
 
 type Exports = Readonly<Record<string, unknown>>
-type AnyFunction = (...args: Array<any>) => any
 
 export type NodeModules = ReturnType<typeof make>
 
@@ -160,18 +160,14 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     return view
   }
   const promisedTimers = promisedOf(timers)
-  const simulatedTimers = {
-    ...timers,
-    // `promisify(setTimeout)` asks for this.
-    setTimeout: Object.assign(timers.setTimeout, { [promisify.custom]: promisedTimers.setTimeout }),
-    promises: promisedTimers
-  }
+  // `promisify(setTimeout)` asks for this.
+  Object.assign(timers.setTimeout, { [promisify.custom]: promisedTimers.setTimeout })
   const files = NodeFiles.make({
     machine,
     loop,
     home,
     temporary,
-    program: file,
+    program: realpathSync(file),
     stdin,
     adopt: (value) => adopt(value),
     print: (fd, bytes) => void (fd === 1 ? stdout : stderr).write(bytes)
@@ -203,7 +199,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     path: (real) => ({ ...real, ...paths, posix: { ...(real["posix"] as Exports), ...paths } }),
     perf_hooks: (real) => ({ ...real, performance }),
     process: () => simulatedProcess as unknown as Exports,
-    timers: () => simulatedTimers,
+    timers: () => ({ ...timers, promises: promisedTimers }),
     "timers/promises": () => promisedTimers,
     zlib: (real) =>
       mapFunctions(real, (work, name) => {
@@ -297,16 +293,6 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
 /** The capacity of a pipe on Linux. Longer input arrives in several chunks. */
 const pipeBytes = 65_536
 
-/** With a callback as the last argument, the result goes to that. */
-const orLater =
-  (work: AnyFunction) =>
-  (...args: ReadonlyArray<unknown>): unknown => {
-    const callback = args.at(-1)
-    return typeof callback === "function"
-      ? callbackify(async () => work(...args.slice(0, -1)) as unknown)(callback as AnyFunction)
-      : work(...args)
-  }
-
 /** The marks and measures of `performance`. */
 const measuresOf = (now: () => number) => {
   type Time = string | number | undefined
@@ -333,49 +319,34 @@ const measuresOf = (now: () => number) => {
   }
 }
 
+/** With a callback as the last argument, the result goes to that. */
+const orLater =
+  (work: AnyFunction) =>
+  (...args: ReadonlyArray<unknown>): unknown =>
+    typeof args.at(-1) === "function"
+      ? (callbackify(async (...rest) => work(...rest)) as AnyFunction)(...args)
+      : work(...args)
+
 const { toString } = Object.prototype
 
-/** Node's own console, but for the time that it measures, and faster where nothing is indented. */
+/** Node's own console, except that it measures simulated time. */
 const consoleOf = (stdout: Writable, stderr: Writable, now: () => number): Console => {
-  const all = new Console({ stdout, stderr })
-  const real = { ...all }
+  // Without these options, each line would cost a check for colours and a listener for errors.
+  const real = new Console({ stdout, stderr, colorMode: false, ignoreErrors: false })
+  const { log } = real
   const began = new Map<string, number>()
-  let depth = 0
-  const print =
-    (stream: Writable, indented: (...words: ReadonlyArray<unknown>) => void) =>
-    (...words: ReadonlyArray<unknown>) =>
-      depth > 0 ? indented(...words) : void stream.write(`${format(...words)}\n`)
-  const group = (...words: ReadonlyArray<unknown>) => {
-    real.group(...words)
-    depth += 1
-  }
   const timeLog = (label = "default", ...words: ReadonlyArray<unknown>) => {
     const since = began.get(label)
     return since === undefined
       ? process.emitWarning(`No such label '${label}' for console.timeLog()`)
-      : real.log(`${label}: ${Number((now() - since).toFixed(3))}ms`, ...words)
+      : log(`${label}: ${Number((now() - since).toFixed(3))}ms`, ...words)
   }
-  const [log, error] = [print(stdout, real.log), print(stderr, real.error)]
-  return Object.assign(all, {
-    Console,
-    log,
-    info: log,
-    debug: log,
-    error,
-    warn: error,
-    group,
-    groupCollapsed: group,
-    timeLog,
-    groupEnd: () => {
-      real.groupEnd()
-      depth = Math.max(0, depth - 1)
-    },
-    time: (label = "default") => void began.set(label, now()),
-    timeEnd: (label = "default") => {
-      timeLog(label)
-      began.delete(label)
-    }
-  })
+  const time = (label = "default") => void began.set(label, now())
+  const timeEnd = (label = "default") => {
+    timeLog(label)
+    began.delete(label)
+  }
+  return Object.assign(real, { Console, time, timeEnd, timeLog })
 }
 
 /** What `process` has of this process. */

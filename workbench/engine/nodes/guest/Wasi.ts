@@ -86,7 +86,7 @@ export const program = (
       })
 
     const memory = new Memory(() => instance.exports["memory"] as WebAssembly.Memory, machine.allocated)
-    const input = new Input(memory)
+    const input = new Input()
     const files = Files.make(machine.disk, memory, suspend, machine.wallNanos)
     // Go's scheduler reads the monotonic clock all the time, which must not delay its timers.
     const monotonicNanos = isGo ? machine.monotonicNanos : ticking(machine.monotonicNanos)
@@ -152,15 +152,10 @@ const howItEnded = (error: unknown, isGo: boolean): string => {
 
 /** What waits on stdin to be read. */
 class Input {
-  readonly #memory: Memory
   readonly #chunks: Array<Uint8Array> = []
   size = 0
   /** Called when more arrives. */
   onMore: () => void = Function.constVoid
-
-  constructor(memory: Memory) {
-    this.#memory = memory
-  }
 
   add(line: string): void {
     const chunk = encoder.encode(line)
@@ -170,9 +165,9 @@ class Input {
   }
 
   /** Moves as much as fits into a list of vectors, and returns how much that is. */
-  read(vectors: number, length: number): number {
+  read(memory: Memory, vectors: number, length: number): number {
     const before = this.size
-    this.#memory.eachVector(vectors, length, (part) => {
+    memory.eachVector(vectors, length, (part) => {
       let filled = 0
       while (filled < part.length && this.#chunks.length > 0) {
         const chunk = this.#chunks.shift()!
@@ -267,7 +262,7 @@ const streamCalls = (
     if (input.size === 0) {
       return (stdinFlags & nonblock) === 0 ? waitForInput().then(() => read(vectors, length, result)) : errno.again
     }
-    memory.setU32(result, input.read(vectors, length))
+    memory.setU32(result, input.read(memory, vectors, length))
     return errno.success
   }
 

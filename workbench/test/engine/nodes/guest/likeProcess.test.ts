@@ -80,6 +80,13 @@ describe("the stdin of a simulated program", () => {
 })
 
 describe("a simulated program", () => {
+  it.effect("reads /dev/stdin in the encoding that it asks for", () =>
+    Effect.gen(function* () {
+      const reading = `import fs from "fs"; fs.createReadStream("/dev/stdin", "utf8").on("data", (text) => handle(text.trim()))`
+      assert.strictEqual(yield* ask(write({ "node.mjs": readerOf(reading) })), "hi")
+    })
+  )
+
   it.effect("shares its host name with all nodes, and has a new process id after each start", () =>
     Simulation.run(
       { program: write({ "node.mjs": nodeOf("[os.hostname(), process.pid]", `import os from "node:os"`) }) },
