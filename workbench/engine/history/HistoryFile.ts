@@ -9,6 +9,7 @@ import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../co
 import { parseExact } from "../json/Edn.ts"
 import * as Edn from "../json/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../json/ExactNumber.ts"
+import { isInteger } from "../json/Integer.ts"
 import { type History, Operation } from "./History.ts"
 import { type Line, Lines, LongLines, type Pieces, type SourceOf, type Take } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
@@ -122,6 +123,8 @@ class HistoryReader {
   readonly #history: Array<Operation> = []
   /** The index of the first entry. Elle's examples count from 1. */
   #first = 0
+  /** The time of the first entry, if times are too large for a number. */
+  #origin: bigint | undefined
   #line = 0
   /** The value of each process's last invocation. */
   readonly #asked = new Map<Operation["process"], unknown>()
@@ -194,7 +197,7 @@ class HistoryReader {
     if (place === 0) {
       this.#first = Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
     }
-    const operation = completed(entry, place, this.#first, this.#options.onlyFunction)
+    const operation = completed(this.#withRelativeTime(entry), place, this.#first, this.#options.onlyFunction)
     if (!isOperation(operation)) {
       return Result.fail(`expected an entry of a history: ${problemWith(operation)}`)
     }
@@ -216,6 +219,15 @@ class HistoryReader {
     }
     this.#history.push(prefix === undefined ? next : withPrefix(next, prefix))
     return prefix === undefined ? nothing : Result.succeed(prefix)
+  }
+
+  /** Unix nanoseconds have more than 53 bits, so they are counted from the first entry. */
+  #withRelativeTime(entry: unknown): unknown {
+    if (!Predicate.hasProperty(entry, "time") || !isExactNumber(entry.time) || !isInteger(entry.time)) {
+      return entry
+    }
+    const time = BigInt(entry.time.rawJSON)
+    return { ...entry, time: Number(time - (this.#origin ??= time)) }
   }
 }
 

@@ -1,13 +1,14 @@
 /**
  * Reads and writes files of lines in pieces, since the whole text can exceed the maximum string length.
  *
- * Most bytes of long histories are lists that repeat and extend earlier ones. These are compressed and parsed without
+ * Most bytes of long histories are lists that repeat and extend earlier ones. These are parsed without
  * looking at their elements again.
  */
-import { Effect, FileSystem, Result, Stream } from "effect"
+import { Effect, FileSystem, identity, Result, Stream } from "effect"
 import { createReadStream } from "node:fs"
+import { Readable } from "node:stream"
 import * as Zlib from "node:zlib"
-import type { GrowingList, Prefix } from "../collections/GrowingList.ts"
+import type { Prefix } from "../collections/GrowingList.ts"
 
 /** Writes a line for each item and replaces an existing file. It is compressed if its name ends in `.zst` or `.gz`. */
 export const write = Effect.fn("LineFile.write")(function* <A>(
@@ -17,19 +18,27 @@ export const write = Effect.fn("LineFile.write")(function* <A>(
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const handle = yield* fileSystem.open(file, { flag: "w" })
-  const texts = piecesOf(items, line)
-  const parts = file.endsWith(compressed)
-    ? joined(compress(texts))
-    : file.endsWith(".gz")
-      ? [Zlib.gzipSync(Buffer.concat([...encoded(texts)]))]
-      : encoded(texts)
-  for (const bytes of parts) {
-    yield* handle.writeAll(bytes)
+  const plain = encoded(piecesOf(items, line))
+  const compressor = file.endsWith(compressed)
+    ? Zlib.createZstdCompress(fastest)
+    : file.endsWith(".gz") && Zlib.createGzip()
+  if (compressor === false) {
+    for (const bytes of plain) {
+      yield* handle.writeAll(bytes)
+    }
+    return
   }
+  const parts: AsyncIterable<Uint8Array> = Readable.from(plain).compose(compressor)
+  yield* Stream.runForEach(Stream.orDie(Stream.fromAsyncIterable(parts, identity)), (bytes) => handle.writeAll(bytes))
 }, Effect.scoped)
 
 /** The file name extension for zstd. */
 export const compressed = ".zst"
+
+/** Whether this Node.js has zstd, which came with 22.15. */
+export const hasZstd = "createZstdCompress" in Zlib
+
+const fastest = { params: { [Zlib.constants.ZSTD_c_compressionLevel]: 1 } }
 
 /**
  * The decompressed content of a file, in pieces. If the file does not exist, its compressed form is read, which
@@ -71,21 +80,6 @@ function* encoded(texts: Iterable<string | Prefix>): Generator<Uint8Array> {
     }
   }
   yield encoder.encode(text)
-}
-
-function* joined(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
-  let next: Array<Uint8Array> = []
-  let length = 0
-  for (const part of parts) {
-    next.push(part)
-    length += part.length
-    if (length >= atOnce) {
-      yield Buffer.concat(next)
-      next = []
-      length = 0
-    }
-  }
-  yield Buffer.concat(next)
 }
 
 /** The number of bytes to decode at a time. */
@@ -224,94 +218,3 @@ const behind = (list: Buffer, text: Buffer): Buffer | undefined => {
 
 /** A text in pieces. Lists are separate pieces, without their brackets. */
 export type Pieces = ReadonlyArray<string | Prefix>
-
-/**
- * Compresses text with repeated lists in the format of zstd (RFC 8878).
- *
- * It is told what repeats and searches for nothing, so it costs almost no time. Everything else is stored uncompressed.
- * With zstd from `node:zlib` instead, a run of 3e with `--rate 2000` took 1.6 times the CPU time and 12% more memory,
- * for files of a quarter of the size.
- */
-export function* compress(texts: Iterable<string | Prefix>): Generator<Uint8Array> {
-  const encoder = new TextEncoder()
-  /** The last position of each list, in bytes from the beginning, and its length in bytes. */
-  const places = new Map<GrowingList, { readonly position: number; readonly length: number }>()
-  let position = 0
-  let plain = ""
-
-  const takePlain = () => {
-    const bytes = encoder.encode(plain)
-    plain = ""
-    position += bytes.length
-    return blocksOf(bytes)
-  }
-
-  yield Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3)
-  for (const piece of texts) {
-    if (typeof piece === "string") {
-      plain += piece
-      if (plain.length >= blockLength) {
-        yield* takePlain()
-      }
-      continue
-    }
-    yield* takePlain()
-    const last = places.get(piece.list)
-    places.set(piece.list, { position, length: piece.textLength })
-    const text = String(piece)
-    let repeated = 0
-    if (last !== undefined && position - last.position <= 2 ** windowLog) {
-      const distance = position - last.position
-      const common = Math.min(last.length, text.length)
-      while (common - repeated >= shortestRepeat) {
-        const length = Math.min(common - repeated, blockLength)
-        yield repeat(distance, length)
-        repeated += length
-      }
-    }
-    position += repeated
-    plain = text.slice(repeated)
-  }
-  yield* takePlain()
-  yield header(Block.raw, 0, true)
-}
-
-/** The logarithm of the maximum distance of a repetition. `zstd -d` accepts up to 128 MiB by default. */
-const windowLog = 27
-
-/** The maximum size of a block's content. */
-const blockLength = 2 ** 17
-
-/** The minimum length of a repetition. From here on, the code of a length follows from its logarithm. */
-const shortestRepeat = 131
-
-const Block = { raw: 0, compressed: 2 } as const
-
-const header = (type: number, size: number, isLast = false): Uint8Array => {
-  const bits = (size << 3) | (type << 1) | (isLast ? 1 : 0)
-  return Uint8Array.of(bits, bits >> 8, bits >> 16)
-}
-
-function* blocksOf(bytes: Uint8Array): Generator<Uint8Array> {
-  for (let start = 0; start < bytes.length; start += blockLength) {
-    const part = bytes.subarray(start, start + blockLength)
-    yield header(Block.raw, part.length)
-    yield part
-  }
-}
-
-/**
- * A block that repeats `length` bytes from `distance` bytes back.
- *
- * It has no literals (0) and one sequence (1), with a table of a single code (01) for each of its three numbers:
- * literals (0), distance and length. The remaining bits follow as one number, from its last byte to its first. The
- * highest bit marks its beginning.
- */
-const repeat = (distance: number, length: number): Uint8Array => {
-  const lengthCode = Math.floor(Math.log2(length - 3))
-  const content = [0, 1, 0b01_01_01_00, 0, Math.floor(Math.log2(distance + 3)), 36 + lengthCode]
-  for (let rest = (distance + 2) * 2 ** lengthCode + (length - 3); rest >= 1; rest = Math.floor(rest / 256)) {
-    content.push(rest % 256)
-  }
-  return Uint8Array.of(...header(Block.compressed, content.length), ...content)
-}

@@ -34,7 +34,7 @@ export const makeFolder = Effect.fn("RunFolder.makeFolder")(function* (
 
 /** The files that {@link write} creates. */
 export const fileNames = ({ history }: Pick<TestRecord, "history">): ReadonlyArray<string> => {
-  const ending = isRepetitive(history) ? `.jsonl${LineFile.compressed}` : ".jsonl"
+  const ending = LineFile.hasZstd && isRepetitive(history) ? `.jsonl${LineFile.compressed}` : ".jsonl"
   return ["history.txt", `history${ending}`, `messages${ending}`, "results.json", "node-logs/"]
 }
 

@@ -1,6 +1,7 @@
 import { NodeFileSystem } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Schema } from "effect"
+import { statSync } from "node:fs"
 import * as Zlib from "node:zlib"
 import { GrowingList, prefixOf, withPrefix } from "../../../engine/collections/GrowingList.ts"
 import * as HistoryFile from "../../../engine/history/HistoryFile.ts"
@@ -79,6 +80,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
 
         const file = yield* temporaryFile("history.jsonl.zst")
         yield* HistoryFile.save(file, shared)
+        assert.isBelow(statSync(file).size, statSync(plain).size / 3)
         for (const name of [file, file.replace(/\.zst$/, "")]) {
           assert.deepStrictEqual(yield* HistoryFile.load(name), history)
         }
@@ -148,6 +150,32 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
       assert.include(recorded, `"value":3.0}`)
       assert.strictEqual(yield* fileSystem.readFileString(file), recorded)
     })
+  )
+
+  it.effect("reads a file that an earlier release compressed with its own zstd encoder", () =>
+    Effect.gen(function* () {
+      const history = yield* HistoryFile.load(
+        `${import.meta.dirname}/../../fixtures/released/history-2b49091a.jsonl.zst`
+      )
+      assert.deepStrictEqual(
+        history.map(({ value }) => value),
+        [100, 120].map((length) => Array.from({ length }, (_, index) => index))
+      )
+    }).pipe(Effect.provide(NodeFileSystem.layer))
+  )
+
+  it.effect.each([
+    ["history.jsonl", (time: string) => `{"type":"invoke","f":"read","process":0,"time":${time}}`],
+    ["history.edn", (time: string) => `{:type :invoke :f :read :process 0 :time ${time}}`]
+  ] as const)("counts Unix nanoseconds from the first entry: %s", ([name, entry]) =>
+    Effect.gen(function* () {
+      const text = ["1766000000000000001", "1766000000000500000"].map(entry).join("\n")
+      const history = yield* HistoryFile.load(yield* written(name, text))
+      assert.deepStrictEqual(
+        history.map(({ time }) => time),
+        [0, 499_999]
+      )
+    }).pipe(Effect.provide(NodeFileSystem.layer))
   )
 
   it.effect("keeps keys that it does not know, and skips empty lines", () =>

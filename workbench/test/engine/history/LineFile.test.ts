@@ -1,8 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as Zlib from "node:zlib"
-import { GrowingList, GrowingLists } from "../../../engine/collections/GrowingList.ts"
-import { compress, LongLines, type Pieces, type Take } from "../../../engine/history/LineFile.ts"
+import { GrowingLists } from "../../../engine/collections/GrowingList.ts"
+import { LongLines, type Take } from "../../../engine/history/LineFile.ts"
 
 const upTo = (length: number) => Array.from({ length }, (_, index) => index)
 
@@ -52,31 +51,5 @@ describe("LongLines", () => {
   it("keeps reading lists that somebody writes with spaces", () => {
     const spaced = [100, 200, 300, 300].map((length) => line(upTo(length)).replaceAll(",", ", "))
     assert.deepStrictEqual(parsedOf(spaced), ["all", "all", "all", "all"])
-  })
-})
-
-const decompressed = (texts: ReadonlyArray<Pieces>) => {
-  const bytes = Buffer.concat([...compress(texts.flat())])
-  return { size: bytes.length, text: Zlib.zstdDecompressSync(bytes).toString() }
-}
-
-const multiplesOfSeven = (length: number) => Array.from({ length }, (_, index) => index * 7)
-
-describe("RepeatedText.compress", () => {
-  it("is what zstd reads, and small where lists are repeated", () => {
-    const lists = [new GrowingList(), new GrowingList()]
-    // Also over many blocks, shorter than before, and with characters of several bytes before it.
-    const texts = [0, 1, 20, 30_000, 29_990].flatMap((length) =>
-      Array.from({ length: 20 }, (_, turn): Pieces => ["é[", lists[turn % 2]!.take(multiplesOfSeven(length))!, "]\n"])
-    )
-    const { size, text } = decompressed(texts)
-    assert.isTrue(text === texts.map((pieces) => pieces.join("")).join(""))
-    assert.isBelow(size, text.length / 10)
-  })
-
-  it("leaves all else as it is, however long", () => {
-    const long = "0123456789".repeat(50_000)
-    assert.isTrue(decompressed([[long, "\n"], [long]]).text === `${long}\n${long}`)
-    assert.strictEqual(decompressed([]).text, "")
   })
 })
