@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Duration, Effect, Exit, Fiber, Layer, Option, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
+import { Json, parseJson } from "../../src/protocol/Json.ts"
 import type { RpcError } from "../../src/protocol/RpcError.ts"
 import { LinKv, LwwKv, SeqKv } from "../../src/services/Kv.ts"
 import * as Policy from "../../src/services/Policy.ts"
@@ -24,6 +25,17 @@ describe("Kv", () => {
       assert.deepStrictEqual(yield* kv.readOption("a"), Option.some(2))
       assert.deepStrictEqual(yield* kv.readOption("b"), Option.none())
     })
+  )
+
+  it.effect("stores and compares integers of more than 53 bits in memory", () =>
+    Effect.gen(function* () {
+      const kv = (yield* LinKv).collection({ key: Schema.String, value: Json })
+      const [first, second] = parseJson("[[9007199254740993], [9007199254740995]]") as [Schema.Json, Schema.Json]
+      yield* kv.write("a", first)
+      yield* kv.cas("a", first, second)
+      assert.strictEqual((yield* Effect.flip(kv.cas("a", first, 0)))._tag, "PreconditionFailed")
+      assert.strictEqual(JSON.stringify(yield* kv.read("a")), "[9007199254740995]")
+    }).pipe(Effect.provide(LinKv.layerMemory))
   )
 
   it.effect("compares and sets", () =>

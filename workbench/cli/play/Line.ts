@@ -1,5 +1,6 @@
 /** A line of input for `glomers play`: a request to a node, or an action on the cluster. */
 import { Option, Predicate, Result, Schema } from "effect"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 
 /** What to do with nodes, the names of which follow it: how many there may be. */
@@ -94,7 +95,7 @@ const bodyOf = (
     : Result.fail(`expected ${[type, ...fields].join(" ")}; a value is JSON without spaces, or a word`)
 }
 
-const json = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Unknown))
+const json = Option.liftThrowable(parseJson)
 
 /** The fields of a request that have to be there, in order. */
 const fieldsOf = ({ request }: AnyRpc): ReadonlyArray<string> => {

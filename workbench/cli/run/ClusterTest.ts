@@ -221,7 +221,7 @@ const makeNetwork = Effect.fnUntraced(function* (cluster: Cluster.ClusterName, t
 })
 
 /** Identifies a request of a client. */
-const keyOf = ({ body, src }: Message): string => `${src} ${body.msg_id}`
+const keyOf = ({ body, src }: Message): string => `${src} ${JSON.stringify(body.msg_id)}`
 
 /**
  * Hosts the nodes of the cluster. Each receives its network faults when they change, and regularly, as they expire. A

@@ -52,7 +52,7 @@ const find = (
   const exchange = exchanges({ ...options, transfers, calls: calls(history), nodes: allNodes(options), setup })
   const replies = Map.groupBy(
     transfers.filter(({ message: { dest } }) => isClient(dest)),
-    ({ message: { body, dest } }) => `${dest} ${body.in_reply_to}`
+    ({ message: { body, dest } }) => `${dest} ${JSON.stringify(body.in_reply_to)}`
   )
   return unanswered.filter((call) => {
     const request = exchange(call).find(({ message: { src } }) => isClient(src))?.message

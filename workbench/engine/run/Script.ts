@@ -1,5 +1,6 @@
 /** The operations of a test as data, so that it can be repeated without some of them. */
 import { Duration, Option, Schema } from "effect"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import type { History } from "../history/History.ts"
 import type { Invocation } from "../workloads/Workload.ts"
 
@@ -20,10 +21,12 @@ export interface ScriptedOperation extends Invocation {
   readonly client: number
 }
 
-const json = Schema.fromJsonString(Schema.Array(ScriptedOperation))
+const jsonOf = Option.liftThrowable(parseJson)
+const decode = Schema.decodeUnknownOption(Schema.Array(ScriptedOperation))
 
-/** Reads the output of {@link print}. */
-export const parse: (text: string) => Option.Option<ReadonlyArray<ScriptedOperation>> = Schema.decodeUnknownOption(json)
+/** Reads the output of {@link print}. Integers may have any size. */
+export const parse = (text: string): Option.Option<ReadonlyArray<ScriptedOperation>> =>
+  Option.flatMap(jsonOf(text), decode)
 
 /** One operation a line, as JSON. */
 export const print = (script: ReadonlyArray<ScriptedOperation>): string =>
@@ -31,7 +34,7 @@ export const print = (script: ReadonlyArray<ScriptedOperation>): string =>
 
 /** What {@link parse} accepts, for error messages, and which entry of a text is not like that. */
 export const expected = (text: string): string => {
-  const entries = Option.getOrElse(entriesOf(text), () => [])
+  const entries = Option.getOrElse(Option.filter(jsonOf(text), Array.isArray), () => [])
   const wrong = entries.findIndex((entry) => !isOperation(entry))
   return (
     `JSON such as [{"time":1500000000,"client":0,"f":"read","value":null}], with time in nanoseconds` +
@@ -39,7 +42,6 @@ export const expected = (text: string): string => {
   )
 }
 
-const entriesOf = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Array(Schema.Unknown)))
 const isOperation = Schema.is(ScriptedOperation)
 
 /** The operations of the main phase. Those of the final phase follow from them. */

@@ -342,9 +342,9 @@ export const isWaiting = (journal: Journal): boolean => {
     const { dest, src } = message
     const { in_reply_to, msg_id, ...payload } = message.body
     if (in_reply_to !== undefined && event === "recv") {
-      answered.add(asked.get(`${dest} ${src} ${in_reply_to}`))
+      answered.add(asked.get(`${dest} ${src} ${JSON.stringify(in_reply_to)}`))
     } else if (in_reply_to === undefined && msg_id !== undefined) {
-      asked.set(`${src} ${dest} ${msg_id}`, `${src} ${dest} ${JSON.stringify(payload)}`)
+      asked.set(`${src} ${dest} ${JSON.stringify(msg_id)}`, `${src} ${dest} ${JSON.stringify(payload)}`)
     }
   }
   return [...asked.values()].some((request) => !answered.has(request))

@@ -92,4 +92,11 @@ describe("a node that may ask again", () => {
   it("is no client", () => {
     assert.isFalse(isWaiting(journal(["c1", "n1", request(1)])))
   })
+
+  it.each(["4611686018427387905", "1.0"])("is found by the exact msg_id %s", (text) => {
+    const id = JSON.rawJSON(text) as never
+    const asked = { ...request(1), msg_id: id }
+    assert.isTrue(isWaiting(journal(["n0", "n1", asked], ["n1", "n0", reply(1)])))
+    assert.isFalse(isWaiting(journal(["n0", "n1", asked], ["n1", "n0", { ...reply(1), in_reply_to: id }])))
+  })
 })

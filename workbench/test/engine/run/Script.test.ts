@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Record, Schema } from "effect"
+import { Effect, Option, Record, Schema } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { find } from "../../../../src/challenges/registry.ts"
 import { lineOf } from "../testRuns.ts"
@@ -46,4 +46,9 @@ describe("a script", () => {
         assert.deepStrictEqual([lines[differing], lines.length], [first.lines[differing], first.lines.length])
       })
   )
+
+  it("keeps integers of more than 53 bits", () => {
+    const text = '[{"time":0,"client":0,"f":"broadcast","value":9007199254740993}]'
+    assert.strictEqual(Script.print(Option.getOrThrow(Script.parse(text))), text)
+  })
 })
