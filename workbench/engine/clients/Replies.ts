@@ -148,7 +148,8 @@ export const unmatchedReplies = (journal: Journal): ReadonlyArray<UnmatchedReply
     }
     const requestId = isClient(src) ? (lastField(message, "msg_id") ?? message.body.msg_id) : undefined
     if (requestId !== undefined) {
-      lastIds.set(src, requestId)
+      // A node may pass on an earlier request in the client's name.
+      lastIds.set(src, Math.max(Number.isInteger(requestId) ? requestId : 0, lastIds.get(src) ?? 0))
     } else if (isClient(dest) && !isAnswer(lastField(message, "in_reply_to"), lastIds.get(dest))) {
       const { body } = message
       const reason = mismatch(dest, body, lastIds.get(dest))

@@ -61,6 +61,9 @@ export interface Network {
    */
   attach(id: NodeId, receive: (message: Message) => void): void
 
+  /** Whether a node, service or client of this name was attached. */
+  readonly has?: (id: NodeId) => boolean
+
   /**
    * Sends a copy of a message. If the destination does not exist, nothing is sent and the error is returned. This is a
    * plain function instead of an `Effect`, because every message of a test passes through it.
@@ -155,6 +158,7 @@ export const make = (
     latencyMillis: Duration.toMillis(latency),
 
     attach: (id, receive) => void receivers.set(id, receive),
+    has: (id) => receivers.has(id),
 
     send: ({ body, dest, src }) => {
       const text = (isClient(dest) ? texts.repeated(src, body) : undefined) ?? texts.whole(body)

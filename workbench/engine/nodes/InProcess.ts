@@ -146,7 +146,8 @@ export const make = ({
           }
           printed = new Stdout.Unfinished()
           pid += 1
-          return Guest.run(behaviour, { id, pid, time, limits, printed, disk: disk.attach(gate), log: keepLast(log) })
+          const place = { id, pid, time, limits, printed, exists: network.has }
+          return Guest.run(behaviour, { ...place, disk: disk.attach(gate), log: keepLast(log) })
         }
         const startup = Duration.millis(random(`${id}/${starts}/startup`).nextDoubleUnsafe() * startupMillis)
         const fiber = Effect.runForkWith(context)(Effect.delay(programOf(), startup))

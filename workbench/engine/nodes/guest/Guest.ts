@@ -67,6 +67,8 @@ export interface Watcher {
 export interface Place extends Pick<Machine, "id" | "pid" | "disk"> {
   readonly time: VirtualTime
   readonly limits: Limits
+  /** Whether a name is that of a node, a service or a client. */
+  readonly exists: ((name: NodeId) => boolean) | undefined
   readonly log: (line: string) => void
   /** Follows what is printed, to notice a line that never ends. */
   readonly printed: Stdout.Unfinished
@@ -86,7 +88,7 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
   const send = (line: string) =>
     line.trim() === ""
       ? undefined
-      : Result.match(Stdout.decodeLine(place.id, line), {
+      : Result.match(Stdout.decodeLine(place.id, line, place.exists), {
           onSuccess: (message) => void transport.sendUnsafe(message),
           onFailure: end
         })

@@ -134,7 +134,15 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
       const start = Effect.gen(function* () {
         yield* crash
         const own = yield* Scope.fork(scope)
-        const process = yield* startProcess({ id, command, mark: ownMark, record, send, fail }).pipe(
+        const process = yield* startProcess({
+          id,
+          command,
+          mark: ownMark,
+          record,
+          send,
+          exists: network.has,
+          fail
+        }).pipe(
           Scope.provide(own),
           Effect.catch((error) => whyNot(bin, error)),
           // `spawn` reports some errors as events and throws others.
@@ -211,6 +219,7 @@ interface ProcessOptions {
   readonly record: (stderr: Output) => Effect.Effect<void>
   /** Receives messages of the node. Returns what is wrong with a message, if anything. */
   readonly send: (message: Message) => string | undefined
+  readonly exists: Network["has"]
   /** Called with the end of a sentence about the node when it breaks the protocol. */
   readonly fail: (text: string) => Effect.Effect<void>
 }
@@ -224,7 +233,7 @@ const grace = Duration.millis(250)
 const inputLimit = 1_000_000
 
 /** Starts a process that ends with the scope. Closing the scope waits for the whole process group. */
-const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, record, send }: ProcessOptions) {
+const startProcess = Effect.fnUntraced(function* ({ command, exists, fail, id, mark, record, send }: ProcessOptions) {
   const handle = yield* Pipes.spawn(command)
   const input = yield* Queue.dropping<string>(inputLimit)
   const runFork = Effect.runForkWith(yield* Effect.context<never>())
@@ -236,10 +245,12 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, rec
 
   const problemOf = Result.match({ onSuccess: send, onFailure: Function.identity<string> })
   const sendAll = (lines: ReadonlyArray<string>): Effect.Effect<void, string> => {
-    for (const line of lines) {
-      const problem = alive ? problemOf(Stdout.decodeLine(id, line)) : undefined
+    for (const [index, line] of lines.entries()) {
+      const problem = alive ? problemOf(Stdout.decodeLine(id, line, exists)) : undefined
       if (problem !== undefined) {
-        return Effect.fail(problem)
+        // Some loggers begin each entry with an empty line. The next line shows which logger it is.
+        const next = line.trim() === "" ? lines.slice(index).find((later) => later.trim() !== "") : undefined
+        return Effect.fail(next === undefined ? problem : `${problem}; the next line is: ${excerpt(next)}`)
       }
     }
     return Effect.void

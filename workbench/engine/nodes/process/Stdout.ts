@@ -5,16 +5,24 @@ import { AnyBody, type Message } from "../../../../src/protocol/Message.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { maxDepth, isDeep, parse } from "../../json/ExactNumber.ts"
 import * as Integer from "../../json/Integer.ts"
+import { isClient } from "../../network/Network.ts"
 
 /**
  * Decodes a line as a message. Fails with the problem, as the end of a sentence about the node.
  *
  * Like Maelstrom, it accepts only `src`, `dest`, `body` and an optional integer `id` in the envelope, and any object as
  * the body: nodes may use any format between themselves, and clients and services check what they receive. It is
- * stricter than Maelstrom in three ways. `src` must be the node's own name, `body` must not be missing or null, and
- * nothing may follow the message on its line, where Maelstrom reads only the first message.
+ * stricter than Maelstrom in two ways: `body` must not be missing or null, and nothing may follow the message on its
+ * line, where Maelstrom reads only the first message.
+ *
+ * `src` may be any name that `exists`, so a node can pass on the message of a client. Only a reply of a client to the
+ * node itself is refused: its author forgot to swap `src` and `dest`.
  */
-export const decodeLine = (id: NodeId, line: string): Result.Result<Message, string> => {
+export const decodeLine = (
+  id: NodeId,
+  line: string,
+  exists?: (name: NodeId) => boolean
+): Result.Result<Message, string> => {
   if (isDeep(line)) {
     return Result.fail(`printed a line on stdout that is nested more than ${maxDepth} levels deep: ${excerpt(line)}`)
   }
@@ -33,7 +41,8 @@ export const decodeLine = (id: NodeId, line: string): Result.Result<Message, str
   }
   // The network numbers messages itself.
   const { body, dest, src } = message.value
-  return src === id
+  const isUnswapped = isClient(src) && dest === id && body.in_reply_to !== undefined
+  return src === id || (exists?.(src) === true && !isUnswapped)
     ? Result.succeed({ src, dest, body })
     : Result.fail(`sent a message in another's name: expected "src":"${id}", got "src":"${src}": ${excerpt(line)}`)
 }

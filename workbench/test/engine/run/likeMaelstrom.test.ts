@@ -60,4 +60,12 @@ describe("a program in simulated time, as under Maelstrom", () => {
       )
     })
   )
+
+  it.effect.each(["passes-on", "borrows-a-name"])("may send under any name that exists: %s", (name) =>
+    Effect.gen(function* () {
+      const settings = { workload: "echo", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+      const { result } = yield* test(name, { ...settings, availability: "total", strict: true })
+      assert.isTrue(result.valid)
+    })
+  )
 })

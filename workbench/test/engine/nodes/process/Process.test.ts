@@ -70,6 +70,10 @@ describe("Process", () => {
 
   const misdeeds: ReadonlyArray<readonly [how: string, text: RegExp]> = [
     ["print-text", /^n0 printed a line on stdout that is not JSON \(.*\): Listening on port 8080$/],
+    [
+      "print-after-empty-line",
+      /^n0 printed an empty line on stdout, .*; the next line is: 12:00:00.123 .info. Starting$/
+    ],
     ["print-no-message", /^n0 printed JSON on stdout that is not a message: dest is missing: {"src":"n0",/],
     ["print-extra-key", /^n0 printed JSON on stdout that is not a message: time: Expected no excess property: /],
     ["send-to-nobody", /^n0 sent a message to n9, which does not exist: {"src":"n0","dest":"n9",/],
