@@ -49,15 +49,17 @@ export interface Challenge extends Official {
 }
 
 /**
- * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. A program
- * has none, but a node alone can only run transactions one after another.
+ * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. On a single
+ * node, every strategy runs transactions one after another. A program has no strategy, and promises nothing more.
  */
 export const promisedModels = (
   { workload }: Pick<Official, "workload">,
   nodeCount: number,
   strategy: Strategy | undefined
 ): ReadonlyArray<ConsistencyModel> | undefined =>
-  workload === "txn-rw-register" && nodeCount === 1 ? ["strict-serializable"] : strategy?.consistencyModels
+  strategy !== undefined && workload === "txn-rw-register" && nodeCount === 1
+    ? ["strict-serializable"]
+    : strategy?.consistencyModels
 
 /** The name of the default strategy. */
 export const defaultStrategy = (challenge: Challenge): string => Object.keys(challenge.strategies)[0]!

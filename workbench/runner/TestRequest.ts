@@ -144,7 +144,14 @@ const plan = (request: Request, subject: Subject): TestPlan => {
   const { challenge, nodes, workload } = subject
   const { nodeNames, search: chosen = Option.none(), seed, strict } = request
   const given = TestFlags.testOptions(request, challenge?.flags ?? {}, seed, nodeNames)
-  const options = { ...given, ...(strict && strictOptions(request, subject, given)), ...silenceOf(nodes, request) }
+  // Nodes that are told to abort transactions cannot have the availability that the challenge requires.
+  const aborts = nodes.kind === "layer" && (nodes.abortRate ?? 0) > 0 && Option.isNone(request.availability)
+  const options = {
+    ...given,
+    ...(aborts && { availability: null }),
+    ...(strict && strictOptions(request, subject, given)),
+    ...silenceOf(nodes, request)
+  }
   const changed = TestFlags.excluding("limits", request)
   const isOfficial = workload === challenge?.workload && changed === undefined && Option.isNone(nodeNames)
   const limits = (isOfficial ? challenge.limits : undefined) ?? null

@@ -101,11 +101,23 @@ describe("a strict test", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("judges a program that is alone by what a node alone can do", () =>
+  it.effect("judges a program on one node by the model of the challenge", () =>
     Effect.gen(function* () {
       const program = { kind: "process", bin: "./node", args: [] } as const
       const [plan] = yield* plans(["6a", "--strict"], program)
-      assert.deepStrictEqual(plan!.options.consistencyModels, ["strict-serializable"])
+      assert.deepStrictEqual(plan!.options.consistencyModels, ["read-uncommitted"])
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+})
+
+describe("a test with --abort-rate", () => {
+  it.effect.each([
+    ["6c --abort-rate 0.01", null],
+    ["6c --abort-rate 0.01 --availability total", "total"],
+    ["6c --abort-rate 0", "total"]
+  ] as const)("requires availability only if it is given or nothing aborts: %s", ([text, availability]) =>
+    Effect.gen(function* () {
+      assert.strictEqual((yield* planOf(words(text))).options.availability, availability)
     }).pipe(Effect.provide(NodeServices.layer))
   )
 })
