@@ -18,6 +18,9 @@ import { type CannotRun, cannotRun } from "./CannotRun.ts"
 export const several = (word: string): ReadonlyArray<Challenge> | undefined =>
   word === "all" ? officialChallenges : word === "everything" ? challenges : undefined
 
+/** Whether a word names one challenge or several. */
+export const exists = (word: string): boolean => (find(word) ?? several(word)) !== undefined
+
 /** Describes the valid arguments of commands that accept one or several challenges. */
 export const idsOrSeveral = (): string => ["all", "everything", ...ids].join(", ")
 

@@ -26,6 +26,7 @@ import * as StoredRun from "./StoredRun.ts"
 /** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
   const { assumed, history, key, lacking, report } = yield* judge(input.run, input, yield* nodeNames(input))
+  yield* requireNoEndedNode(history)
   if (key !== undefined) {
     yield* Console.error(`glomers: ${history} has only the operations on key ${key} of a run`)
   }
@@ -193,6 +194,18 @@ const misfitIn = ({ functions, misfit }: AnyWorkload, history: History): string 
   }
   return undefined
 }
+
+/** If a node has ended, Maelstrom writes the history and no results. That history may look valid. */
+const requireNoEndedNode = Effect.fnUntraced(function* (history: string) {
+  const folder = (yield* Path.Path).dirname(history)
+  const log = Option.isSome(yield* MaelstromResults.load(folder))
+    ? Option.none()
+    : yield* textOf(`${folder}/jepsen.log`)
+  const [, node, code] = /Node (\S+) crashed with exit status (-?\d+)/.exec(Option.getOrElse(log, () => "")) ?? []
+  if (node !== undefined) {
+    yield* cannotRun(`${node} exited with code ${code} during the run, so it has no verdict: see ${folder}/jepsen.log`)
+  }
+})
 
 /**
  * Compares the verdict with the one in Maelstrom's `results.edn` beside the history. Undefined if they agree, or if

@@ -37,7 +37,15 @@ export const plainNode = (
 }
 
 /** The arguments in a form that effect/cli parses as Maelstrom would. */
-export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(passThrough(args)))
+export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(passThrough(withHyphens(args))))
+
+/** Editors turn the hyphens of a flag into dashes, and command lines are copied from them: `–-nemesis`, `—rate`. */
+const withHyphens = (args: Arguments): Arguments => {
+  const end = args.includes("--") ? args.indexOf("--") : args.length
+  return args.map((arg, index) =>
+    index < end ? arg.replace(/^(?:[–—][-–]?|-[–—])(?=[a-z])/, arg.length === 2 ? "-" : "--") : arg
+  )
+}
 
 /** Splits the positional arguments found by effect/cli into those before `--` and those after it (`trailing`). */
 export const operands = (

@@ -1,9 +1,11 @@
 /** The parsed arguments and flags of `glomers test`. */
 import { Effect, Option, Stdio } from "effect"
+import { find } from "../../../src/challenges/registry.ts"
 import { cannotRun } from "../../runner/CannotRun.ts"
 import * as ChallengeLookup from "../../runner/ChallengeLookup.ts"
 import { nodeNames } from "../flags/nodeNames.ts"
 import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import { excluding } from "../../runner/TestFlags.ts"
 import type { TestPlan } from "../../runner/TestPlan.ts"
 import * as TestRequest from "../../runner/TestRequest.ts"
 import { remark } from "../output/Output.ts"
@@ -22,6 +24,13 @@ export const plans = Effect.fn("TestInput.plans")(function* (request: TestReques
     const strategy = yield* ChallengeLookup.strategy(challenge, nodes.strategy)
     yield* remark(ChallengeLookup.remarks(challenge, strategy, request.durability))
   }
+  const changed = Option.isSome(request.nodeNames) ? "--nodes" : excluding("limits", request)
+  const limited = all.filter(({ challenge }) => find(challenge ?? "")?.limits !== undefined)
+  if (changed !== undefined && limited.length > 0) {
+    yield* remark([
+      `the limits of ${limited.map(({ challenge }) => challenge).join(" and ")} are not checked with ${changed}`
+    ])
+  }
   return all
 })
 
@@ -35,13 +44,17 @@ type PlanInput = Omit<
 export const request = Effect.fn("TestInput.request")(function* (input: PlanInput) {
   const args = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
   const { operands, trailing } = Arguments.operands(args, input.challenge)
-  if (operands.length > 1) {
-    return yield* cannotRun(`expected one challenge, got: ${operands.join(", ")}`)
+  // As in Maelstrom, the arguments of a program need no `--` if the workload is named.
+  const areArguments =
+    Option.isSome(input.bin) && Option.isSome(input.workload) && !ChallengeLookup.exists(operands[0] ?? "")
+  if (operands.length > 1 && !areArguments) {
+    const hint = Option.isSome(input.bin) ? "; put the arguments of the program after --" : ""
+    return yield* cannotRun(`expected one challenge, got: ${operands.join(", ")}${hint}`)
   }
   return {
     ...input,
-    challenge: operands[0],
-    program: yield* ProgramFlags.nodes(input, trailing),
+    challenge: areArguments ? undefined : operands[0],
+    program: yield* ProgramFlags.nodes(input, areArguments ? input.challenge : trailing),
     seed: Option.match(input.seeds, {
       onNone: () => Option.getOrElse(input.seed, () => 0),
       onSome: ({ first }) => first

@@ -140,11 +140,13 @@ const totals = (outcomes: ReadonlyArray<Outcome>, seconds: number): string => {
   const groups = Map.groupBy(outcomes, subjectOf)
   const judged = outcomes.filter(isJudged)
   const failed = outcomes.length - judged.length
+  const unknown = judged.filter((report) => verdict(report) === "unknown").length
   return [
     ...[...groups].map(([subject, alike]) => [`${subject}: ${countLine(alike)}`, ...ranges(alike)].join(", ")),
     [
       `in all: ${countLine(outcomes)}`,
-      `${judged.length - validCount(outcomes)} not valid`,
+      `${judged.length - validCount(outcomes) - unknown} not valid`,
+      ...(unknown > 0 ? [`${unknown} unknown`] : []),
       ...(failed > 0 ? [`${failed} could not run`] : []),
       `${seconds.toFixed(1)} s`
     ].join(", "),

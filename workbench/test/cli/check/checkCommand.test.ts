@@ -228,6 +228,21 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect("gives no verdict on a run of Maelstrom whose node exited", () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* maelstromRun(yield* fs.makeTempDirectoryScoped(), "g-set", "gs-ok-1")
+        yield* fs.remove(`${folder}/results.edn`)
+        yield* fs.writeFileString(
+          `${folder}/jepsen.log`,
+          "Node n0 crashed with exit status 0. Before crashing, it wrote"
+        )
+        const { code, stderr } = yield* invoke(["check", folder])
+        assert.strictEqual(code, 2)
+        assert.include(stderr, "n0 exited with code 0 during the run")
+      })
+    )
+
     it.effect("names nodes as a run of Maelstrom did", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
