@@ -65,6 +65,10 @@ const isFoundByExploring = Effect.fnUntraced(function* (challenge: string, { pla
   return (yield* isWrongInSomeOrder(challenge, plant(right))) && !(yield* isWrongInSomeOrder(challenge, right))
 })
 
+/** The second command of docs/find-failures.md. The first is `--strict` with `--seeds`. */
+const withCrashes =
+  "--strict --time-limit 5 --availability 0 --nemesis crash --nemesis-targets one,all --nemesis-interval 1 --durability synced"
+
 const withFaults =
   "--strict --availability 0 --durability synced --nemesis partition,crash,clock --nemesis-interval 1 --time-limit 3"
 
@@ -75,6 +79,8 @@ const tests: {
   "test, official flags": (challenge, bug) => Effect.flatMap(planOf(challenge, false), (plan) => isFound(plan, bug, 1)),
   "test --strict --time-limit 3 --seeds 1..5": (challenge, bug) =>
     Effect.flatMap(planOf(`${challenge} --strict --time-limit 3`), (plan) => isFound(plan, bug, 5)),
+  [`test ${withCrashes} --seeds 1..5`]: (challenge, bug) =>
+    Effect.flatMap(planOf(`${challenge} ${withCrashes}`), (plan) => isFound(plan, bug, 5)),
   [`test ${withFaults} --seeds 1..5`]: (challenge, bug) =>
     Effect.flatMap(planOf(`${challenge} ${withFaults}`), (plan) => isFound(plan, bug, 5)),
   [`explore ${exploration}`]: isFoundByExploring
