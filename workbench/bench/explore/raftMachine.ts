@@ -214,7 +214,7 @@ export const make = ({
             roundsAt: Array.from(role.roundsAt, ([round, at]) => [round, at - now]),
             progress: Array.from(role.progress.values(), (progress) => ({
               ...progress,
-              waitsUntil: left(progress.waitsUntil),
+              ...(progress.flow._tag === "Probe" && { flow: left(progress.flow.resendAt) }),
               sentAt: left(progress.sentAt + settings.heartbeatMillis)
             }))
           }
