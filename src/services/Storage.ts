@@ -1,12 +1,10 @@
-/**
- * Durable storage of a node: append-only logs on its disk, which survive a crash, and when the node may acknowledge a
- * write.
- */
-import { Context, Effect, FileSystem, Layer, Schema, type PlatformError, type Scope } from "effect"
+/** Durable storage of a node: append-only logs that survive a crash, and the levels of durability for writes. */
+import { Context, Effect, FileSystem, Layer, Schema, type Scope } from "effect"
 import type { NodeId } from "../protocol/NodeId.ts"
 import { makeFolders } from "./Files.ts"
+import { lock } from "./storage/lock.ts"
 import * as LogFile from "./storage/LogFile.ts"
-import { FolderInUse, StorageError } from "./storage/StorageError.ts"
+import { StorageError } from "./storage/StorageError.ts"
 
 /**
  * The disk of a node, for strategies that support the `Durability` `synced`. A log is opened while the node starts, and
@@ -22,8 +20,8 @@ export class Storage extends Context.Service<
   Storage,
   {
     /**
-     * Opens the log of this name until the scope closes, or creates it. The name is that of a file, and each log is
-     * opened once. Fails if the disk does, if the log is damaged, and if there is no disk.
+     * Opens the log of this name until the scope closes, or creates it. The name must be a valid file name. Open each
+     * log only once. Fails if the disk fails, if the log is damaged, or if there is no disk.
      */
     open<A>(
       name: string,
@@ -44,7 +42,7 @@ export class Storage extends Context.Service<
       )
     )
 
-  /** No disk. A node whose strategy needs one does not start. */
+  /** No disk. A node whose strategy needs a disk does not start. */
   static readonly layerNone = Layer.succeed(
     Storage,
     Storage.of({ open: () => Effect.fail(new StorageError({ text: "this node has no disk to store anything on" })) })
@@ -86,60 +84,3 @@ const make = Effect.fnUntraced(function* (folder: string) {
     open: (name, record) => Effect.provideService(LogFile.open(folder, name, record), FileSystem.FileSystem, fileSystem)
   })
 })
-
-/**
- * Locks an existing folder for this process until the scope closes. Fails while another running process has the lock.
- *
- * The lock is a file with the id of its process. A process that is killed leaves it behind, and the next one takes it
- * over.
- */
-export const lock = Effect.fn("Storage.lock")(function* (
-  folder: string
-): Effect.fn.Return<void, StorageError | FolderInUse, FileSystem.FileSystem | Scope.Scope> {
-  const fileSystem = yield* FileSystem.FileSystem
-  const lock = `${folder}/lock`
-  const own = String(process.pid)
-  const aside = `${lock}.${own}`
-
-  // Linked only after it has been written, so no process ever reads an empty file.
-  const create = fileSystem
-    .writeFileString(aside, own)
-    .pipe(Effect.andThen(fileSystem.link(aside, lock)), Effect.ensuring(Effect.ignore(fileSystem.remove(aside))))
-
-  const takeOver = Effect.gen(function* () {
-    const holder = yield* fileSystem.readFileString(lock)
-    if (holder !== own && (yield* isAlive(Number(holder)))) {
-      return yield* new FolderInUse({
-        text: `${folder} is in use by process ${holder}: end it first (if that is another program, remove ${lock})`
-      })
-    }
-    yield* fileSystem.rename(lock, aside)
-    // If several processes find an abandoned lock, one may move away the new lock of another.
-    if ((yield* fileSystem.readFileString(aside)) !== holder) {
-      yield* Effect.ignore(fileSystem.link(aside, lock))
-    }
-    yield* fileSystem.remove(aside)
-  }).pipe(Effect.catchReason("PlatformError", "NotFound", () => Effect.void))
-
-  const attempt: Effect.Effect<void, PlatformError.PlatformError | FolderInUse> = Effect.catchReason(
-    create,
-    "PlatformError",
-    "AlreadyExists",
-    () => Effect.andThen(takeOver, attempt)
-  )
-  yield* Effect.acquireRelease(
-    Effect.mapError(attempt, (error) => (error._tag === "FolderInUse" ? error : StorageError.because(error))),
-    () => Effect.ignore(fileSystem.remove(lock))
-  )
-})
-
-/** Whether a process with this id exists, including one of another user. */
-const isAlive = (pid: number): Effect.Effect<boolean> =>
-  Effect.try({
-    // 0 would address all processes of this process's group.
-    try: () => pid > 0 && process.kill(pid, 0),
-    catch: (error) => (error as NodeJS.ErrnoException).code
-  }).pipe(
-    Effect.catch((code) => Effect.succeed(code === "EPERM")),
-    Effect.map(Boolean)
-  )

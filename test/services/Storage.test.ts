@@ -355,7 +355,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryFolder
       yield* Layer.build(Storage.layerLocked(folder))
-      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/lock`), String(process.pid))
+      assert.strictEqual(Number(yield* fileSystem.readFileString(`${folder}/lock`)), process.pid)
       yield* fileSystem.writeFileString(`${folder}/lock`, String(process.ppid))
       const { text } = yield* Effect.flip(Layer.build(Storage.layerLocked(folder)))
       assert.include(text, `${folder} is in use by process ${process.ppid}`)

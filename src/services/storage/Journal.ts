@@ -5,15 +5,15 @@ import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "../Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
-/** The journal of a strategy on a single node, as durable as `Durability` requires. A `Replication` is one as well. */
+/** The journal of a strategy on a single node, as durable as `Durability` requires. `Replication` implements it too. */
 export interface Journal<A> {
   /** Records a change. On a single node this happens with the call, in the same step in which the state changes. */
   append(change: A): Effect.Effect<unknown>
 
   /**
    * Completes when all recorded changes are as durable as `Durability` requires. A request that made a change, or whose
-   * answer shows one, must wait for it. Fails with `Timeout` after `Policy.DurableTimeout`, and with `Crash` if the
-   * disk fails.
+   * answer shows a change, must wait for this effect. Fails with `Timeout` after `Policy.DurableTimeout`, and with
+   * `Crash` if the disk fails.
    */
   readonly durable: Effect.Effect<void, RpcError>
 }
@@ -25,7 +25,7 @@ export const inMemory: Journal<unknown> = { append: () => Effect.void, durable: 
  * Opens the journal called `name` until the scope closes, and repeats the changes in it with `redo`, in order. Unless
  * `Durability` is `synced`, it is {@link inMemory}.
  */
-export const open = Effect.fnUntraced(function* <A>(
+export const open = Effect.fn("Journal.open")(function* <A>(
   name: string,
   change: Schema.Codec<A, Schema.Json>,
   redo: (change: A) => void
@@ -48,10 +48,10 @@ export const open = Effect.fnUntraced(function* <A>(
 
 /**
  * Opens the journal of a replicated state machine until the scope closes, and returns the records that it held, in
- * order. Now and then a checkpoint of the state replaces them. Fails if the disk does, or if a record is not `isOurs`:
- * it was written by a cluster of other nodes. `renew` calls `checkpoint` with the current state, after one has failed.
+ * order. A checkpoint of the state periodically replaces the records. Fails if the disk fails, or if `isOurs` finds a
+ * record of another cluster. After a checkpoint has failed, `renew` must call `checkpoint` with the current state.
  */
-export const openCheckpointed = Effect.fnUntraced(function* <A>(
+export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* <A>(
   name: string,
   record: Schema.Codec<A, Schema.Json>,
   isOurs: (record: A) => boolean,

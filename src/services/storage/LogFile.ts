@@ -82,7 +82,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     yield* Effect.logWarning("Cut off a torn write at the end of a log", { path, bytes: bytes.length - goodBytes })
     yield* orStorageError(file.handle.truncate(goodBytes))
   }
-  // What was read may be only in the page cache, and everything from now on depends on it.
+  // The recovered records may be only in the page cache, and all later records depend on them.
   yield* orStorageError(Effect.andThen(file.handle.sync, syncFolder))
 
   /** The length that is certainly on the disk, without the seal at the end. */
@@ -103,7 +103,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
 
   /**
    * Marks the last write as synced, before its records are acknowledged. The seal survives a crash of the process in
-   * the page cache. If it cannot be written, the next write removes what there is of it.
+   * the page cache. If it cannot be written, the next write removes the partial seal.
    */
   const seal = Effect.gen(function* () {
     if (fileBytes === syncedBytes && syncedBytes > 0) {
@@ -116,7 +116,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   // A node that has crashed in a simulation has its operations interrupted.
   yield* Effect.addFinalizer(() => Effect.exit(seal))
 
-  /** Writes the pending records up to `end`. Later ones may be part of a replacement that waits for its turn. */
+  /** Writes the pending records up to `end`. Later records may be part of a replacement that waits for its turn. */
   const write = Effect.fnUntraced(function* (end: number) {
     if (!isListed) {
       yield* syncFolder

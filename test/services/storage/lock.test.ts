@@ -1,65 +1,158 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Scope, Exit } from "effect"
-import * as Storage from "../../../src/services/Storage.ts"
+import { Array, Effect, Exit, FileSystem, Scope } from "effect"
+import { spawn, spawnSync } from "node:child_process"
+import { once } from "node:events"
+import { vi } from "vitest"
+import { lock } from "../../../src/services/storage/lock.ts"
 
-/** A process id that no process has: above what Linux gives to any. */
+/** A process id above the highest that Linux assigns. */
 const gone = "99999999"
 
-layer(NodeFileSystem.layer)("Storage.lock", (it) => {
-  const folderWith = Effect.fnUntraced(function* (holder?: string) {
-    const fileSystem = yield* FileSystem.FileSystem
-    const folder = yield* fileSystem.makeTempDirectoryScoped()
-    if (holder !== undefined) {
-      yield* fileSystem.writeFileString(`${folder}/lock`, holder)
-    }
-    return { folder, fileSystem }
-  })
+/** Runs a command as process 1 of a new PID namespace, as a container does. */
+const container = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
+const hasContainers = spawnSync(container[0]!, [...container.slice(1), "true"]).status === 0
 
-  it.effect("is there while the scope is open, and gone afterwards", () =>
+/** A new folder. With `holder`, it has the lock file of release 0.2.0. */
+const folderWith = Effect.fnUntraced(function* (holder?: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const folder = yield* fileSystem.makeTempDirectoryScoped()
+  if (holder !== undefined) {
+    yield* fileSystem.writeFileString(`${folder}/lock`, holder)
+  }
+  return { folder, fileSystem }
+})
+
+/** Starts a process that tries to lock a folder, and waits for the outcome. */
+const startOwner = Effect.fnUntraced(function* (folder: string, prefix: ReadonlyArray<string> = []) {
+  const [command, ...args] = [...prefix, process.execPath, `${import.meta.dirname}/lockOwner.ts`, folder]
+  const child = yield* Effect.acquireRelease(
+    Effect.sync(() => spawn(command!, args, { stdio: ["pipe", "pipe", "inherit"] })),
+    (child) => Effect.sync(() => child.kill("SIGKILL"))
+  )
+  const closed = once(child, "close")
+  const [output] = yield* Effect.promise(() => once(child.stdout, "data"))
+  const signal = (name: NodeJS.Signals) => Effect.sync(() => child.kill(name))
+  const kill = Effect.andThen(
+    signal("SIGKILL"),
+    Effect.promise(() => closed)
+  )
+  return { outcome: String(output).trim(), pid: child.pid!, signal, kill }
+})
+
+layer(NodeFileSystem.layer)("the lock of a folder", (it) => {
+  it.effect("writes a process id that release 0.2.0 reads, and leaves nothing behind", () =>
     Effect.gen(function* () {
       const { fileSystem, folder } = yield* folderWith()
       const scope = yield* Scope.make()
-      yield* Scope.provide(Storage.lock(folder), scope)
-      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/lock`), String(process.pid))
+      yield* Scope.provide(lock(folder), scope)
+      assert.strictEqual(Number(yield* fileSystem.readFileString(`${folder}/lock`)), process.pid)
       yield* Scope.close(scope, Exit.void)
       assert.deepStrictEqual(yield* fileSystem.readDirectory(folder), [])
     })
   )
 
-  it.effect("refuses a folder that a living process has, and leaves its lock alone", () =>
+  it.effect("respects the lock file of a running process of release 0.2.0", () =>
     Effect.gen(function* () {
       // The parent of this process, which may belong to another user.
       for (const holder of [String(process.ppid), "1"]) {
         const { fileSystem, folder } = yield* folderWith(holder)
-        const error = yield* Effect.flip(Storage.lock(folder))
+        const error = yield* Effect.flip(lock(folder))
         assert.strictEqual(
           error.text,
           `${folder} is in use by process ${holder}: end it first (if that is another program, remove ${folder}/lock)`
         )
         assert.strictEqual(yield* fileSystem.readFileString(`${folder}/lock`), holder)
+        assert.deepStrictEqual(yield* fileSystem.readDirectory(folder), ["lock"])
       }
-    }).pipe(Effect.scoped)
+    })
   )
 
   it.effect.each([
-    { of: "a process that is gone", holder: gone },
-    { of: "an earlier process of this id", holder: String(process.pid) },
-    { of: "nobody that can be told", holder: "" }
-  ])("takes over the lock of $of", ({ holder }) =>
+    { of: "a process that has ended", holder: gone },
+    { of: "an earlier process with the same id", holder: String(process.pid) },
+    { of: "an unknown process", holder: "" }
+  ])("takes over the lock file of $of", ({ holder }) =>
     Effect.gen(function* () {
       const { fileSystem, folder } = yield* folderWith(holder)
-      yield* Storage.lock(folder)
-      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/lock`), String(process.pid))
-      assert.deepStrictEqual(yield* fileSystem.readDirectory(folder), ["lock"])
-    }).pipe(Effect.scoped)
+      yield* lock(folder)
+      assert.strictEqual(Number(yield* fileSystem.readFileString(`${folder}/lock`)), process.pid)
+    })
   )
 
-  it.effect("fails where the folder cannot be written", () =>
+  it.effect("fails if the folder cannot be written", () =>
     Effect.gen(function* () {
-      const error = yield* Effect.flip(Storage.lock("/proc/no-such-folder"))
+      const error = yield* Effect.flip(lock("/proc/no-such-folder"))
       assert.match(error.text, /^the disk failed: .*\/proc\/no-such-folder\/lock/)
       assert.notInclude(error.text, "\n")
-    }).pipe(Effect.scoped)
+    })
+  )
+
+  it.effect("keeps the lock of a successor when an owner ends whose lock was removed", () =>
+    Effect.gen(function* () {
+      const { fileSystem, folder } = yield* folderWith()
+      const scope = yield* Scope.make()
+      yield* Scope.provide(lock(folder), scope)
+      for (const name of yield* fileSystem.readDirectory(folder)) {
+        yield* fileSystem.remove(`${folder}/${name}`, { recursive: true })
+      }
+      yield* lock(folder)
+      const files = yield* fileSystem.readDirectory(folder, { recursive: true })
+      yield* Scope.close(scope, Exit.void)
+      assert.deepStrictEqual(yield* fileSystem.readDirectory(folder, { recursive: true }), files)
+    })
+  )
+
+  it.effect("compares process ids on a disk without sockets", () =>
+    Effect.gen(function* () {
+      const { fileSystem, folder } = yield* folderWith()
+      const spy = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)
+      yield* Effect.ensuring(
+        lock(folder),
+        Effect.sync(() => spy.mockRestore())
+      )
+      const [own] = yield* fileSystem.readDirectory(`${folder}/lock.owner`)
+      const running = `${folder}/lock.owner/${process.ppid}-a`
+      yield* fileSystem.rename(`${folder}/lock.owner/${own}`, running)
+      assert.include((yield* Effect.flip(lock(folder))).text, `in use by process ${process.ppid}`)
+      yield* fileSystem.rename(running, `${folder}/lock.owner/${gone}-a`)
+      yield* lock(folder)
+    })
+  )
+
+  it.effect.runIf(process.platform === "linux")(
+    "refuses a deep folder while its owner is paused, and gives it to one of many successors after a kill",
+    () =>
+      Effect.gen(function* () {
+        const { fileSystem, folder: parent } = yield* folderWith()
+        // The paths differ only after the 107 bytes that the address of a socket can hold.
+        const [folder, sibling] = [`${parent}/${"deep/".repeat(40)}a`, `${parent}/${"deep/".repeat(40)}b`]
+        yield* Effect.forEach([folder, sibling], (each) => fileSystem.makeDirectory(each, { recursive: true }))
+        const owner = yield* startOwner(folder)
+        assert.strictEqual(owner.outcome, "locked")
+        yield* lock(sibling)
+        yield* owner.signal("SIGSTOP")
+        // More attempts than the queue of a socket holds.
+        for (const { text } of yield* Effect.replicateEffect(Effect.flip(lock(folder)), 20)) {
+          assert.include(text, `in use by process ${owner.pid}:`)
+        }
+        yield* owner.kill
+        const attempt = Effect.match(lock(folder), { onFailure: ({ _tag }) => _tag, onSuccess: () => "locked" })
+        const outcomes = yield* Effect.replicateEffect(attempt, 8, { concurrency: "unbounded" })
+        assert.sameMembers(outcomes, ["locked", ...Array.replicate("FolderInUse", 7)])
+        assert.sameMembers(yield* fileSystem.readDirectory(folder), ["lock", "lock.owner"])
+      })
+  )
+
+  it.effect.runIf(hasContainers)("gives a folder to one container at a time, and takes over from a killed one", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* folderWith()
+      const first = yield* startOwner(folder, container)
+      assert.strictEqual(first.outcome, "locked")
+      assert.include((yield* startOwner(folder, container)).outcome, `${folder} is in use by process 1:`)
+      yield* first.kill
+      // Process 1 also exists outside of the container.
+      yield* lock(folder)
+    })
   )
 })

@@ -1,9 +1,10 @@
-/** `--data-dir`: the folder that has a folder for the data of each node. */
+/** `--data-dir`: the directory that contains one data folder per node. */
 import { Effect, FileSystem, Layer, Option, Path, type PlatformError, Schedule } from "effect"
 import { makeFolders } from "../../../src/services/Files.ts"
-import { lock, Storage, StorageOfNode } from "../../../src/services/Storage.ts"
+import { Storage, StorageOfNode } from "../../../src/services/Storage.ts"
+import { lock } from "../../../src/services/storage/lock.ts"
 import * as LogFile from "../../../src/services/storage/LogFile.ts"
-import { StorageError } from "../../../src/services/storage/StorageError.ts"
+import { type FolderInUse, StorageError } from "../../../src/services/storage/StorageError.ts"
 
 /**
  * The storage of each node is the folder `<directory>/<node id>`. `storageIn` is `Storage.layer` for a node that has
@@ -45,12 +46,11 @@ export const check = Effect.fn("DataDirectory.check")(
 )
 
 /**
- * Locks the folder of a cluster's node until the scope closes, and notes there to which cluster it belongs. A previous
- * process that is paused keeps the folder until it is resumed, finds that it has been replaced and ends. This waits
- * until then, but fails if the folder is in use by another cluster.
+ * Locks the folder of a cluster's node until the scope closes, and stores the cluster's creation time in it. Waits
+ * while a paused predecessor holds the lock: once resumed, that process finds that it was replaced, and ends. Fails if
+ * a node of another cluster holds the lock.
  *
- * Logs a warning if the records are from an earlier cluster of the same name: the new cluster has them, too. Returns
- * whether no node has had the folder before.
+ * Logs a warning if the data is from an earlier cluster of the same name. Returns whether the folder is new.
  */
 export const claim = Effect.fn("DataDirectory.claim")(function* (directory: string, node: string, created: string) {
   const fileSystem = yield* FileSystem.FileSystem
@@ -58,13 +58,12 @@ export const claim = Effect.fn("DataDirectory.claim")(function* (directory: stri
   const file = `${folder}/cluster`
   const before = yield* Effect.option(fileSystem.readFileString(file))
   const isOurs = Option.contains(before, created)
-  yield* Effect.catchTag(lock(folder), "FolderInUse", (error) =>
-    isOurs
-      ? Effect.andThen(
-          Effect.logWarning(`${node} waits for its folder: ${error.text}`),
-          Effect.retry(lock(folder), { while: ({ _tag }) => _tag === "FolderInUse", schedule: Schedule.spaced(100) })
-        )
-      : Effect.fail(error)
+  const inUse = (error: StorageError | FolderInUse) => isOurs && error._tag === "FolderInUse"
+  yield* Effect.catchIf(lock(folder), inUse, ({ text }) =>
+    Effect.andThen(
+      Effect.logWarning(`${node} waits for its folder: ${text}`),
+      Effect.retry(lock(folder), { while: inUse, schedule: Schedule.spaced(100) })
+    )
   )
   if (Option.isSome(before) && !isOurs) {
     yield* Effect.logWarning(
@@ -109,16 +108,17 @@ const reporting = (storage: Storage["Service"]): Storage["Service"] => {
 }
 
 /** Creates a folder and its parents. Each is synced, so a power failure does not remove it with its content. */
-const create = (folder: string): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> =>
-  Effect.gen(function* () {
-    const fileSystem = yield* FileSystem.FileSystem
-    const parent = (yield* Path.Path).dirname(folder)
-    if (!(yield* fileSystem.exists(parent))) {
-      yield* create(parent)
-    }
-    yield* makeFolders(folder)
-    yield* Effect.scoped(Effect.flatMap(fileSystem.open(parent), ({ sync }) => sync))
-  })
+const create = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const parent = (yield* Path.Path).dirname(folder)
+  if (!(yield* fileSystem.exists(parent))) {
+    yield* create(parent)
+  }
+  yield* makeFolders(folder)
+  yield* Effect.scoped(Effect.flatMap(fileSystem.open(parent), ({ sync }) => sync))
+})
 
-/** The id of a node may have characters that the name of a folder may not. */
+/** The id of a node may contain characters that are not allowed in a folder name. */
 const folderName = (node: string): string => encodeURIComponent(node).replace(/^\./, "%2E")

@@ -4,7 +4,7 @@ import { prepareFolder, remark } from "../output/Output.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
 import { type TestPlan, withSeed } from "../../runner/TestPlan.ts"
 import * as Text from "../../runner/Text.ts"
-import * as Storage from "../../../src/services/Storage.ts"
+import { lock } from "../../../src/services/storage/lock.ts"
 import * as Version from "../../runner/Version.ts"
 import { ignored } from "../../runner/TestFlags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
@@ -76,7 +76,7 @@ const begin = Effect.fnUntraced(function* (plan: TestPlan, { out, resume, seeds 
   for (const folder of resume ? yield* SweepRecord.folders(out) : []) {
     const found = yield* SweepRecord.load(folder)
     if (Option.exists(found, isWanted)) {
-      yield* Storage.lock(folder)
+      yield* lock(folder)
       // The process that had the lock before may have counted more.
       const record = Option.getOrThrow(yield* SweepRecord.load(folder))
       yield* SweepRecord.forgetUncounted(folder, record)
@@ -123,7 +123,7 @@ const run = Effect.fnUntraced(
     workersOf: (record: SweepRecord.SweepRecord) => Effect.Effect<Workers.Workers, CannotRun, R>
   ) {
     const workers = yield* workersOf(record)
-    const folder = begun ?? (yield* Effect.tap(SweepRecord.makeFolder(out, record), Storage.lock))
+    const folder = begun ?? (yield* Effect.tap(SweepRecord.makeFolder(out, record), lock))
     yield* SweepRecord.save(folder, record)
     const examples = yield* FailureExamples.make(record, out, { shrink, isSilent: json })
     const count = (progress: SubscriptionRef.SubscriptionRef<SweepRecord.SweepRecord>) =>

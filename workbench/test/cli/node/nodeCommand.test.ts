@@ -88,7 +88,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
       const { code, stderr } = yield* second.ending
       assert.strictEqual(code, 2)
       assert.match(stderr, /^glomers: [^\n]+ is in use by process \d+: [^\n]+\n$/)
-      assert.include(stderr, `${directory}/n1 is in use by process ${holder}`)
+      assert.include(stderr, `${directory}/n1 is in use by process ${Number(holder)}`)
 
       // One that is killed leaves its lock behind, which the next one takes over.
       yield* first.signal("SIGKILL")
