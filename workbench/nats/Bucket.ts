@@ -1,4 +1,5 @@
 /** A bucket of JetStream: a key-value store on the server, whose revisions allow compare-and-set. */
+import type { StreamAPI } from "@nats-io/jetstream"
 import { Context, Duration, Effect, Option, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
@@ -13,29 +14,32 @@ export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text:
 export interface BucketOptions {
   /** Removes a value that has not been written for this long. Values are kept forever without it. */
   readonly timeToLive?: Duration.Duration
-  /** Lets any replica answer reads, so they may be stale. Otherwise the leader answers them. */
+  /** Lets any replica answer reads, so they may be stale. Otherwise the leader answers reads. */
   readonly readsAnywhere?: boolean
-  /** Where to note the last write. */
-  readonly written?: OwnWrites | undefined
+  /** Records the newest entry that this process has read or written, for {@link fallenBack}. */
+  readonly seen?: Seen | undefined
 }
 
-/** The last writes of a process, by bucket. */
-export type OwnWrites = Map<string, { readonly key: string; readonly revision: number }>
+/** The entry with the highest revision that a process has read or written, by bucket. */
+export type Seen = Map<string, { readonly key: string; readonly revision: number; readonly text: string }>
 
 /**
- * The buckets that no longer have what this process wrote last. So the server has returned with an older state, from a
- * backup or after a power failure.
+ * The buckets that have lost an entry in `seen`: the server has returned with an older state, from a backup or after a
+ * power failure. Other processes may have used the lost revisions again since then, so this compares the contents.
  */
-export const fallenBack = Effect.fnUntraced(function* (written: OwnWrites) {
-  const { request } = yield* Nats
-  const buckets = yield* client
-  return yield* Effect.filter([...written.keys()], (name) => {
-    const { key, revision } = written.get(name)!
-    return request(() => buckets.open(name).then((kv) => kv.get(key))).pipe(
-      Effect.map((entry) => entry === null || entry.revision < revision),
-      Effect.catchTag("Refused", () => Effect.succeed(true))
-    )
-  })
+export const fallenBack = (seen: Seen): Effect.Effect<ReadonlyArray<string>, NatsError, Nats> =>
+  Effect.filter([...seen.keys()], (name) => Effect.catchTag(isLost(name, seen), "Refused", () => Effect.succeed(true)))
+
+const isLost = Effect.fnUntraced(function* (name: string, seen: Seen) {
+  const { key, revision, text } = seen.get(name)!
+  const subject = `$KV.${name}.${key}`
+  const stored = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { seq: revision }))
+  if (stored !== null) {
+    return stored.subject !== subject || stored.string() !== text
+  }
+  // A bucket keeps only the last revision of a key, so the entry may have been overwritten.
+  const last = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { last_by_subj: subject }))
+  return last === null || last.seq < revision
 })
 
 /** The number of servers of a NATS cluster that store a new bucket: 1, 3 or 5. */
@@ -49,7 +53,7 @@ export const Replicas = Context.Reference<number>("glomers/nats/Bucket/Replicas"
 export const open = Effect.fn("Bucket.open")(function* <A>(
   name: string,
   schema: Schema.Codec<A, Schema.Json>,
-  { readsAnywhere = false, timeToLive, written }: BucketOptions = {}
+  { readsAnywhere = false, seen, timeToLive }: BucketOptions = {}
 ) {
   const { request } = yield* Nats
   const buckets = yield* client
@@ -75,28 +79,34 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
       )
     )
 
-  const noted =
-    (key: string) =>
-    <E>(write: Effect.Effect<number, E>): Effect.Effect<number, E> =>
-      Effect.tap(write, (revision) => Effect.sync(() => written?.set(name, { key, revision })))
+  const note = (key: string, revision: number, text: string): number => {
+    if (revision > (seen?.get(name)?.revision ?? 0)) {
+      seen?.set(name, { key, revision, text })
+    }
+    return revision
+  }
+  const set = (key: string, value: A, send: (text: string) => Promise<number>) =>
+    request(() => {
+      const text = encode(value)
+      return send(text).then((revision) => note(key, revision, text))
+    })
 
   return {
     /** The value of a key, if it has one, with its revision. */
     read: Effect.fnUntraced(function* (key: string) {
       const entry = yield* request(() => kv.get(key))
-      return entry === null || entry.operation !== "PUT"
-        ? Option.none<{ readonly key: string; readonly value: A; readonly revision: number }>()
-        : Option.some({ key, value: yield* decode(key, entry.string()), revision: entry.revision })
+      if (entry === null || entry.operation !== "PUT") {
+        return Option.none<{ readonly key: string; readonly value: A; readonly revision: number }>()
+      }
+      const text = entry.string()
+      return Option.some({ key, revision: note(key, entry.revision, text), value: yield* decode(key, text) })
     }),
     /** Sets the value of a key, and returns its revision. */
-    write: (key: string, value: A) => request(() => kv.put(key, encode(value))).pipe(noted(key)),
+    write: (key: string, value: A) => set(key, value, (text) => kv.put(key, text)),
     /** Sets the value of a key that is at `revision`. 0 stands for a key that does not exist. */
     update: (key: string, value: A, revision: number) =>
       // A removed key is at the revision of its removal, which `create` looks up.
-      request(() => (revision === 0 ? kv.create(key, encode(value)) : kv.update(key, encode(value), revision))).pipe(
-        conflicts,
-        noted(key)
-      ),
+      conflicts(set(key, value, (text) => (revision === 0 ? kv.create(key, text) : kv.update(key, text, revision)))),
     /** Removes a key that is at `revision`. */
     remove: (key: string, revision: number) => conflicts(request(() => kv.delete(key, { previousSeq: revision }))),
     keys: Effect.flatMap(
@@ -104,10 +114,7 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
       (keys) => Stream.runCollect(Stream.fromAsyncIterable(keys, fromClient))
     ),
     /** Removes all keys. Revisions continue to increase. */
-    clear: Effect.gen(function* () {
-      const { jetstreamManager } = yield* Effect.promise(() => import("@nats-io/jetstream"))
-      yield* request((connection) => jetstreamManager(connection).then(({ streams }) => streams.purge(`KV_${name}`)))
-    })
+    clear: Effect.asVoid(requestStream(name, (streams, stream) => streams.purge(stream)))
   }
 })
 
@@ -119,20 +126,12 @@ export const names = Effect.gen(function* () {
 })
 
 /** When an existing bucket was created, as text. */
-export const createdAt = Effect.fn("Bucket.createdAt")(function* (name: string) {
-  const { request } = yield* Nats
-  const buckets = yield* client
-  const status = yield* request(() => buckets.open(name).then((bucket) => bucket.status()))
-  return status.streamInfo.created
-})
+export const createdAt = (name: string): Effect.Effect<string, NatsError, Nats> =>
+  requestStream(name, (streams, stream) => streams.info(stream).then(({ created }) => created))
 
 /** Removes a bucket and its data. */
-export const destroy = Effect.fn("Bucket.destroy")(function* (name: string) {
-  const { request } = yield* Nats
-  const buckets = yield* client
-  const bucket = yield* request(() => buckets.open(name))
-  yield* request(() => bucket.destroy())
-})
+export const destroy = (name: string): Effect.Effect<void, NatsError, Nats> =>
+  Effect.asVoid(requestStream(name, (streams, stream) => streams.delete(stream)))
 
 /**
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
@@ -160,6 +159,16 @@ const client = Effect.gen(function* () {
   const { jetstream } = yield* Effect.promise(() => import("@nats-io/jetstream"))
   const { Kvm } = yield* Effect.promise(() => import("@nats-io/kv"))
   return new Kvm(jetstream(connection, { timeout }))
+})
+
+/** Sends a request about the stream in which JetStream stores a bucket. */
+const requestStream = Effect.fnUntraced(function* <A>(name: string, ask: (api: StreamAPI, name: string) => Promise<A>) {
+  const { request } = yield* Nats
+  const options = { checkAPI: false, timeout: Duration.toMillis(yield* Policy.RpcTimeout) }
+  const { jetstreamManager } = yield* Effect.promise(() => import("@nats-io/jetstream"))
+  return yield* request((connection) =>
+    jetstreamManager(connection, options).then(({ streams }) => ask(streams, `KV_${name}`))
+  )
 })
 
 /**

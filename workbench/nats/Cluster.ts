@@ -50,13 +50,13 @@ const token = (id: NodeId): string =>
 
 // The record of a cluster
 
-/** What all nodes of a cluster agree on. */
+/** The settings that all nodes of a cluster share. */
 export const ClusterRecord = Schema.Struct({
   /** The challenge and its strategy, or the program that solves it. */
   challenge: Schema.String,
   strategy: Schema.String,
   nodes: Schema.NonEmptyArray(NodeId),
-  /** The build of the nodes: their messages may change with each. */
+  /** The build of the nodes: their messages may change with each build. */
   build: Schema.String,
   /** The number of NATS servers that store this record and the key-value stores: 1, unless NATS is a cluster itself. */
   replicas: Schema.Int
@@ -72,7 +72,7 @@ export interface Candidate {
   readonly replicas?: number | undefined
 }
 
-/** The cluster does not exist, or differs from what was expected. */
+/** The cluster does not exist, or does not match the node. */
 export class OtherCluster extends Schema.TaggedError<OtherCluster>()("OtherCluster", { text: Schema.String }) {
   override readonly message = this.text
 }
@@ -140,7 +140,7 @@ export const join = Effect.fn("Cluster.join")(
             `is ${build}: end all nodes, then start them with the new build`
         })
       }
-      // A new release continues with what the old one has stored.
+      // A new release continues with the data of the old release.
       yield* records.update(recordKey, { ...record, build }, revision)
     }
     return { ...record, build }

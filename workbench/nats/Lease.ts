@@ -25,7 +25,7 @@ export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/Leas
   defaultValue: () => Duration.seconds(6)
 })
 
-/** This process must not act as the node any longer: another one has its name, or the stores lack what it wrote. */
+/** This process must not act as the node any longer: another process has its name, or a store has lost data. */
 export class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { text: Schema.String }) {
   override readonly message = this.text
 }
@@ -38,13 +38,13 @@ export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
  * that has it. Completes when no other process acts as the node.
  *
  * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
- * the stores still have `written`. A node that continued would build on values that no other node can read.
+ * the stores still have the entries in `seen`. A node that continued would build on values that no other node can read.
  */
 export const take = Effect.fn("Lease.take")(function* (
   cluster: ClusterName,
   names: ReadonlyArray<NodeId>,
   wanted: NodeId | undefined,
-  written: Bucket.OwnWrites
+  seen: Bucket.Seen
 ) {
   const { reconnections, subscribe } = yield* Nats
   const clock = yield* Clock.Clock
@@ -98,12 +98,12 @@ export const take = Effect.fn("Lease.take")(function* (
       return yield* new LeaseLost({ text: `another process is ${node} of ${cluster} now` })
     }
     yield* leases.update(node, owner, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
-    const fallen = started.reconnections === renewed.reconnections ? [] : yield* Bucket.fallenBack(written)
+    const fallen = started.reconnections === renewed.reconnections ? [] : yield* Bucket.fallenBack(seen)
     if (fallen.length > 0) {
       return yield* new LeaseLost({
         text:
-          `the server has lost what ${node} wrote last (${fallen.join(", ")}): it has an older state, from a backup or ` +
-          `after a power failure. Start ${node} again to continue from there`
+          `the server has lost data that ${node} has read or written (${fallen.join(", ")}): it has an older state, ` +
+          `from a backup or after a power failure. Start ${node} again to continue from there`
       })
     }
     renewed = started

@@ -25,7 +25,7 @@ export interface Membership {
   readonly node?: NodeId | undefined
 }
 
-/** What a process adds to its node, once it has the node's name. */
+/** Hooks of a process, which run once it has taken the node's name. */
 export interface Extension<E, R> {
   /** Runs before the node receives messages, for instance to lock its folder. */
   readonly prepare: (node: NodeId) => Effect.Effect<void, E, R>
@@ -49,11 +49,11 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
   const before = reconnections()
   let hasStarted = false
   const attempt = Effect.gen(function* () {
-    const written: Bucket.OwnWrites = new Map()
-    const { replicas, transport: network, ...lease } = yield* join(membership, written, prepare)
+    const seen: Bucket.Seen = new Map()
+    const { replicas, transport: network, ...lease } = yield* join(membership, seen, prepare)
     const { isHeld, lost, node } = lease
     const transport = yield* Effect.raceFirst(wrap(network, lease), lost)
-    const stores = yield* Layer.build(NatsStores.layer(membership.cluster, written)).pipe(
+    const stores = yield* Layer.build(NatsStores.layer(membership.cluster, seen)).pipe(
       Effect.provideService(Bucket.Replicas, replicas),
       Effect.updateService(Nats, (nats) => ({
         ...nats,
@@ -81,12 +81,12 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
 })
 
 /**
- * Joins a cluster, and returns the transport of the node that this process is until the scope closes. `written` are the
- * last writes of the node to its stores. See {@link Extension} for `prepare`.
+ * Joins a cluster, and returns the transport of the node that this process is until the scope closes. `seen` has the
+ * newest entries that the node has read or written. See {@link Extension} for `prepare`.
  */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   { candidate, cluster, node }: Membership,
-  written: Bucket.OwnWrites = new Map(),
+  seen: Bucket.Seen = new Map(),
   prepare: Extension<E, R>["prepare"] = () => Effect.void
 ) {
   const { nodes, replicas } = yield* Cluster.join(cluster, candidate)
@@ -95,7 +95,7 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
       text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
     })
   }
-  const lease = yield* Lease.take(cluster, nodes, node, written).pipe(Effect.provideService(Bucket.Replicas, replicas))
+  const lease = yield* Lease.take(cluster, nodes, node, seen).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const transport = yield* Faults.makeTransport(cluster, lease.node, network)
@@ -121,7 +121,7 @@ const whileHeld = ({ isHeld }: Lease.Lease, transport: Transport["Service"]): Tr
 
 /**
  * A transport that starts with an `init`, whose reply it drops. Other `init` messages, such as a test sends to each
- * node, are answered as if the node had just been initialised, once it is.
+ * node, are answered with `init_ok` as soon as the node is up.
  */
 const initialised = (
   transport: Transport["Service"],

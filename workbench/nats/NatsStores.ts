@@ -3,8 +3,8 @@
  * machines.
  *
  * All writes to a bucket have one order, in which each gets a revision. A compare-and-set by value reads a key, and
- * sets it if it is still at the revision that was read. Reads go to the leader of the bucket. Only those of `lww-kv`
- * may be answered by any replica: two replicas in turn could show a newer state and then an older one, which `seq-kv`
+ * sets it if it is still at the revision that was read. Reads go to the leader of the bucket. Only reads of `lww-kv`
+ * may be answered by any replica: two replicas in turn could show a newer state and then an older state, which `seq-kv`
  * forbids.
  *
  * One server is linearizable as long as its disk keeps its data. It acknowledges before it syncs (nats-server issue
@@ -37,21 +37,18 @@ import * as NatsTransport from "./NatsTransport.ts"
 /**
  * The services of a cluster, for its nodes.
  *
- * The last writes to the linearizable ones are noted in `written`. Nodes build on these stores without reading them
- * again, so a node must end if its writes are lost. `seq-kv` and `lww-kv` may always answer with an older state.
+ * The newest entries of the linearizable stores are recorded in `seen`. Nodes build on entries without reading them
+ * again, so a node must end if such an entry is lost. `seq-kv` and `lww-kv` may always answer with an older state.
  */
-export const layer = (
-  cluster: Cluster.ClusterName,
-  written?: Bucket.OwnWrites
-): Layer.Layer<Stores, NatsError, Nats> => {
-  const kv = (name: StoreName) => Effect.map(store(cluster, name, written), (store) => fromStore(name, store))
+export const layer = (cluster: Cluster.ClusterName, seen?: Bucket.Seen): Layer.Layer<Stores, NatsError, Nats> => {
+  const kv = (name: StoreName) => Effect.map(store(cluster, name, seen), (store) => fromStore(name, store))
   return Layer.mergeAll(
     Layer.effect(LinKv, kv("lin-kv")),
     Layer.effect(SeqKv, kv("seq-kv")),
     Layer.effect(LwwKv, kv("lww-kv")),
     Layer.effect(
       LinTso,
-      Effect.map(timestamps(cluster, written), (next) => LinTso.of({ next }))
+      Effect.map(timestamps(cluster, seen), (next) => LinTso.of({ next }))
     )
   )
 }
@@ -60,8 +57,8 @@ export const layer = (
  * Answers requests to the services by their names on the network of a cluster. They are for nodes in any language,
  * which speak Maelstrom's protocol and know nothing of JetStream.
  *
- * Starts when the server has created the buckets, even if it goes away before, and runs until the connection is lost
- * for good. Several processes may run it: each request is delivered to one.
+ * Starts when the server has created the buckets, even after an outage, and runs until the connection is lost
+ * for good. Several processes may serve a cluster: each request is delivered to one of them.
  */
 export const serve = Effect.fn("NatsStores.serve")(function* (cluster: Cluster.ClusterName) {
   const attempt = Effect.gen(function* () {
@@ -110,15 +107,15 @@ type StoreName = (typeof storeNames)[number]
 const names = [...storeNames, "lin-tso"] as const
 
 /**
- * One of the key-value stores. Without a connection, operations fail with `TemporarilyUnavailable`. Those in flight
- * when it was lost fail with the indefinite `Timeout`.
+ * One of the key-value stores. Without a connection, operations fail with `TemporarilyUnavailable`. Operations in
+ * flight when the connection is lost fail with the indefinite `Timeout`.
  */
 export const store = Effect.fn("NatsStores.store")(function* (
   cluster: Cluster.ClusterName,
   name: StoreName,
-  written?: Bucket.OwnWrites
+  seen?: Bucket.Seen
 ) {
-  const values = yield* open(cluster, name, written)
+  const values = yield* open(cluster, name, seen)
 
   const casOnce = Effect.fnUntraced(function* (key: string, { create, from, to }: Parameters<Store["cas"]>[1]) {
     const current = yield* values.read(key)
@@ -148,12 +145,9 @@ export const store = Effect.fn("NatsStores.store")(function* (
 
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
-/** Timestamps of a cluster: the revisions of a key that is written for each. */
-const timestamps = Effect.fn("NatsStores.timestamps")(function* (
-  cluster: Cluster.ClusterName,
-  written?: Bucket.OwnWrites
-) {
-  const bucketOfOne = yield* open(cluster, "lin-tso", written)
+/** Timestamps of a cluster: the revisions of a key that is written once per timestamp. */
+const timestamps = Effect.fn("NatsStores.timestamps")(function* (cluster: Cluster.ClusterName, seen?: Bucket.Seen) {
+  const bucketOfOne = yield* open(cluster, "lin-tso", seen)
   return Effect.mapError(bucketOfOne.write("ts", null), toRpcError)
 })
 
@@ -165,10 +159,10 @@ export const clear = Effect.fn("NatsStores.clear")(function* (cluster: Cluster.C
   yield* Effect.forEach(used, (name) => Effect.flatMap(open(cluster, name), ({ clear }) => clear), { discard: true })
 })
 
-const open = (cluster: Cluster.ClusterName, name: (typeof names)[number], written?: Bucket.OwnWrites) =>
+const open = (cluster: Cluster.ClusterName, name: (typeof names)[number], seen?: Bucket.Seen) =>
   Bucket.open(Cluster.bucket(cluster, name), Json, {
     readsAnywhere: name === "lww-kv",
-    written: name.startsWith("lin-") ? written : undefined
+    seen: name.startsWith("lin-") ? seen : undefined
   })
 
 const absent = new KeyDoesNotExist({ text: "key does not exist" })

@@ -5,11 +5,13 @@ import { find } from "../../../src/challenges/registry.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import { ClusterName, everything, subject } from "../../nats/Cluster.ts"
 import { LeaseTime } from "../../nats/Lease.ts"
-import { Nats } from "../../nats/Nats.ts"
+import { Disconnected, Nats } from "../../nats/Nats.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
+import * as NatsStores from "../../nats/NatsStores.ts"
 import { Echo, Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { echo } from "../../../test/services/testChallenges.ts"
+import { LinKv } from "../../../src/services/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/Transport.ts"
 import * as LogRecorder from "../../../test/services/LogRecorder.ts"
@@ -147,7 +149,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const reason = yield* Fiber.join(first)
       assert.match(
         String(reason),
-        /the server has lost what n0 wrote last \(glomers_test_lin-kv\): it has an older state/
+        /the server has lost data that n0 has read or written \(glomers_test_lin-kv\): it has an older state/
       )
       const second = yield* start
       yield* answered(client.call(Kafka.poll, n0, { offsets: {} }))
@@ -163,6 +165,56 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(LeaseTime, Duration.seconds(1)),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
+  it.live.each([
+    { when: "at once", replacements: [] },
+    { when: "after another node has stored a different value at the same revision", replacements: ["b"] },
+    { when: "after other nodes have stored more than was lost", replacements: ["c", "b"] }
+  ])("ends a node that has only read the values that its store has lost, if it reconnects $when", ({ replacements }) =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const nats = yield* Nats
+      const others = yield* NatsStores.store(cluster, "lin-kv")
+      const reader = Echo.toLayer(
+        Effect.map(LinKv, (kv) => {
+          const values = kv.collection({ key: Schema.Json, value: Schema.Json })
+          return { echo: ({ echo: key }) => Effect.map(values.read(key), (echo) => ({ echo })) }
+        })
+      )
+      let isCutOff = false
+      const request: typeof nats.request = (ask) =>
+        Effect.suspend(() => (isCutOff ? new Disconnected({ text: "cut off" }) : nats.request(ask)))
+      const node = yield* NatsNode.run(reader, { cluster, candidate: { ...candidate, size: 1 } }).pipe(
+        Effect.provideService(Nats, { ...nats, request }),
+        Effect.flip,
+        Effect.forkScoped
+      )
+      const client = yield* NatsNode.makeClient(cluster)
+      const read = (key: string) => answered(client.call(Echo.echo, n0, { echo: key }))
+      const write = (key: string, value: string) => Effect.retry(others.write(key, value), Schedule.spaced("20 millis"))
+      yield* write("a", "kept")
+      yield* read("a")
+      // A restart that loses nothing does not end the node.
+      const restore = yield* server.backUp
+      yield* server.start
+      yield* write("b", "lost")
+      yield* read("b")
+      yield* read("a")
+
+      isCutOff = true
+      yield* server.kill
+      yield* restore
+      yield* server.start
+      yield* Effect.forEach(replacements, (key) => write(key, "new"))
+      isCutOff = false
+      const outcome = yield* Effect.raceFirst(Fiber.join(node), Effect.as(read("a"), "n0 still answers"))
+      assert.match(String(outcome), /the server has lost data that n0 has read or written/)
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")
     )
   )
