@@ -6,8 +6,8 @@
  * forward sends and polls to the owner, which answers polls from memory.
  *
  * Ownership saves messages, but correctness does not depend on it. If an owner does not answer, the forwarding node
- * appends to the owner's write-ahead log itself, or replays it to answer the poll. If both append a send, it is stored
- * once, because its name is stored with it. So requests are answered as long as the store is available, even in
+ * appends to the owner's write-ahead log itself, or replays it to answer the poll. A send that both nodes append is
+ * stored once, because its name is stored with it. So requests are answered as long as the store is available, even in
  * partitions or if a node never returns.
  *
  * A node stores the offsets that are committed at it in its own log, together with its records. To list committed
@@ -65,7 +65,7 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
             silent.has(peer) ? reading : Effect.delay(reading, patience)
           )
         })
-      /** Reads from a log. The node's own is always up to date. */
+      /** Reads from a log. The node's own log needs no replay first. */
       const readFrom = <A>(log: StoredLog.StoredLog, read: () => A) =>
         Effect.map(log === own ? Effect.void : log.catchUp, read)
 
