@@ -1,10 +1,25 @@
 /**
- * `npm run bench -- chaos`: four clusters of processes on a `nats-server` of this machine. Meanwhile their nodes are
+ * `npm run bench -- chaos`: five clusters of processes on a `nats-server` of this machine. Meanwhile their nodes are
  * killed, moved to other processes, paused, and given wrong clocks, and some miss 20 MiB. Every two minutes the server
  * returns with its state of ten seconds ago, as from a backup. In the end, all nodes must have every acknowledged write
  * once.
+ *
+ * 5b keeps its data only in the server, so it has a server of its own, which falls back while two nodes only read.
  */
-import { Array, Clock, Console, Duration, Effect, FileSystem, Layer, Random, Schedule, Schema, Semaphore } from "effect"
+import {
+  Array,
+  Clock,
+  Console,
+  Duration,
+  Effect,
+  FileSystem,
+  Latch,
+  Layer,
+  Random,
+  Schedule,
+  Schema,
+  Semaphore
+} from "effect"
 import { Command, Flag } from "effect/cli"
 import { ChildProcess } from "effect/process"
 import { NodeId } from "../../src/protocol/NodeId.ts"
@@ -17,6 +32,7 @@ import { untilUp } from "./cluster/untilUp.ts"
 import { longValues, workloads, type Written } from "./chaos/workloads.ts"
 
 const nodes = ["n0", "n1", "n2"].map((name) => NodeId.make(name))
+const wrongClock = import.meta.resolve("./chaos/wrongClock.mjs")
 
 class Anomalies extends Schema.TaggedError<Anomalies>()("Anomalies", {}) {
   override readonly message = "a cluster has lost writes, or has them twice"
@@ -25,26 +41,27 @@ class Anomalies extends Schema.TaggedError<Anomalies>()("Anomalies", {}) {
 interface Options {
   readonly clients: number
   readonly minutes: number
+  readonly pauseMillis: number
   readonly skewSeconds: number
 }
 
 /** Runs a cluster, its clients and its faults, and then compares what its nodes have with what was written. */
 const runCluster = Effect.fn("bench.chaos.cluster")(function* (
-  { challenge, compare, long, write }: (typeof workloads)[number],
-  { clients, minutes, skewSeconds }: Options,
+  { challenge, compare, long, owner, write }: (typeof workloads)[number],
+  { clients, minutes, pauseMillis, skewSeconds }: Options,
   turns: Semaphore.Semaphore
 ) {
-  const { url } = yield* NatsServer.NatsServer
+  const server = yield* NatsServer.NatsServer
   const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped({ prefix: "glomers-chaos-" })
   const cluster = ClusterName.make(`chaos-${challenge}`)
 
   /** Starts a process as a node, and waits until it is up. */
   const start = Effect.fnUntraced(function* (node: NodeId, skew = 0) {
-    const there = ["--nodes", "3", "--node", node, "--cluster", cluster, "--transport", url]
+    const there = ["--nodes", "3", "--node", node, "--cluster", cluster, "--transport", server.url]
     const stored = ["--durability", "synced", "--data-dir", folder]
     const process = yield* ChildProcess.make("node", ["dist/glomers.mjs", "node", challenge, ...there, ...stored], {
       extendEnv: true,
-      env: skew === 0 ? {} : { CLOCK_SKEW: String(skew), NODE_OPTIONS: "--import=./bench/chaos/wrongClock.mjs" },
+      env: skew === 0 ? {} : { CLOCK_SKEW: String(skew), NODE_OPTIONS: `--import=${wrongClock}` },
       stdin: "ignore",
       stdout: "ignore"
     })
@@ -56,7 +73,9 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
   const client = yield* NatsNode.makeClient(cluster)
   const written: Written = { attempted: 0, acknowledged: new Set() }
   const millis: Array<number> = []
-  const faults = { kills: 0, moves: 0, pauses: 0, "wrong clocks": 0 }
+  const faults = { kills: 0, moves: 0, pauses: 0, "wrong clocks": 0, "falls back": 0 }
+  const writing = yield* Latch.make(true)
+  let lostEarlier = 0
   const longIndexes = long === undefined ? [] : Array.makeBy(longValues, (index) => index)
 
   const writeOnce = Effect.gen(function* () {
@@ -66,7 +85,22 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
     yield* write(client, node, value)
     written.acknowledged.add(value)
     millis.push((yield* Clock.currentTimeMillis) - began)
-  }).pipe(Effect.ignore, Effect.andThen(Effect.sleep("20 millis")))
+  }).pipe(Effect.ignore, writing.whenOpen, Effect.andThen(Effect.sleep(pauseMillis)))
+
+  const restartAll = Effect.forEach(nodes, (node, index) =>
+    Effect.map(start(node), (process) => (processes[index] = process))
+  )
+  const compareAll = Effect.forEach(nodes, (node) =>
+    compare(client, node, written).pipe(
+      Effect.orElseSucceed(() => ({ lost: written.acknowledged.size, extra: 0 })),
+      // Nodes may need some time to exchange the writes that they have missed.
+      Effect.repeat({
+        until: ({ extra, lost }) => lost + extra === 0,
+        times: 60,
+        schedule: Schedule.spaced("1 second")
+      })
+    )
+  )
 
   const disturb = Effect.gen(function* () {
     yield* Effect.sleep(Duration.seconds(yield* Random.nextIntBetween(1, 5)))
@@ -102,28 +136,45 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
     )
     processes[2] = yield* start(nodes[2]!)
   })
+  /**
+   * The server loses writes of the owner that the other nodes have read. These writes do not count as acknowledged. All
+   * writes before the backup and after the server's return do.
+   */
+  const fallBackBehindReaders = Effect.fnUntraced(function* (owner: NodeId) {
+    const patiently = Effect.retry(Schedule.spaced("1 second"))
+    // Longer than a call waits for its reply.
+    const stopWriting = Effect.andThen(writing.close, Effect.sleep("5 seconds"))
+    faults["falls back"] += 1
+    yield* stopWriting
+    const restore = yield* server.backUp
+    yield* server.start
+    yield* Effect.replicateEffect(patiently(Effect.suspend(() => write(client, owner, ++written.attempted))), 10)
+    // The other nodes read the log from the store only while its owner is silent.
+    yield* processes[nodes.indexOf(owner)]!.kill({ killSignal: "SIGKILL" })
+    for (const reader of nodes.filter((node) => node !== owner)) {
+      yield* patiently(compare(client, reader, written))
+    }
+    yield* Effect.all([server.kill, restore, server.start, writing.open, Effect.sleep("10 seconds"), stopWriting])
+    // Compares now, because later writes would fill a gap in the log and hide it.
+    yield* restartAll
+    lostEarlier += Math.max(...(yield* compareAll).map(({ lost }) => lost))
+    yield* writing.open
+  }, Effect.uninterruptible)
+  const round =
+    owner === undefined
+      ? disturb
+      : Effect.andThen(fallBackBehindReaders(owner(nodes)), Effect.replicateEffect(disturb, 8, { discard: true }))
+
   yield* long === undefined ? Effect.void : turns.withPermits(1)(missMuch)
-  yield* Effect.forever(turns.withPermits(1)(disturb)).pipe(
+  yield* Effect.forever(turns.withPermits(1)(round)).pipe(
     Effect.raceFirst(Effect.all(Array.replicate(Effect.forever(writeOnce), clients), { concurrency: "unbounded" })),
     Effect.timeoutOption(Duration.minutes(minutes))
   )
 
   // The server keeps its state, and clocks are right again, from here on.
   yield* turns.take(1)
-  for (const [index, node] of nodes.entries()) {
-    processes[index] = yield* start(node)
-  }
-  const differences = yield* Effect.forEach(nodes, (node) =>
-    compare(client, node, written).pipe(
-      Effect.orElseSucceed(() => ({ lost: written.acknowledged.size, extra: 0 })),
-      // Nodes may need some time to exchange what they have missed.
-      Effect.repeat({
-        until: ({ extra, lost }) => lost + extra === 0,
-        times: 60,
-        schedule: Schedule.spaced("1 second")
-      })
-    )
-  )
+  yield* restartAll
+  const differences = yield* compareAll
   const hasLong = yield* Effect.forEach(nodes, (node) =>
     Effect.forEach(longIndexes, (index) => Effect.orElseSucceed(long!.has(client, node, index), () => false))
   )
@@ -136,7 +187,7 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
   const total = (count: (difference: (typeof differences)[number]) => number) =>
     differences.reduce((sum, each) => sum + count(each), 0)
   return {
-    isRight: total(({ extra, lost }) => extra + lost) === 0 && hasLong.flat().every((has) => has),
+    isRight: lostEarlier + total(({ extra, lost }) => extra + lost) === 0 && hasLong.flat().every((has) => has),
     row: [
       challenge,
       (written.acknowledged.size / (60 * minutes)).toFixed(0),
@@ -145,7 +196,7 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
       quantile(0.99),
       (Math.max(...memory) / 1024).toFixed(0),
       Object.values(faults).join(", "),
-      String(total(({ lost }) => lost) + hasLong.flat().filter((has) => !has).length),
+      String(lostEarlier + total(({ lost }) => lost) + hasLong.flat().filter((has) => !has).length),
       String(total(({ extra }) => extra))
     ]
   }
@@ -174,6 +225,11 @@ export const chaos = Command.make(
   {
     minutes: Flag.Finite("minutes").pipe(Flag.withDescription("How long the faults last"), Flag.withDefault(10)),
     clients: Flag.Int("clients").pipe(Flag.withDescription("Clients of each cluster"), Flag.withDefault(4)),
+    pauseMillis: Flag.Int("pause").pipe(
+      Flag.withDescription("Milliseconds between a client's writes"),
+      Flag.withDefault(20)
+    ),
+    only: Flag.String("only").pipe(Flag.withDescription("Challenges, separated by commas"), Flag.withDefault("")),
     skewSeconds: Flag.Int("skew").pipe(
       Flag.withDescription("Maximum error of a wrong clock, in seconds"),
       Flag.withDefault(10)
@@ -182,9 +238,19 @@ export const chaos = Command.make(
   Effect.fn("bench.chaos")(
     function* (options) {
       const turns = yield* Semaphore.make(workloads.length)
-      const results = yield* Effect.forEach(workloads, (workload) => runCluster(workload, options, turns), {
-        concurrency: "unbounded"
-      }).pipe(Effect.raceFirst(Effect.forever(fallBack(turns))))
+      const chosen = workloads.filter(
+        ({ challenge }) => options.only === "" || options.only.split(",").includes(challenge)
+      )
+      const run = (workload: (typeof workloads)[number]) =>
+        workload.owner === undefined
+          ? runCluster(workload, options, turns)
+          : Effect.provide(
+              runCluster(workload, options, Semaphore.makeUnsafe(1)),
+              Layer.fresh(NatsServer.layerConnected)
+            )
+      const results = yield* Effect.forEach(chosen, run, { concurrency: "unbounded" }).pipe(
+        Effect.raceFirst(Effect.forever(fallBack(turns)))
+      )
       yield* Console.log(
         Text.table(
           [
@@ -194,7 +260,7 @@ export const chaos = Command.make(
             "p50 ms",
             "p99 ms",
             "MB a node",
-            "kills, moves, pauses, clocks",
+            "kills, moves, pauses, clocks, falls back",
             "lost",
             "extra"
           ],

@@ -1,5 +1,6 @@
 /** Writes to a cluster, and what is left of them at the end. */
 import { Array, Effect } from "effect"
+import { rendezvous } from "../../../src/challenges/5-log/Logs.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import { Broadcast, Counter, Kafka, type MicroOperation, Txn } from "../../../src/protocol/WorkloadCalls.ts"
@@ -23,6 +24,8 @@ interface Workload {
   readonly challenge: string
   write(client: Client, node: NodeId, value: number): Effect.Effect<unknown, RpcError>
   compare(client: Client, node: NodeId, written: Written): Effect.Effect<Difference, RpcError>
+  /** The node that stores the writes, if the cluster keeps its data only in the server. */
+  readonly owner?: (nodes: ReadonlyArray<NodeId>) => NodeId
   /** Writes one of the long values that a node misses while it is away, and tells whether a node has it. */
   readonly long?: {
     write(client: Client, node: NodeId, index: number): Effect.Effect<unknown, RpcError>
@@ -42,7 +45,26 @@ const difference = (values: ReadonlyArray<unknown>, { acknowledged, attempted }:
   }
 }
 
-const keys = ["a", "b", "c", "d"]
+/** Sends values to these logs in turn, and polls them back. */
+const logs = (keys: ReadonlyArray<string>): Pick<Workload, "write" | "compare"> => ({
+  write: (client, node, msg) => client.call(Kafka.send, node, { key: keys[msg % keys.length]!, msg }),
+  compare: Effect.fnUntraced(function* (client, node, written) {
+    const values: Array<unknown> = []
+    for (const key of keys) {
+      for (let offset = 0; ;) {
+        // A node may return fewer records than it has.
+        const records = (yield* client.call(Kafka.poll, node, { offsets: { [key]: offset } })).msgs[key] ?? []
+        const last = records.at(-1)
+        if (last === undefined) {
+          break
+        }
+        values.push(...records.map(([, value]) => value))
+        offset = last[0] + 1
+      }
+    }
+    return difference(values, written)
+  })
+})
 
 export const workloads: ReadonlyArray<Workload> = [
   {
@@ -60,25 +82,10 @@ export const workloads: ReadonlyArray<Workload> = [
         extra: Math.max(0, value - attempted)
       }))
   },
+  { challenge: "5b", ...logs(["a"]), owner: (nodes) => rendezvous(nodes)("a") },
   {
     challenge: "5c",
-    write: (client, node, msg) => client.call(Kafka.send, node, { key: keys[msg % keys.length]!, msg }),
-    compare: Effect.fnUntraced(function* (client, node, written) {
-      const values: Array<unknown> = []
-      for (const key of keys) {
-        for (let offset = 0; ;) {
-          // A node may return fewer records than it has.
-          const records = (yield* client.call(Kafka.poll, node, { offsets: { [key]: offset } })).msgs[key] ?? []
-          const last = records.at(-1)
-          if (last === undefined) {
-            break
-          }
-          values.push(...records.map(([, value]) => value))
-          offset = last[0] + 1
-        }
-      }
-      return difference(values, written)
-    }),
+    ...logs(["a", "b", "c", "d"]),
     long: {
       write: (client, node, index) => client.call(Kafka.send, node, { key: `long ${index}`, msg: longValue }),
       has: (client, node, index) =>
