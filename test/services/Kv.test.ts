@@ -14,7 +14,7 @@ import { settle } from "./settle.ts"
 const unanswered: TestPeer = () => Effect.undefined
 
 describe("Kv", () => {
-  it.effect("reads what was written, and nothing before", () =>
+  it.effect("reads a written value, and finds no value before the write", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
       assert.strictEqual((yield* Effect.flip(kv.read("a")))._tag, "KeyDoesNotExist")
@@ -49,7 +49,7 @@ describe("Kv", () => {
     })
   )
 
-  it.effect("creates a key once, and does not mind one that has the value already", () =>
+  it.effect("creates a key once, and accepts a key that already has the same value", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
       yield* kv.createIfNotExists("a", 1)
@@ -59,7 +59,7 @@ describe("Kv", () => {
     })
   )
 
-  it.effect("dies of a key or value that does not fit its schema, when the operation runs", () =>
+  it.effect("dies when an operation runs with a key or value that does not match its schema", () =>
     Effect.gen(function* () {
       const kv = yield* counters(TestStore.make().peer)
       const operations = [
@@ -76,7 +76,7 @@ describe("Kv", () => {
     })
   )
 
-  it.effect("asks the service that it is named after", () =>
+  it.effect("calls the service that it is named after", () =>
     Effect.gen(function* () {
       const stores = { "lin-kv": TestStore.make(), "seq-kv": TestStore.make(), "lww-kv": TestStore.make() }
       const { context } = yield* TestNode.services({
@@ -117,7 +117,7 @@ describe("Kv", () => {
     ["no integer", 1.5],
     ["null", null]
   ] as const) {
-    it.effect(`fails with Crash where ${what} is stored`, () =>
+    it.effect(`fails with Crash if ${what} is stored`, () =>
       Effect.gen(function* () {
         const store = TestStore.make()
         store.values.set('"a"', stored)
@@ -134,7 +134,7 @@ describe("Kv", () => {
   }
 
   describe("read", () => {
-    it.effect("is asked for again while it goes unanswered", () =>
+    it.effect("is resent while it is unanswered", () =>
       Effect.gen(function* () {
         let asked = 0
         const kv = yield* counters(() => Effect.sync(() => (++asked < 3 ? undefined : { type: "read_ok", value: 4 })))
@@ -153,7 +153,7 @@ describe("Kv", () => {
       })
     )
 
-    it.effect("takes a late answer to its first request, though it has asked again", () =>
+    it.effect("accepts a late reply to its first request, even after resending", () =>
       Effect.gen(function* () {
         let asked = 0
         const kv = yield* counters(() =>
@@ -172,7 +172,7 @@ describe("Kv", () => {
       })
     )
 
-    it.effect("is given up before a client's five seconds are over", () =>
+    it.effect("gives up before the client's timeout of five seconds", () =>
       Effect.gen(function* () {
         const kv = yield* counters(unanswered)
         const read = yield* Effect.forkChild(Effect.flip(kv.read("a")), { startImmediately: true })
@@ -184,7 +184,7 @@ describe("Kv", () => {
       })
     )
 
-    it.effect("is repeated when the service is unavailable for now", () =>
+    it.effect("is retried if the service is temporarily unavailable", () =>
       Effect.gen(function* () {
         let asked = 0
         const kv = yield* counters(() =>
@@ -198,7 +198,7 @@ describe("Kv", () => {
     )
 
     for (const code of [1, 10, 12, 13, 14, 20, 22, 1000]) {
-      it.effect(`is not repeated after an error of code ${code}`, () =>
+      it.effect(`is not retried after an error of code ${code}`, () =>
         Effect.gen(function* () {
           const kv = yield* counters(() => Effect.succeed({ type: "error", code, text: "no" }))
           assert.strictEqual((yield* Effect.flip(kv.read("a"))).code, code)
@@ -207,7 +207,7 @@ describe("Kv", () => {
       )
     }
 
-    it.effect("is repeated as a layer says", () =>
+    it.effect("follows the retry policy of a layer", () =>
       Effect.gen(function* () {
         const kv = yield* counters(unanswered)
         const read = yield* kv
@@ -229,7 +229,7 @@ describe("Kv", () => {
   })
 
   describe("write, cas and createIfNotExists", () => {
-    it.effect("are not repeated when they go unanswered", () =>
+    it.effect("are not retried if they are unanswered", () =>
       Effect.gen(function* () {
         const kv = yield* counters(unanswered)
         for (const operation of [kv.write("a", 1), kv.cas("a", 1, 2), kv.createIfNotExists("a", 1)]) {

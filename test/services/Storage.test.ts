@@ -69,7 +69,7 @@ const makeWatched = Effect.gen(function* () {
 })
 
 layer(NodeFileSystem.layer)("Storage", (it) => {
-  it.effect("gives back what was synced, in order, and nothing at first", () =>
+  it.effect("starts empty, and returns synced records in order", () =>
     Effect.gen(function* () {
       const folder = `${yield* temporaryFolder}/a/n0`
       assert.deepStrictEqual(yield* recoveredOf(folder), [])
@@ -80,19 +80,17 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect(
-    "has what it gives back on the disk for certain, since a process that was killed may not have synced it",
-    () =>
-      Effect.gen(function* () {
-        const folder = yield* temporaryFolder
-        yield* append(folder, 1)
-        const { done, layer } = yield* makeWatched
-        yield* Effect.provide(open(folder), layer)
-        assert.deepStrictEqual(done, ["sync file", "sync folder"])
-      })
+  it.effect("syncs the records that it recovers, because a killed process may not have synced them", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      yield* append(folder, 1)
+      const { done, layer } = yield* makeWatched
+      yield* Effect.provide(open(folder), layer)
+      assert.deepStrictEqual(done, ["sync file", "sync folder"])
+    })
   )
 
-  it.effect("keeps what is appended in memory until it is synced, and knows how many records there are", () =>
+  it.effect("buffers appended records until they are synced, and counts all records", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       yield* append(folder, 1)
@@ -120,7 +118,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("commits all that wait together in one write and one sync, and nothing twice", () =>
+  it.effect("commits all waiting records once, in one write and one sync", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { done, layer } = yield* makeWatched
@@ -136,7 +134,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("replaces a whole log, and goes on behind it", () =>
+  it.effect("replaces a whole log, and appends after the new content", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { done, layer } = yield* makeWatched
@@ -159,7 +157,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("loses nothing of what is appended after a replacement was asked for, and before it was run", () =>
+  it.effect("keeps records that are appended while a replacement is pending", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { log } = yield* open(folder)
@@ -172,7 +170,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("loses nothing of what is appended behind a replacement that waits for another", () =>
+  it.effect("keeps records that are appended while one replacement waits for another", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { log } = yield* open(folder)
@@ -189,7 +187,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect.each(["write file", "sync file"])("loses nothing of what is appended when a %s fails", (operation) =>
+  it.effect.each(["write file", "sync file"])("keeps appended records if a %s fails", (operation) =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { done, failing, layer } = yield* makeWatched
@@ -211,7 +209,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
   )
 
   it.effect.each(["truncate new", "write new", "sync new", "rename"])(
-    "keeps the old log and what was appended when the %s of a replacement fails",
+    "keeps the old log and the appended records if the %s of a replacement fails",
     (operation) =>
       Effect.gen(function* () {
         const folder = yield* temporaryFolder
@@ -233,7 +231,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       })
   )
 
-  it.effect("acknowledges nothing behind a replacement that the folder may not list yet", () =>
+  it.effect("acknowledges no record after a replacement until the folder is synced", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { done, failing, layer } = yield* makeWatched
@@ -250,7 +248,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("cuts off a torn write, says so, and goes on in its place", () =>
+  it.effect("truncates and logs a torn write, and appends in its place", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryFolder
@@ -307,7 +305,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("begins a log with its format, in the first write, and also when the log is replaced", () =>
+  it.effect("writes the format at the start of a new or replaced log", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryFolder
@@ -340,7 +338,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("refuses a log of other records than its own, by the first that does not fit", () =>
+  it.effect("refuses a log with records of another schema, and names the first mismatch", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       yield* append(folder, 1, "two")
@@ -350,7 +348,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("refuses a folder that another process has locked, and locks its own", () =>
+  it.effect("locks its folder, and refuses a folder that another process has locked", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* temporaryFolder
@@ -362,7 +360,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("refuses to store anything where there is no disk", () =>
+  it.effect("refuses to store anything without a disk", () =>
     Effect.gen(function* () {
       const storage = Context.get(yield* Layer.build(Storage.layerNone), Storage)
       assert.match((yield* Effect.flip(storage.open("items", Schema.Int))).text, /no disk/)

@@ -25,7 +25,7 @@ const answerTo = (message: Message) => {
 }
 
 describe("Server.step", () => {
-  it("takes no answer to what a server sent as the leader of an earlier term for a sign that it leads now", () => {
+  it("does not confirm a leader's round when it answers a message from an earlier term", () => {
     const place = { index: 0, term: 0 }
     const [appended] = answerTo({
       _tag: "AppendEntries",
@@ -41,7 +41,7 @@ describe("Server.step", () => {
     assert.deepInclude(received, { _tag: "SnapshotReceived", term: 6, round: 0 })
   })
 
-  it("has a node that is alone lead at once, also after a restart", () => {
+  it("makes a single node the leader at once, even after a restart", () => {
     for (const isNew of [true, false]) {
       const alone = { ...settings, nodeIds: nodeIds.slice(0, 1) }
       const server = Server.make(alone, Log.initial(), 1, 0)

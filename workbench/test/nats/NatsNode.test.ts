@@ -104,7 +104,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
-  it.live("gives each process a name of its own, and reuses those of processes that have ended", () =>
+  it.live("gives each process a unique name, and reuses the names of exited processes", () =>
     Effect.gen(function* () {
       const joined = NatsNode.join({ cluster, candidate })
       const first = yield* joined
@@ -126,7 +126,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("ends a node whose last writes its store has lost, and loses nothing that is acknowledged later", () =>
+  it.live("stops a node whose store has lost its last writes, and loses no write that is acknowledged later", () =>
     Effect.gen(function* () {
       const server = yield* NatsServer.NatsServer
       const layer = layerOf("5b")
@@ -219,7 +219,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("stores records that are too long for one value of the store together, and refuses one that never fits", () =>
+  it.live("stores records that together exceed the store's value limit, and refuses a single oversized record", () =>
     Effect.gen(function* () {
       const layer = layerOf("5b")
       yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate: { ...candidate, size: 1 } }))
@@ -247,7 +247,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("keeps committed offsets that are too long for one value together, and refuses a key that never fits", () =>
+  it.live("stores committed offsets that together exceed the value limit, and refuses a single oversized key", () =>
     Effect.gen(function* () {
       const layer = layerOf("5b")
       yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate: { ...candidate, size: 1 } }))
@@ -273,7 +273,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("brings 20 MB to a node that was away", () =>
+  it.live("delivers 20 MB to a node that was down", () =>
     Effect.gen(function* () {
       const layer = layerOf("5c")
       const start = (node: NodeId) =>
@@ -302,7 +302,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("sends replies that are longer than the server accepts, and none to a name that is too long", () =>
+  it.live("sends replies that exceed the server's size limit, but none to a name that is too long", () =>
     Effect.gen(function* () {
       const { connection } = yield* Nats
       yield* Effect.forkScoped(NatsNode.run(echo, { cluster, candidate: { ...candidate, size: 1 } }))
@@ -320,7 +320,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
-  it.live("has no process that handles messages without a lease", () =>
+  it.live("never lets a process handle messages without a lease", () =>
     Effect.gen(function* () {
       const nats = yield* Nats
       let isCutOff = false

@@ -45,7 +45,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("lets bugs that Maelstrom overlooks count only where asked to", () =>
+    it.effect("fails on bugs that Maelstrom overlooks only on request", () =>
       Effect.gen(function* () {
         const args = ["check", "-w", "broadcast", recorded("bc-dup-1")]
         const lenient = yield* invoke(args)
@@ -57,7 +57,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("judges by the consistency model and the availability that it is told", () =>
+    it.effect("uses the given consistency model and availability", () =>
       Effect.gen(function* () {
         const models = ["-w", "txn-rw-register", recorded("rw-fractured-si-1"), "--consistency-models"]
         assert.strictEqual(yield* checkCode(...models, "snapshot-isolation"), 1)
@@ -108,14 +108,14 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("refuses a history that has only its reads in common with the workload", () =>
+    it.effect("refuses a history that shares only its reads with the workload", () =>
       Effect.map(invoke(["check", "-w", "broadcast", recorded("gs-ok-1")]), ({ code, stderr }) => {
         assert.strictEqual(code, 2)
         assert.include(stderr, "expected operations broadcast, read, found add")
       })
     )
 
-    it.effect("judges a run whose history was so large that it is compressed", () =>
+    it.effect("checks a run with a compressed history", () =>
       Effect.gen(function* () {
         const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
         yield* HistoryFile.save(`${folder}/history.jsonl.zst`, yield* HistoryFile.load(recorded("bc-lose-1")))
@@ -123,7 +123,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("judges a run's folder, or a file in it, as its results say that it was run", () =>
+    it.effect("checks a run's folder, or a file in it, with the options in its results", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* fs.makeTempDirectoryScoped()
@@ -147,7 +147,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("judges a folder of Maelstrom's store by the command line in its log", () =>
+    it.effect("checks a folder of Maelstrom's store with the command line in its log", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const store = yield* fs.makeTempDirectoryScoped()
@@ -190,7 +190,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says that a damaged results.json names neither the flags nor the workload", () =>
+    it.effect("reports that a damaged results.json names neither the flags nor the workload", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const store = yield* fs.makeTempDirectoryScoped()
@@ -209,7 +209,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     it.effect.each([
       ["lin-ok-1", 0],
       ["lin-err11applied-1", 1]
-    ] as const)("judges the operations on a single key that Jepsen stores apart: %s", ([name, expected]) =>
+    ] as const)("checks the history of a single key, which Jepsen stores separately: %s", ([name, expected]) =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = `${yield* fs.makeTempDirectoryScoped()}/lin-kv/latest/independent/1`
@@ -243,7 +243,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("names nodes as a run of Maelstrom did", () =>
+    it.effect("uses the node names of a Maelstrom run", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const store = yield* fs.makeTempDirectoryScoped()
@@ -265,7 +265,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says of a folder that it cannot judge what is missing", () =>
+    it.effect("says what is missing from a folder that it cannot check", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const store = yield* fs.makeTempDirectoryScoped()
@@ -291,7 +291,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("takes what polls returned from history.txt if the history lacks it", () =>
+    it.effect("reads the results of polls from history.txt if the history lacks them", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = yield* fs.makeTempDirectoryScoped()

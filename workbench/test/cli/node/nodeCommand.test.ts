@@ -29,7 +29,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("takes a strategy in either form", () =>
+  it.effect("accepts a strategy in either form", () =>
     Effect.forEach([["--strategy", "snowflake"], ["--strategy=snowflake"]], (flags) =>
       Effect.gen(function* () {
         const node = yield* start(["node", "2", ...flags])
@@ -55,7 +55,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("aborts transactions that write where it is told to", () =>
+  it.effect("aborts writing transactions if it is configured to", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "6c", "--abort-rate", "1"])
       yield* node.write(init + transaction(2, "w", 5) + transaction(3, "r", null))
@@ -71,7 +71,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("has a folder of its own in its data directory, which nobody else may use meanwhile", () =>
+  it.effect("locks its own folder in the data directory", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const directory = `${yield* fileSystem.makeTempDirectoryScoped()}/data`
@@ -103,7 +103,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     }).pipe(Effect.scoped, Effect.provide(NodeFileSystem.layer))
   )
 
-  it.effect("refuses to promise what it cannot keep: synced without a data directory", () =>
+  it.effect("refuses synced durability without a data directory", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* run(["node", "1", "--durability", "synced"]), {
         code: 2,
@@ -113,7 +113,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("does not begin as another node on the disk of one: in a cluster it has to be told which it is", () =>
+  it.effect("requires --node with --data-dir in a cluster, so it never uses another node's data", () =>
     Effect.gen(function* () {
       const cluster = ["--transport", "nats://127.0.0.1:1", "--cluster", "demo"]
       assert.deepStrictEqual(yield* run(["node", "3c", "--durability", "synced", "--data-dir", "data", ...cluster]), {
@@ -124,7 +124,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("answers everything that it was asked before its stdin ended, and exits with 0", () =>
+  it.effect("answers every request that arrived before stdin ended, and exits with 0", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       yield* node.write(init + echoes(2, 5000))
@@ -138,7 +138,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("owes nobody a reply when its stdin ends while it waits for another", () =>
+  it.effect("exits cleanly if stdin closes during a pending call", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "2", "--strategy", "sequential"])
       yield* node.write(init)
@@ -155,7 +155,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect.each(["SIGTERM", "SIGINT"] as const)("ends on %s with whole lines and exit code 0", (signal) =>
+  it.effect.each(["SIGTERM", "SIGINT"] as const)("exits on %s with complete lines and exit code 0", (signal) =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       yield* node.write(init + echoes(2, 5000))
@@ -167,7 +167,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("ends on a signal before it was initialised", () =>
+  it.effect("exits on a signal before init", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       yield* node.write(echoes(1, 1))
@@ -206,7 +206,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("goes on answering when nobody reads its logs any more", () =>
+  it.effect("keeps answering when its logs are no longer read", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       yield* node.write(init)
@@ -221,7 +221,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("drops lines that are no messages, says why, and lives on", () =>
+  it.effect("drops invalid lines, logs why, and keeps running", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"])
       const garbage = [
@@ -244,7 +244,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect("logs to stderr what GLOMERS_LOG asks for, and nothing but messages to stdout", () =>
+  it.effect("logs to stderr at the level of GLOMERS_LOG, and writes only messages to stdout", () =>
     Effect.gen(function* () {
       const strayReply = line({ type: "echo_ok", in_reply_to: 99, echo: 1 })
       const stderrAt = Effect.fnUntraced(function* (level: string) {
@@ -286,7 +286,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     })
   )
 
-  it.effect.skipIf(systemNode === undefined)("runs on the Node that the system has", () =>
+  it.effect.skipIf(systemNode === undefined)("runs on the system's Node", () =>
     Effect.gen(function* () {
       const node = yield* start(["node", "1"], { node: systemNode })
       yield* node.write(init + echoes(2, 1000))

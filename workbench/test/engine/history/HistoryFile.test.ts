@@ -31,7 +31,7 @@ const read = (length: number) => [0, "ok", "read", Array.from({ length }, (_, in
 
 it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
   describe.each(["history.jsonl", "history.jsonl.gz"])("%s", (name) => {
-    it.effect.prop("loads what was saved", [Schema.Array(Schema.Json)], ([values]) =>
+    it.effect.prop("loads a saved history", [Schema.Array(Schema.Json)], ([values]) =>
       Effect.gen(function* () {
         // As a node would have sent them, so that numbers beyond a double are kept as such.
         const history = tinyHistory(
@@ -44,7 +44,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     )
 
     // Lines and characters of any length come at every place where one piece of a file ends and the next begins.
-    it.effect("loads what is read in several pieces", () =>
+    it.effect("loads a file that is read in several chunks", () =>
       Effect.gen(function* () {
         const words = ["a", "ü", "語", "🙂", ""]
         const texts = Array.from({ length: 20_000 }, (_, index) => words[index % words.length]!.repeat(index % 97))
@@ -56,7 +56,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     )
   })
 
-  it.effect("compresses if the name asks for it", () =>
+  it.effect("compresses the file if its name requires it", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const file = yield* temporaryFile("history.jsonl.gz")
@@ -66,28 +66,26 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     })
   )
 
-  it.effect(
-    "has lists that repeat each other once in memory and in a file for zstd, which is found by either name",
-    () =>
-      Effect.gen(function* () {
-        const lengths = [100, 70, 2000, 5000, 9000, 9000, 40_000, 6000]
-        const history = tinyHistory(...lengths.map(read), [0, "ok", "read", ["ü"]], read(2000))
-        const plain = yield* temporaryFile("history.jsonl")
-        yield* HistoryFile.save(plain, history)
-        const shared = yield* HistoryFile.load(plain)
-        assert.strictEqual(prefixOf(shared[1])?.list, prefixOf(shared[2])?.list)
-        assert.deepStrictEqual(shared, history)
+  it.effect("stores repeated lists once, in memory and in a zstd file that is found under either name", () =>
+    Effect.gen(function* () {
+      const lengths = [100, 70, 2000, 5000, 9000, 9000, 40_000, 6000]
+      const history = tinyHistory(...lengths.map(read), [0, "ok", "read", ["ü"]], read(2000))
+      const plain = yield* temporaryFile("history.jsonl")
+      yield* HistoryFile.save(plain, history)
+      const shared = yield* HistoryFile.load(plain)
+      assert.strictEqual(prefixOf(shared[1])?.list, prefixOf(shared[2])?.list)
+      assert.deepStrictEqual(shared, history)
 
-        const file = yield* temporaryFile("history.jsonl.zst")
-        yield* HistoryFile.save(file, shared)
-        assert.isBelow(statSync(file).size, statSync(plain).size / 3)
-        for (const name of [file, file.replace(/\.zst$/, "")]) {
-          assert.deepStrictEqual(yield* HistoryFile.load(name), history)
-        }
-      })
+      const file = yield* temporaryFile("history.jsonl.zst")
+      yield* HistoryFile.save(file, shared)
+      assert.isBelow(statSync(file).size, statSync(plain).size / 3)
+      for (const name of [file, file.replace(/\.zst$/, "")]) {
+        assert.deepStrictEqual(yield* HistoryFile.load(name), history)
+      }
+    })
   )
 
-  it.effect("has a read that many transactions ask for once in memory, and one of another kind apart", () =>
+  it.effect("shares identical read micro-operations in memory, and keeps different ones separate", () =>
     Effect.gen(function* () {
       const asked = [
         ["r", "x", null],
@@ -141,7 +139,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     })
   )
 
-  it.effect("writes a recorded history with integers, floats and strings back byte by byte", () =>
+  it.effect("writes a recorded history with integers, floats and strings back byte for byte", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const recorded = Zlib.gunzipSync(yield* fileSystem.readFile(recordedHistory("uid-kinds-1"))).toString()
@@ -178,7 +176,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     }).pipe(Effect.provide(NodeFileSystem.layer))
   )
 
-  it.effect("keeps keys that it does not know, and skips empty lines", () =>
+  it.effect("keeps unknown keys, and skips empty lines", () =>
     Effect.gen(function* () {
       const history = yield* HistoryFile.load(yield* written("history.jsonl", `${first}\n\n${second}\n`))
       assert.deepStrictEqual(history[1], {
@@ -195,7 +193,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
   )
 
   it.effect.each(["uid-kinds-1", "bc-lose-1", "kafka-norepl-1", "rw-err13-1", "uid-err13-90-1"])(
-    "reads a history in EDN, as Jepsen would have written %s, as it reads the same in JSON",
+    "reads %s in Jepsen's EDN as it reads the same history in JSON",
     (run) =>
       Effect.gen(function* () {
         const history = yield* HistoryFile.load(recordedHistory(run))
@@ -204,7 +202,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
       })
   )
 
-  it.effect("keeps of an entry in EDN what it does not know, and that there was an exception", () =>
+  it.effect("keeps the unknown keys of an EDN entry, and notes its exception", () =>
     Effect.gen(function* () {
       const lines = [
         `#jepsen.history.Op{:index 0, :time 5, :type :invoke, :process 0, :f :poll, :value [[:poll]], :seek-to-beginning? true}`,
@@ -265,7 +263,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
       content: `{:type :invoke, :f :txn :value [[:r :x nil]], :process 0, :index 1}
 {:type :ok, :f :txn :value [[:r :x 3]], :process 0, :index 2}`
     }
-  ])("reads what is written for Elle's tools, without times: $form", ({ content }) =>
+  ])("reads histories for Elle's tools, which have no times: $form", ({ content }) =>
     Effect.gen(function* () {
       const history = yield* HistoryFile.load(yield* written("history", content))
       const common = { process: 0, f: "txn" }
@@ -391,7 +389,7 @@ describe("a history in columns", () => {
     assert.strictEqual(HistoryFile.textLine({ index: 0, time: 0, ...operation }, false), line)
   })
 
-  it("has lists that are in memory once as any other, or their lengths where these say enough", () => {
+  it("prints shared lists like any other list, or only their lengths if those suffice", () => {
     const read = { index: 0, time: 0, type: "ok", process: 3, f: "read", value: [1, "a, b"] } as const
     const shared = withPrefix({ ...read }, new GrowingList().take(read.value)!)
     assert.strictEqual(HistoryFile.textLine(read, false), '3\t:ok\t:read\t[1 "a, b"]')

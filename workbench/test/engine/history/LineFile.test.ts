@@ -28,12 +28,12 @@ const parsedOf = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
 const line = (value: ReadonlyArray<unknown>) => JSON.stringify({ f: "read", value, type: "ok" })
 
 describe("LongLines", () => {
-  it("has nothing parsed but what a list has not repeated", () => {
+  it("parses only the part of a list that is not repeated", () => {
     const lists = [upTo(100), upTo(200), upTo(200), [...upTo(200), 7, "]"], [...upTo(200), 7, "]", 8]]
     assert.deepStrictEqual(parsedOf(lists.map(line)), ["all", "all", line([]), line([7, "]"]), line([8])])
   })
 
-  it("has lists parsed as a whole that go on otherwise, end earlier, or hold what may change", () => {
+  it("parses a whole list if it diverges, is shorter, or has mutable elements", () => {
     const known = [line(upTo(100)), line(upTo(200))]
     for (const next of [
       line([...upTo(199), 1990]),
@@ -48,7 +48,7 @@ describe("LongLines", () => {
     assert.deepStrictEqual(parsedOf([...known, added]).at(-1), `${line([["ü"], null])}, then all`)
   })
 
-  it("keeps reading lists that somebody writes with spaces", () => {
+  it("still reads lists that are written with spaces", () => {
     const spaced = [100, 200, 300, 300].map((length) => line(upTo(length)).replaceAll(",", ", "))
     assert.deepStrictEqual(parsedOf(spaced), ["all", "all", "all", "all"])
   })

@@ -37,7 +37,7 @@ const journal = (...messages: ReadonlyArray<readonly [src: string, dest: string,
 const request = (msg_id: number, value = 7) => ({ msg_id: MessageId.make(msg_id), value })
 const reply = (in_reply_to: number) => ({ type: "news_ok", in_reply_to: MessageId.make(in_reply_to) })
 
-describe("the quiet before the final operations", () => {
+describe("the recovery period before the final operations", () => {
   it.effect("ends when servers have been silent for a second", () =>
     Effect.gen(function* () {
       const millis = yield* recoveryOf(telling("0 seconds"))
@@ -46,7 +46,7 @@ describe("the quiet before the final operations", () => {
     })
   )
 
-  it.effect("ends when they have been silent for three where messages may have been lost, as nodes notice late", () =>
+  it.effect("ends after three silent seconds if messages may have been lost, because nodes notice losses late", () =>
     Effect.gen(function* () {
       const millis = yield* recoveryOf(telling("0 seconds"), { ...quiet, nemesis: ["partition"] })
       assert.isAtLeast(millis, 3000)
@@ -54,7 +54,7 @@ describe("the quiet before the final operations", () => {
     })
   )
 
-  it.effect("goes on while a node has not passed on what it was told last", () =>
+  it.effect("continues until every node has forwarded its latest value", () =>
     Effect.gen(function* () {
       const millis = yield* recoveryOf(telling("3 seconds"))
       assert.isAbove(millis, 3000)
@@ -62,13 +62,13 @@ describe("the quiet before the final operations", () => {
     })
   )
 
-  it.effect("lasts as long as Maelstrom's where nodes never fall silent", () =>
+  it.effect("lasts as long as Maelstrom's if nodes never fall silent", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* recoveryOf(broadcastNode.layer), 10_000)
     })
   )
 
-  it.effect("lasts as long as it is told to", () =>
+  it.effect("lasts for the configured time", () =>
     Effect.gen(function* () {
       const { silence: _, ...settings } = quiet
       assert.strictEqual(yield* recoveryOf(telling("0 seconds"), { ...settings, recovery: "4 seconds" }), 4000)
@@ -76,20 +76,20 @@ describe("the quiet before the final operations", () => {
   )
 })
 
-describe("a node that may ask again", () => {
-  it("is one that got no reply", () => {
+describe("a node that may resend a request", () => {
+  it("is a node that got no reply", () => {
     assert.isTrue(isWaiting(journal(["n0", "n1", request(1)])))
     assert.isTrue(isWaiting(journal(["n0", "n1", request(1)], ["n2", "n0", reply(1)])))
     assert.isFalse(isWaiting(journal(["n0", "n1", request(1)], ["n1", "n0", reply(1)])))
   })
 
-  it("is none that got a reply once it had asked again", () => {
+  it("is not a node whose retry was answered", () => {
     const again = journal(["n0", "n1", request(1)], ["n0", "n1", request(2)], ["n1", "n0", reply(2)])
     assert.isFalse(isWaiting(again))
     assert.isTrue(isWaiting([...again, ...journal(["n0", "n1", request(3, 8)])]))
   })
 
-  it("is no client", () => {
+  it("is never a client", () => {
     assert.isFalse(isWaiting(journal(["c1", "n1", request(1)])))
   })
 

@@ -32,7 +32,7 @@ const run = Effect.fnUntraced(function* (id: string, options: TestOptions.TestOp
 
 describe("a script", () => {
   it.effect.each([{ id: "3c" }, { id: "4" }, { id: "5b" }, { id: "6c" }, { id: "lin-kv" }, { id: "append" }])(
-    "of a run of $id gives the same run again, to the byte",
+    "of a run of $id repeats that run byte for byte",
     ({ id }) =>
       Effect.gen(function* () {
         const options = TestOptions.make({ ...settings, seed: "3" })

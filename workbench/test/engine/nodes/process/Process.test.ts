@@ -30,7 +30,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("holds a node while it is paused", () =>
+  it.live("suspends a node while it is paused", () =>
     Effect.gen(function* () {
       const { host, connect, init } = yield* make("echo.mjs")
       const node = yield* host.start(n0)
@@ -44,7 +44,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("starts a node anew after a crash, without a memory, even of a pause", () =>
+  it.live("restarts a crashed node with empty memory, even if it was paused", () =>
     Effect.gen(function* () {
       const { host, connect, init } = yield* make("echo.mjs")
       const node = yield* host.start(n0)
@@ -84,7 +84,7 @@ describe("Process", () => {
     ["kill-itself", /^n0 was ended by SIGSEGV, expected /]
   ]
   for (const [how, text] of misdeeds) {
-    it.live(`tells of a node that is to ${how}, with the last lines of its log`, () =>
+    it.live(`reports a node that is told to ${how}, with the last lines of its log`, () =>
       Effect.gen(function* () {
         const { host, init } = yield* make("misbehave.mjs", how)
         const node = yield* host.start(n0)
@@ -100,7 +100,7 @@ describe("Process", () => {
     )
   }
 
-  it.live("tells of a node that closes its stdin", () =>
+  it.live("reports a node that closes its stdin", () =>
     Effect.gen(function* () {
       const { host, init } = yield* make("misbehave.mjs", "close-stdin")
       const node = yield* host.start(n0)
@@ -111,7 +111,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("has the log of a node that never answers", () =>
+  it.live("keeps the log of a node that never answers", () =>
     Effect.gen(function* () {
       const { host, connect } = yield* make("misbehave.mjs", "never-answer")
       const node = yield* host.start(n0)
@@ -123,7 +123,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("complains of a node that prints nothing, or what no newline ends, until it prints a line", () =>
+  it.live("reports a node that prints nothing or an unterminated line, until it prints a full line", () =>
     Effect.gen(function* () {
       const complaint = Effect.fnUntraced(function* (script: string, how: string, until: (text?: string) => boolean) {
         const { host, init } = yield* make(script, how)
@@ -145,7 +145,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("tells of an executable that cannot be started", () =>
+  it.live("reports an executable that cannot be started", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const directory = yield* fs.makeTempDirectoryScoped()
@@ -201,7 +201,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("leaves no process of a node's own making behind", () =>
+  it.live("leaves no child process of a node behind", () =>
     Effect.gen(function* () {
       const { host, init } = yield* make("misbehave.mjs", "have-children")
       const scope = yield* Scope.make()
@@ -213,7 +213,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("leaves no process behind when what runs it is interrupted", () =>
+  it.live("leaves no process behind when its fiber is interrupted", () =>
     Effect.gen(function* () {
       const { host, connect, init } = yield* make("echo.mjs")
       const pids = yield* Deferred.make<ReadonlyArray<number>>()
@@ -232,7 +232,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("tells of a message that the network cannot take", () =>
+  it.live("reports a message that the network cannot deliver", () =>
     Effect.gen(function* () {
       const network: Network.Network = {
         attach: () => undefined,
@@ -252,7 +252,7 @@ describe("Process", () => {
     })
   )
 
-  it.live("tells once that what nodes print on stderr can no longer be stored", () =>
+  it.live("reports once that the stderr of nodes can no longer be stored", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const logDirectory = yield* fs.makeTempDirectoryScoped()
@@ -271,7 +271,7 @@ describe("Process", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.live("writes what nodes print on stderr to a file each, over restarts", () =>
+  it.live("writes each node's stderr to its own file, across restarts", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const logDirectory = `${yield* fs.makeTempDirectoryScoped()}/node/logs`
@@ -288,7 +288,7 @@ describe("Process", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.live("logs what nodes print on stderr where that is asked for", () =>
+  it.live("logs the stderr of nodes on request", () =>
     Effect.gen(function* () {
       const shown: Array<unknown> = []
       const logger = Logger.make(({ message }) => void shown.push(message))
