@@ -25,7 +25,7 @@ export interface Strategy {
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether another author designed it. A comparison does not fail if such a strategy is invalid. */
   readonly isPublished?: true
-  /** The flags that have replaced it, if it is one of {@link Challenge.formerStrategies}. */
+  /** The flags that replace this strategy, if it is one of {@link Challenge.formerStrategies}. */
   readonly replacement?: string
   /** For a strategy whose name ends with a number, such as `hub-300`. Any other positive integer may replace it. */
   readonly parameter?: {

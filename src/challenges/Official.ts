@@ -3,7 +3,7 @@
  * https://fly.io/dist-sys/.
  */
 
-/** Maelstrom's flags for one test, in camel case. Missing ones have Maelstrom's defaults. */
+/** Maelstrom's flags for one test, in camel case. Missing flags have Maelstrom's defaults. */
 export interface Flags {
   readonly nodeCount: number
   /** Seconds during which clients send requests. */

@@ -11,7 +11,7 @@ import { challenge5a, challenge5b, challenge5c } from "./5-log/challenge.ts"
 import { challenge6a, challenge6b, challenge6c } from "./6-transactions/challenge.ts"
 import { challenge2 } from "./2-unique-ids/challenge.ts"
 
-/** In order of their ids. Those with names are other workloads of Maelstrom, and not part of Gossip Glomers. */
+/** In order of their ids. Challenges with names as ids are Maelstrom's other workloads, not part of Gossip Glomers. */
 export const challenges: ReadonlyArray<Challenge> = [
   challenge1,
   challenge2,

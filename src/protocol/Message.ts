@@ -19,9 +19,9 @@ const Reserved = Schema.Struct({
 })
 
 /**
- * A body: its `type`, the id under which its sender waits for a reply (`msg_id`), and the id of the request that it
- * answers (`in_reply_to`). All other keys belong to the message type and are left as received; the schemas of an RPC
- * describe them.
+ * A body: its `type`, the id for a reply to refer to (`msg_id`), and the id of the request that it answers
+ * (`in_reply_to`). All other keys belong to the message type and are left as received; the schemas of an RPC describe
+ * them.
  */
 export type Body = typeof Reserved.Type & Payload
 

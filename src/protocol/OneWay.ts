@@ -1,8 +1,8 @@
 /**
  * A one-way message (a cast, in Erlang's terms): a name and the schema of a payload, without a reply.
  *
- * Use it if no answer is needed, as for gossip, where later messages compensate for a lost one. If the sender waits for
- * an acknowledgement, even an empty one, use an `Rpc`.
+ * Use it if no answer is needed, as for gossip, where later messages compensate for a lost message. If the sender waits
+ * for an acknowledgement, even an empty one, use an `Rpc`.
  */
 import { type Effect, Function, Schema } from "effect"
 import type { Message } from "./Message.ts"

@@ -1,8 +1,8 @@
 /**
  * A remote procedure call as one value, so that neither a handler nor a caller can pair a request with the wrong reply.
  *
- * Why not `effect/rpc` with a protocol for Maelstrom's envelope? There, the errors of a call are a schema of its own
- * inside an encoded exit, while Maelstrom has one table of numbered codes for all calls and services, each definite or
+ * Why not `effect/rpc` with a protocol for Maelstrom's envelope? There, each call has its own error schema inside an
+ * encoded exit, while Maelstrom has one table of numbered codes for all calls and services, each definite or
  * indefinite. Its server also does more for each request than these calls need (headers, streams with acknowledgements,
  * middleware), on the path that limits how many requests a node answers per second. Here a call is its two schemas; a
  * group of calls (`Rpcs`) has the form of Effect's `RpcGroup`.
@@ -55,8 +55,8 @@ export type Request<R extends AnyRpc> = R["request"]["Type"]
 export type Reply<R extends AnyRpc> = R["reply"]["Type"]
 
 /**
- * Makes an RPC from its name and payload fields, with documentation if it is for other programs as well. The type of
- * the reply is the request's with `_ok`, as in Maelstrom.
+ * Makes an RPC from its name and payload fields, with documentation if other programs use it too. The type of the reply
+ * is the request's with `_ok`, as in Maelstrom.
  *
  * ```ts
  * const Echo = Rpc.make("echo", { request: { echo: Schema.Json }, reply: { echo: Schema.Json } })

@@ -7,7 +7,7 @@
 import { type Cause, Effect, Schema } from "effect"
 import { Body } from "./Message.ts"
 
-/** Every error has a text for people, and `details`: the keys of an error body that the protocol does not define. */
+/** Every error has a readable text, and `details`: the keys of an error body that the protocol does not define. */
 const fields = {
   text: Schema.String,
   details: Schema.Record(Schema.String, Schema.Json).pipe(Schema.withConstructorDefault(Effect.succeed({})))
@@ -15,7 +15,7 @@ const fields = {
 
 const [definite, indefinite] = [true, false] as const
 
-/** Maelstrom's table of errors: code, whether the error is definite, and its meaning for people. */
+/** Maelstrom's table of errors: code, whether the error is definite, and what it means. */
 const table = {
   Timeout: [0, indefinite, "No reply came in time."],
   NodeNotFound: [1, definite, "There is no node of that name."],
@@ -85,7 +85,7 @@ const standardErrors = [
   TxnConflict
 ] as const
 
-/** Every standard error as data, for people: its code, its name as Maelstrom writes it, and its meaning. */
+/** Every standard error as data for documentation: its code, its name in Maelstrom, and its meaning. */
 export const catalogue = () =>
   standardErrors.map((Standard) => {
     const { _tag, code, definite } = new Standard({ text: "" })

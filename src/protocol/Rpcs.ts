@@ -54,7 +54,7 @@ export type HandlerServices<H> = {
   [Type in keyof H]: H[Type] extends (...args: never) => Effect.Effect<unknown, unknown, infer Env> ? Env : never
 }[keyof H]
 
-/** Accepts anything, or nothing if the record has additional keys, which the compiler would allow. */
+/** Rejects a record with additional keys, which the compiler would otherwise allow. */
 type OnlyKeys<H, Keys> = [Exclude<keyof H, Keys>] extends [never]
   ? unknown
   : { readonly "no such call": Exclude<keyof H, Keys> }
@@ -62,7 +62,7 @@ type OnlyKeys<H, Keys> = [Exclude<keyof H, Keys>] extends [never]
 /** Reserved names: the members of a group that are not calls. */
 type Reserved = "calls" | "toLayer" | "of"
 
-/** The calls if their types differ and none is reserved; otherwise an explanation that no call satisfies. */
+/** The calls if their types are distinct and not reserved; otherwise a message type that causes a compile error. */
 type Checked<R extends ReadonlyArray<AnyRpc>, Seen = Reserved> = R extends readonly [
   infer First extends AnyRpc,
   ...infer Rest extends ReadonlyArray<AnyRpc>
@@ -98,7 +98,7 @@ export const make = <const R extends ReadonlyArray<AnyRpc>>(...rpcs: R & Checked
 type AnyHandlers = { readonly [type: string]: Handler<AnyRpc> }
 
 /**
- * Answers the requests of one RPC. The message has the sender. Succeeds with the reply, or fails with the error to
+ * Answers the requests of one RPC. The message names the sender. Succeeds with the reply, or fails with the error to
  * answer instead.
  */
 export type Handler<R extends AnyRpc, Env = never> = (

@@ -1,4 +1,4 @@
-/** Text for people: explains schema errors, shortens long input, and escapes control characters. */
+/** Human-readable text: explains schema errors, shortens long input, and escapes control characters. */
 import { Schema, SchemaIssue } from "effect"
 
 /**

@@ -1,8 +1,8 @@
-/** Folders, and the errors of the operating system in words. Browsers load this module with the simulated disks. */
+/** Creates folders and describes errors of the operating system. Browsers load this module with the simulated disks. */
 import { Effect, FileSystem, type Option, type PlatformError, Predicate } from "effect"
 
 /**
- * Creates a folder, and its parents if necessary. Node's own recursive option never returns where no folder can be
+ * Creates a folder, and its parents if necessary. Node's own recursive option never returns if the folder cannot be
  * created, such as in `/proc`.
  */
 export const makeFolders = (folder: string): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem> =>
@@ -29,8 +29,8 @@ export const describe = ({ message, reason }: PlatformError.PlatformError): stri
 }
 
 /**
- * The meaning and the code of an error of the operating system: from its number, or from its message where Node's list
- * of errors is not at hand, such as in browsers. `undefined` for any other error.
+ * The meaning and the code of an error of the operating system: from its number, or from its message if Node's list of
+ * errors is unavailable, such as in browsers. `undefined` for any other error.
  */
 export const wordsOf = (error: unknown): string | undefined => {
   const number = Predicate.hasProperty(error, "errno") && Predicate.isNumber(error.errno) ? error.errno : 0

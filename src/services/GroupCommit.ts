@@ -4,7 +4,7 @@
  * For work that costs the same for one item as for many, and runs one at a time: a write to a store, a round of
  * consensus. An item waits for at most the current batch and its own.
  *
- * The name is that of databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
+ * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
 import { Deferred, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
 import { logged } from "./Timers.ts"
@@ -34,8 +34,8 @@ export interface OnDemand<A, B, E = never> extends GroupCommit<A, B, E> {
 }
 
 /**
- * Commits batches until the scope closes. A batch starts when the last has ended, an item is waiting, and the first
- * item has waited for `linger`.
+ * Commits batches until the scope closes. A batch starts when the previous batch has ended, an item is waiting, and the
+ * first item has waited for `linger`.
  *
  * `run` commits a batch of one to `max` items, in order of their arrival, and succeeds with their results in the same
  * order. It is not interrupted when a submitter is. If it fails or dies, so do all submitters of the batch. The next

@@ -31,7 +31,7 @@ export const make = Effect.fnUntraced(function* (transport: Transport["Service"]
     const run = yield* FiberSet.runtime(running)<Env>()
     byType.set(type, (message) => {
       const work = handler(message)
-      // `Effect.succeed` and `Effect.fail` need no fiber. With one, an echo takes a third more CPU time.
+      // `Effect.succeed` and `Effect.fail` need no fiber. With a fiber, an echo takes a third more CPU time.
       if (Exit.isExit(work)) {
         return finish(message, work as Exit.Exit<A, RpcError>)
       }
@@ -160,7 +160,7 @@ const crash = (transport: Transport["Service"], request: Message, cause: Cause.C
     refuse(transport, request, crashOf(cause, stopped))
   )
 
-/** The error for clients if a handler or a node died, or `stopped` if it was interrupted. */
+/** The error that clients receive if a handler or a node died, or `stopped` if it was interrupted. */
 export const crashOf = (cause: Cause.Cause<unknown>, stopped: string): Crash =>
   new Crash({ text: Cause.hasInterruptsOnly(cause) ? stopped : Cause.pretty(cause).split("\n")[0]! })
 

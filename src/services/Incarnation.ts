@@ -1,10 +1,10 @@
 /**
- * Incarnations: the runs of a node from a start to the next crash. They distinguish what it does now from what it did
- * before. The word is that of Das et al., "SWIM" (2002).
+ * Incarnations: the runs of a node from a start to the next crash. They distinguish a node's messages before and after
+ * a restart. The term is from Das et al., "SWIM" (2002).
  *
  * A counter would not survive a crash, so the wall clock takes its place: the number is the time of the start, followed
- * by random bits. A later incarnation is greater, unless the clock was set back. A node that learns of a greater one of
- * its own continues with one that is greater still ({@link above}).
+ * by random bits. A later incarnation is greater, unless the clock was set back. A node that learns of a greater
+ * incarnation of itself switches to an even greater one ({@link above}).
  *
  * Cassandra's gossip puts a generation, the time of a start, before its versions for the same reason. Riak gave a
  * restarted vnode a new actor id after version vectors with one id had lost writes.
@@ -15,14 +15,14 @@ import { Node } from "./Node.ts"
 /**
  * Ticks of ten milliseconds since the beginning of 2025, times 2^14, plus 14 random bits. It has fewer than 16 digits
  * until 2044: longer numbers may not fit a double, and many JSON parsers take a slow path to check. It fits a double
- * until 2199. A clock that is further ahead counts as one in 2100, so greater incarnations remain.
+ * until 2199. A clock that is further ahead is treated as showing 2100, so greater incarnations remain.
  */
 export const Incarnation = Schema.Int
 export type Incarnation = typeof Incarnation.Type
 
 /**
- * An incarnation that starts now. Two of a node are equal only if it starts twice in one tick, which requires a clock
- * that was set back, and draws the same of 2^14 random numbers.
+ * An incarnation that starts now. Two incarnations of a node are equal only if it starts twice in one tick, which
+ * requires a clock that was set back, and draws the same of 2^14 random numbers.
  */
 export const make: Effect.Effect<Incarnation> = Effect.gen(function* () {
   const millis = Math.min(yield* Clock.currentTimeMillis, latestMillis)
@@ -41,7 +41,7 @@ export const above = (own: Incarnation, other: Incarnation): Incarnation =>
   (Math.floor(other / draws) + 1) * draws + (((own % draws) + draws) % draws)
 
 /**
- * Returns a function that generates a new id each time. No other node generates the same, nor does this one after a
+ * Returns a function that generates a new id each time. No other node generates the same id, nor does this node after a
  * restart with empty memory, even if its clock was set back.
  */
 export const makeIds: Effect.Effect<() => string, never, Node> = Effect.gen(function* () {

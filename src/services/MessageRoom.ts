@@ -1,9 +1,9 @@
-/** The room of an empty message for items of any size, of which it takes at most `maxItems`. */
+/** Tracks the space left in a message, which holds at most `maxItems` items of any size. */
 export const make = (maxItems: number) => {
   let items = maxItems
   let characters = maxCharacters
   return {
-    /** Takes the first items that still fit. An item that is too long for any message goes into one of its own. */
+    /** Takes the first items that still fit. An item that is too long for any message gets a message of its own. */
     take: <A>(all: ReadonlyArray<A>): ReadonlyArray<A> => {
       let count = 0
       while (count < Math.min(all.length, items)) {
@@ -19,7 +19,7 @@ export const make = (maxItems: number) => {
   }
 }
 
-/** The items in parts that fit into a message each. */
+/** Splits items into parts that each fit into a message. */
 export const partsOf = <A>(items: ReadonlyArray<A>, maxItems: number): ReadonlyArray<ReadonlyArray<A>> => {
   const parts: Array<ReadonlyArray<A>> = []
   for (let from = 0; from < items.length; from += parts.at(-1)!.length) {
@@ -29,12 +29,12 @@ export const partsOf = <A>(items: ReadonlyArray<A>, maxItems: number): ReadonlyA
 }
 
 /**
- * Characters of JSON in a message. Networks limit its size, such as NATS to 16 MiB here, and a character takes up to
- * three bytes. Ten such messages may wait for a node at the same time.
+ * The limit for the JSON of a message. Networks limit the size, NATS to 16 MiB here, and a character takes up to three
+ * bytes. Ten such messages may wait for a node at the same time.
  */
 const maxCharacters = 2 << 20
 
-/** About how long the JSON text of a value is. */
+/** Estimates the length of a value's JSON text. */
 const lengthOf = (value: unknown): number => {
   if (typeof value === "string") {
     return value.length + 2

@@ -104,7 +104,7 @@ export interface CallOptions {
    * - `Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))` sends at 0, 100 and 300 ms, and times out
    *   at 700 ms.
    *
-   * The receiver may execute every copy of the request, so send again only if that does no harm.
+   * The receiver may execute every copy of the request, so resend only idempotent requests.
    */
   readonly schedule?: Schedule.Schedule<unknown>
 }
@@ -146,7 +146,7 @@ export const make = (
   })
 }
 
-/** The reply in a body that `src` has sent, or the error in it. */
+/** Decodes the reply or the error in a body that `src` has sent. */
 export const replyOf = <R extends AnyRpc>(rpc: R, src: string, body: Body): Effect.Effect<Reply<R>, RpcError> => {
   if (body.type === "error") {
     return Effect.fail(errorOf(body))

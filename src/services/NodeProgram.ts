@@ -46,7 +46,7 @@ export type NodeLayer<E = RpcError | StorageError> = Layer.Layer<never, E, Servi
 /**
  * Runs a node. Its layer is built after `init`, which contains the node's identity, and `init_ok` is sent when it is
  * built. Until then, requests wait. Replies to the node's own calls do not wait, and neither do one-way messages that
- * have a receiver, so nodes that start at the same time can exchange what their layers wait for.
+ * have a receiver, so nodes that start at the same time can exchange the messages that their layers need.
  *
  * Completes when the transport has no more messages. Fails if the layer or the node's storage cannot be built. Running
  * requests then have `Policy.ShutdownGrace` to finish; the others are interrupted and answered with `Crash`. The same
@@ -58,7 +58,7 @@ export type NodeLayer<E = RpcError | StorageError> = Layer.Layer<never, E, Servi
  * `stores` are the services outside the node, by default Maelstrom's. A layer may also provide its own:
  * `Layer.provide(behaviour, LinKv.layerMemory)`.
  *
- * Log entries of the layer are annotated with the `node`, and those about a message with the node that it is for.
+ * Log entries of the layer are annotated with the `node`, and entries about a message with its destination.
  */
 export const run = Effect.fnUntraced(function* <E>(
   behaviour: NodeLayer<E>,
@@ -86,7 +86,7 @@ export const run = Effect.fnUntraced(function* <E>(
       Layer.provideMerge([Layer.succeed(Node.Node, node), Layer.succeed(RpcServer, handlers)])
     )
     const build = Layer.buildWithScope(Layer.provide(behaviour, services), scope).pipe(
-      // Handlers and timers inherit this.
+      // Handlers and timers inherit this annotation.
       Effect.annotateLogs({ node: node.id })
     )
 

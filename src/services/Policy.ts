@@ -45,8 +45,8 @@ export const idempotent = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effe
   Effect.provideService(effect, Idempotent, true)
 
 /**
- * The schedule of a call that is given none. It ends after {@link RpcTimeout}. It has a single step, or in
- * {@link idempotent} effects the steps of {@link Resend}.
+ * The default schedule of a call. It ends after {@link RpcTimeout}. It has a single step, or in {@link idempotent}
+ * effects the steps of {@link Resend}.
  */
 export const callSchedule: Effect.Effect<Schedule.Schedule<unknown>> = Effect.gen(function* () {
   const timeout = yield* RpcTimeout
@@ -123,7 +123,7 @@ export const RetryForever = Context.Reference<Schedule.Schedule<unknown, RpcErro
 /**
  * Repeats {@link idempotent} calls until they succeed. The calls have no timeout, because a reply to any copy of the
  * request completes a call, however slow the network is. Fails only if the request itself is refused, as `NotSupported`
- * or `MalformedRequest`: every repetition would be.
+ * or `MalformedRequest`: every retry would be refused too.
  */
 export const retryForever = <A, R>(effect: Effect.Effect<A, RpcError, R>): Effect.Effect<A, RpcError, R> =>
   Effect.flatMap(RetryForever, (schedule) =>
@@ -135,7 +135,7 @@ export const retryForever = <A, R>(effect: Effect.Effect<A, RpcError, R>): Effec
 
 /**
  * Repeats a failed effect as a schedule decides. Unlike with `Effect.retry`, limits such as `Schedule.upTo` follow the
- * monotonic clock, so they also hold when the wall clock is set.
+ * monotonic clock, so they hold even if the wall clock changes.
  */
 export const retry = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
@@ -179,12 +179,12 @@ export const durably = (level: DurabilityLevel) =>
         )
   )
 
-/** How long a node that is stopped waits for requests in progress. */
+/** How long a stopping node waits for requests in progress. */
 export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/ShutdownGrace", {
   defaultValue: () => Duration.millis(50)
 })
 
-/** How long a node that ends waits for stdout to accept output, before it drops the remaining replies. */
+/** How long an exiting node waits for stdout to accept output, before it drops the remaining replies. */
 export const OutputGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/OutputGrace", {
   defaultValue: () => Duration.seconds(2)
 })

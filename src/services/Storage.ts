@@ -8,7 +8,7 @@ import { StorageError } from "./storage/StorageError.ts"
 
 /**
  * The disk of a node, for strategies that support the `Durability` `synced`. A log is opened while the node starts, and
- * returns what the node stored before it crashed.
+ * returns the records that the node stored before it crashed.
  *
  * ```ts
  * const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)

@@ -1,5 +1,5 @@
 /**
- * A single node in a test, which calls it and decides how time passes.
+ * Runs a single node in a test. The test calls the node and controls time.
  *
  * ```ts
  * it.effect("knows what it was told", () =>
@@ -29,7 +29,7 @@ export interface TestNode<E = never> extends Context.Service.Shape<typeof TestTr
   /** Calls the node as client `c1`. Fails with the error in the reply. */
   call<R extends AnyRpc>(rpc: R, request: Request<R>): Effect.Effect<Reply<R>, RpcError>
 
-  /** Sends any body as client `c1`, and returns that of the reply. */
+  /** Sends any body as client `c1`, and returns the body of the reply. */
   ask(body: TestBody): Effect.Effect<Body>
 
   /** Sends the node its `init`, and returns the body of the reply. */
@@ -42,9 +42,9 @@ export interface TestNode<E = never> extends Context.Service.Shape<typeof TestTr
 export interface Options {
   /** The name of the node, `n1` by default. */
   readonly id?: string
-  /** All nodes of its cluster. By default it is alone. */
+  /** All nodes of the cluster. By default the node is alone. */
   readonly nodeIds?: ReadonlyArray<string>
-  /** Answer the messages of the node, by the name of their destination. */
+  /** Fake peers that answer the node's messages, by destination. */
   readonly peers?: TestPeers
   /** The key-value stores and the source of timestamps, by default in memory. */
   readonly stores?: Layer.Layer<NodeProgram.Stores, never, Node>

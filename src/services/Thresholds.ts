@@ -1,4 +1,4 @@
-/** A number that only grows, such as a count of confirmed items, and the effects that wait until it reaches another. */
+/** A number that only grows, such as a count of confirmed items, and the effects that wait for a threshold. */
 import { Deferred, Effect } from "effect"
 
 /** Starts at 0. */

@@ -2,8 +2,8 @@
 import { Cause, Context, Duration, Effect, FiberMap, FiberSet, Layer, Schedule, type Scope } from "effect"
 
 /**
- * Recurring work of a node, such as a gossip round. Unlike a plain `Effect.repeat`, a timer goes on after a run that
- * fails, and logs the failure.
+ * Recurring work of a node, such as a gossip round. Unlike a plain `Effect.repeat`, a timer continues after a failed
+ * run, and logs the failure.
  *
  * For work that waits for items instead of time, use a `GroupCommit`.
  *

@@ -1,10 +1,10 @@
 /**
- * Spans and logs of a node, at next to no cost when nothing reads them.
+ * Spans and logs of a node, at almost no cost when nothing reads them.
  *
  * Effect's own `withSpan` always creates a span, by a built-in tracer if no other is provided. Doing that for every
  * message would take a good part of a node's time. A node with a tracer, such as that of `effect/observability`'s
  * `Otlp`, reports every request that it handles (`handle read`), every call that it makes (`call read`), and every
- * operation on a key-value service (`lin-kv read`), each inside the one that it serves. Messages carry no span: each
+ * operation on a key-value service (`lin-kv read`), each nested in the span of its caller. Messages carry no span: each
  * request starts a trace of its own.
  */
 import { Effect, type Fiber, Logger, type Tracer } from "effect"

@@ -160,8 +160,8 @@ export class Transport extends Context.Service<
   )
 
   /**
-   * A test delivers and receives the messages, by `TestTransport`. What the node sends to one of `peers` is answered by
-   * it. Use a `Simulation` for more nodes than one, or for time to pass.
+   * A test delivers and receives the messages, by `TestTransport`. Each of `peers` answers the messages sent to it. Use
+   * a `Simulation` for several nodes, or for time that passes by itself.
    */
   static readonly layerTest = (peers: TestPeers = {}): Layer.Layer<Transport | TestTransport> =>
     Layer.effectContext(makeTest(peers))
@@ -173,10 +173,7 @@ const maxWaiting = 1 << 20
 /** The maximum number of bad lines that are logged per chunk of input. The others are counted. */
 const maxLogged = 100
 
-/**
- * The approximate size of a write, in characters: what a pipe accepts at once. Larger writes cost more memory than
- * time.
- */
+/** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
 const writeSize = 1 << 16
 
 const joinLines = (lines: ReadonlyArray<string>): Array.NonEmptyReadonlyArray<string> => {
@@ -267,7 +264,7 @@ export class TestTransport extends Context.Service<
     /** All messages that the node has sent. */
     readonly sent: ReadonlyArray<Message>
 
-    /** Waits for the next message that the node sends, other than to one of the peers. */
+    /** Waits for the next message that the node sends, except messages to `peers`. */
     readonly take: Effect.Effect<Message>
 
     /** Delivers a message to the node. */

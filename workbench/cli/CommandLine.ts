@@ -45,7 +45,7 @@ import { worker } from "./worker/command.ts"
 export const run = (args: Arguments) =>
   Command.runWith(glomers, { version })(parsable(args)).pipe(Effect.provide(presenterOf(args)))
 
-/** Completes a command with its code, which is loaded only when it runs, so that nodes and `--help` start quickly. */
+/** Attaches a command's code, which is loaded only when the command runs, so that nodes and `--help` start quickly. */
 const runs = <Name extends string, Input, E, R>(
   command: Command.Command<Name, Input>,
   load: () => Promise<(input: Input) => Effect.Effect<unknown, E, R>>
@@ -54,7 +54,7 @@ const runs = <Name extends string, Input, E, R>(
     Effect.flatMap(Effect.promise(load), (run) => Effect.asVoid(run(input)))
   ).pipe(Command.provideEffectDiscard(warnIfStale))
 
-/** The same for a command that uses the workbench, and so needs a recent Node. */
+/** Like `runs`, for a command that uses the workbench, and so needs a recent Node. */
 const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof runs<Name, Input, E, R>>) =>
   runs(...command).pipe(Command.provideEffectDiscard(WorkbenchHost.require))
 

@@ -1,5 +1,5 @@
 /**
- * Everything to write a node: calls and their handlers, the services that a node can use, and the programs that run it.
+ * The API for writing a node: calls and their handlers, the services that a node can use, and programs that run it.
  *
  * A node is a `Layer` that registers handlers, usually with the `toLayer` of a group of calls. The groups of
  * Maelstrom's workloads are in `glomers/protocol`; `Rpcs.make` defines others.

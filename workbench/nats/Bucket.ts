@@ -172,8 +172,8 @@ const requestStream = Effect.fnUntraced(function* <A>(name: string, ask: (api: S
 })
 
 /**
- * JetStream's codes for an outdated revision. nats-server 2.9 always answers 10071. Newer ones (seen with 2.15) answer
- * 10164 while another write to a replicated key is in flight.
+ * JetStream's codes for an outdated revision. nats-server 2.9 always answers 10071. Newer versions (seen with 2.15)
+ * answer 10164 while another write to a replicated key is in flight.
  */
 const outdated: ReadonlySet<number> = new Set([10071, 10164])
 

@@ -17,8 +17,8 @@ export type ClusterName = typeof ClusterName.Type
 // Subjects and buckets
 
 /**
- * The subject of all messages to a node, a client or a service of a cluster. Each is a message of Maelstrom's protocol
- * as JSON, with its `src` and `dest`.
+ * The subject of all messages to a node, a client or a service of a cluster. Each message is JSON in Maelstrom's
+ * protocol, with its `src` and `dest`.
  */
 export const subject = (cluster: ClusterName, dest: NodeId): string => `glomers.${cluster}.to.${token(dest)}`
 
@@ -33,18 +33,18 @@ export const everythingLost = (cluster: ClusterName): string => `glomers.${clust
 
 /**
  * The subject of a node on which a test controls its links or its process, or on which a process asks whether another
- * one still runs as this node.
+ * process still runs as this node.
  */
 export const control = (cluster: ClusterName, what: "lease" | "links" | "process", node: NodeId): string =>
   `glomers.${cluster}.${what}.${token(node)}`
 
-/** The name of a bucket of a cluster. `what` must not contain `_`, which the cluster's name may. */
+/** The name of a bucket of a cluster. `what` must not contain `_`, because the cluster's name may. */
 export const bucket = (cluster: ClusterName, what: string): string => `glomers_${cluster}_${what}`
 
 const isBucketOf = (cluster: ClusterName, name: string): boolean =>
   name.startsWith(bucket(cluster, "")) && !name.slice(bucket(cluster, "").length).includes("_")
 
-/** A name as a token of a subject. Most names are one as they are, and encoding them would take longer. */
+/** A name as a token of a subject. Most names are valid tokens already, and skip the slower encoding. */
 const token = (id: NodeId): string =>
   /^[\w-]+$/.test(id) ? id : encodeURIComponent(id).replaceAll(/[.*]/g, (sign) => (sign === "." ? "%2E" : "%2A"))
 
@@ -58,7 +58,7 @@ export const ClusterRecord = Schema.Struct({
   nodes: Schema.NonEmptyArray(NodeId),
   /** The build of the nodes: their messages may change with each build. */
   build: Schema.String,
-  /** The number of NATS servers that store this record and the key-value stores: 1, unless NATS is a cluster itself. */
+  /** The number of NATS servers that store this record and the key-value stores: 1, unless NATS is clustered. */
   replicas: Schema.Int
 })
 export type ClusterRecord = typeof ClusterRecord.Type
@@ -174,7 +174,7 @@ export const nodesUp = Effect.fnUntraced(function* (cluster: ClusterName) {
   return exists ? (yield* (yield* Bucket.open(leases, Schema.String)).keys).toSorted() : []
 })
 
-/** When a cluster was created. A later cluster of the same name has another time. */
+/** When a cluster was created. A later cluster of the same name has a different time. */
 export const createdAt = (cluster: ClusterName) => Bucket.createdAt(bucket(cluster, "record"))
 
 /** Removes a cluster's record and all its data. Fails with `OtherCluster` if it does not exist, or nodes are up. */

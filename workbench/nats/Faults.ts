@@ -12,7 +12,7 @@ import { type ClusterName, control, lost } from "./Cluster.ts"
 import { Nats, type NatsError } from "./Nats.ts"
 import * as Parts from "./Parts.ts"
 
-/** Something that a test can set, and what the test learns each time that it sets it. */
+/** A setting that a test can change, and the report that the test receives with each change. */
 export interface LeasedSetting<A, Report> {
   readonly value: Schema.Codec<A, Schema.Json>
   readonly report: Schema.Codec<Report, Schema.Json>
@@ -20,9 +20,9 @@ export interface LeasedSetting<A, Report> {
   readonly usual: A
 }
 
-/** What happens to the messages from a node to other nodes and services. Messages to clients are never affected. */
+/** The faults of messages from a node to other nodes and services. Messages to clients are never affected. */
 const LinkFaults = Schema.Struct({
-  /** The nodes that receive nothing from this one. */
+  /** The nodes that receive nothing from this node. */
   cut: Schema.Array(NodeId),
   /** The probabilities that a message is lost, and that it is delivered twice. */
   loss: Schema.Finite,
@@ -59,11 +59,11 @@ export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/Leas
   defaultValue: () => Duration.seconds(10)
 })
 
-/** Another holder has the setting, and may keep it for any time. */
+/** Another holder has the setting, and may keep it indefinitely. */
 export class Held extends Schema.TaggedError<Held>()("Held", { holder: Schema.String }) {}
 
 /**
- * Sets something in the name of a holder, or returns it if there is no value. None if nothing follows the subject.
+ * Changes a setting on behalf of a holder, or releases it if there is no value. None if the subject has no follower.
  * Fails with `Held` while another holder has it.
  */
 export const set = Effect.fn("Faults.set")(function* <A, Report>(
@@ -99,7 +99,7 @@ const Request = <A>(value: Schema.Codec<A, Schema.Json>) =>
 const Reply = <Report>(report: Schema.Codec<Report, Schema.Json>) =>
   Schema.Union([Schema.Struct({ report }), Schema.Struct({ holder: Schema.String })])
 
-/** Applies what is set on a subject until the scope closes. `apply` also runs for each renewal. */
+/** Applies the settings that arrive on a subject until the scope closes. `apply` also runs for each renewal. */
 export const follow = Effect.fn("Faults.follow")(function* <A, Report, R>(
   subject: string,
   { report, usual, value }: LeasedSetting<A, Report>,
@@ -126,7 +126,7 @@ export const follow = Effect.fn("Faults.follow")(function* <A, Report, R>(
       : Effect.timeoutOption(taken, Math.max(0, lease.untilMillis - now))
     if (Option.isNone(message)) {
       if (lease !== undefined && (!isConnected() || reconnections() !== lease.connection)) {
-        // The holder may have renewed it while the server was away.
+        // The holder may have renewed the lease while the server was down.
         lease = yield* leaseOf(lease.holder)
         return
       }

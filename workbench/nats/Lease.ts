@@ -1,18 +1,18 @@
 /**
- * Which process is which node of a cluster. At any time, at most one process acts as a node, so no request is handled
- * twice when a node moves.
+ * Assigns the nodes of a cluster to processes. At any time, at most one process acts as a node, so no request is
+ * handled twice when a node moves.
  *
  * After Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache Consistency" (SOSP
  * 1989). A process takes a node's name in three steps:
  *
  * 1. It writes its id to the key of the node in two buckets: `leases`, from which the server removes keys that are not
  *    renewed, and `record`, which keeps the id of the last owner.
- * 2. It waits for its predecessor, which answers a question on the subject of the lease by renewing its own. This
- *    fails, and the predecessor ends. The server reports when no process subscribes to that subject. A predecessor that
- *    is paused or cut off cannot end, but stops acting as the node before its lease expires.
+ * 2. It waits for its predecessor, which reacts to a request on the lease's subject by renewing its own lease. The
+ *    renewal fails, and the predecessor exits. The server reports when no process subscribes to that subject. A
+ *    predecessor that is paused or cut off cannot end, but stops acting as the node before its lease expires.
  * 3. It subscribes to the subject of the lease, and then renews its own lease for the first time.
  *
- * What a process sent before it lost its lease may still arrive later, as after a crash.
+ * Messages that a process sent before it lost its lease may still arrive later, as after a crash.
  */
 import { Clock, Context, Deferred, Duration, Effect, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
@@ -34,8 +34,8 @@ export class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { te
 export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
 
 /**
- * Takes the first free name of a cluster, and waits while there is none. The name `wanted` is taken from the process
- * that has it. Completes when no other process acts as the node.
+ * Takes the first free name of a cluster, and waits while there is none. The name `wanted` is taken over from its
+ * current holder. Completes when no other process acts as the node.
  *
  * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
  * the stores still have the entries in `seen`. A node that continued would build on values that no other node can read.
@@ -51,7 +51,7 @@ export const take = Effect.fn("Lease.take")(function* (
   const leaseMillis = Duration.toMillis(yield* LeaseTime)
   const leases = yield* Bucket.open(bucket(cluster, "leases"), Schema.String, { timeToLive: yield* LeaseTime })
   const owners = yield* Bucket.open(bucket(cluster, "record"), Schema.String)
-  // Not from the seeded `Random`: it must differ between processes.
+  // Not from the seeded `Random`: the id must differ between processes.
   const owner = globalThis.crypto.randomUUID()
 
   const logOnce = yield* Effect.cached(
@@ -83,7 +83,7 @@ export const take = Effect.fn("Lease.take")(function* (
   let renewed = now()
   const age = (): number => {
     const { monotonicMillis, reconnections, wallMillis } = now()
-    // Another process may have taken the name while this one had no connection.
+    // Another process may have taken the name while this process had no connection.
     return reconnections === renewed.reconnections
       ? Math.max(monotonicMillis - renewed.monotonicMillis, wallMillis - renewed.wallMillis)
       : Infinity
@@ -130,7 +130,7 @@ export const take = Effect.fn("Lease.take")(function* (
   yield* Effect.timeoutOption(Queue.takeAll(questions), "100 millis").pipe(
     Effect.flatMap((asked) => (Option.isSome(asked) || age() > leaseMillis / 3 ? renew : Effect.void)),
     Effect.andThen(report("the server is slow")),
-    // The next renewal finds out about a conflict, and tries again after any other error.
+    // The next renewal detects a conflict, and tries again after any other error.
     Effect.catchIf(
       (error) => error._tag !== "LeaseLost",
       ({ text }) => report(text)

@@ -102,7 +102,7 @@ export class Nats extends Context.Service<
               reconnections += 1
               return Effect.logInfo(`Connected to ${where} again`).pipe(ofNats)
             }
-            // A message that is not permitted is lost. Only the first is logged, since all others may be too.
+            // A message that is not permitted is lost. Only the first is logged, since all others may be refused too.
             if (status.type === "error" && !hasReported) {
               hasReported = true
               return Effect.logError(status.error.message).pipe(ofNats)
@@ -160,8 +160,8 @@ export class Nats extends Context.Service<
 }
 
 /**
- * Runs `attempt` in a scope of its own, and again after a pause as long as it fails with an error that `isAway`: one
- * that means that the server is away for now. Fails when the connection will not be restored.
+ * Runs `attempt` in a scope of its own, and again after a pause as long as it fails with an error that `isAway`,
+ * meaning that the server is temporarily down. Fails when the connection will not be restored.
  */
 export const retryWhileAway = <A, E, R>(
   attempt: Effect.Effect<A, E, R>,
@@ -226,7 +226,7 @@ export class Disconnected extends Schema.TaggedError<Disconnected>()("Disconnect
   override readonly message = this.text
 }
 
-/** Definite: the server, or the client library, rejected the request. `code` is that of JetStream's API, or 0. */
+/** Definite: the server, or the client library, rejected the request. `code` is from JetStream's API, or 0. */
 export class Refused extends Schema.TaggedError<Refused>()("Refused", { text: Schema.String, code: Schema.Int }) {
   override readonly message = this.text
 }
@@ -245,7 +245,7 @@ export type NatsError = Disconnected | Refused | NoAnswer
  */
 export const fromClient = (cause: unknown, server?: string): NatsError => {
   const { message, name } = cause instanceof Error ? cause : new Error(String(cause))
-  // The client wraps what the server refuses to carry.
+  // The client wraps the server's refusals in another error.
   if (Predicate.hasProperty(cause, "cause") && Predicate.hasProperty(cause.cause, "operation")) {
     return fromClient(cause.cause, server)
   }
@@ -272,7 +272,7 @@ const insufficientResources = 10023
  */
 const passing: ReadonlySet<number> = new Set([10004, 10005, 10007, 10008, 10009, insufficientResources])
 
-/** JetStream's code for a value that is longer than a stream accepts, also if it is longer than any message may be. */
+/** JetStream's code for a value that is longer than a stream accepts, even if it exceeds the message limit too. */
 export const tooLong = 10054
 
 /** Codes of Node.js for a certificate without a trusted signature. */
@@ -283,7 +283,7 @@ const unknownAuthority = new Set<unknown>([
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE"
 ])
 
-/** Explains errors whose own text does not, by their code or their name. */
+/** Explanations for errors whose own text is unclear, by code or name. */
 const words = new Map<unknown, string>([
   ...Array.from(
     unknownAuthority,

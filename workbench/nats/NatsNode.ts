@@ -38,7 +38,7 @@ export interface Extension<E, R> {
 
 /**
  * Runs a node with the stores of its cluster, until another process takes its name, or it is told to stop. Fails if the
- * cluster rejects it, or if the server goes away for more than 30 seconds before the node has started.
+ * cluster rejects it, or if the server is down for more than 30 seconds before the node has started.
  */
 export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never>(
   behaviour: NodeProgram.NodeLayer<E>,
@@ -69,7 +69,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
       Effect.raceFirst(lost)
     )
   })
-  // A server without JetStream fails with `Disconnected` too, though it is connected and always was.
+  // A server without JetStream fails with `Disconnected` too, although it never lost the connection.
   const isAway = (error: unknown) =>
     Predicate.isTagged(error, "NoAnswer") ||
     (Predicate.isTagged(error, "Disconnected") && (!isConnected() || reconnections() > before))
@@ -167,7 +167,7 @@ const initialised = (
   }
 }
 
-/** Cannot clash with a real address: it starts like a client's but contains a space. */
+/** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const host = NodeId.make("c init")
 
 /**
@@ -179,7 +179,7 @@ const host = NodeId.make("c init")
  * ```
  */
 export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: Cluster.ClusterName) {
-  // Not from the seeded `Random`: it must differ between clients.
+  // Not from the seeded `Random`: the id must differ between clients.
   const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)
   const transport = yield* NatsTransport.make(cluster, id)
   const calls = Node.makePendingCalls()

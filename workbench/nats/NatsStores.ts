@@ -136,7 +136,7 @@ export const store = Effect.fn("NatsStores.store")(function* (
     write: (key, value) => Effect.asVoid(Effect.mapError(values.write(keyOf(key), value), toRpcError)),
     cas: (key, change) =>
       casOnce(keyOf(key), change).pipe(
-        // Another write was faster, but may have written the very value in `from`.
+        // Another write was faster, but may have written the same value as `from`.
         Effect.retry({ while: (error) => error._tag === "Conflict", schedule: afterConflict }),
         Effect.mapError(toRpcError)
       )
@@ -194,7 +194,7 @@ const keyOf = (value: Schema.Json): string => {
 /** A subject must fit into a line of 4,096 bytes with everything else in it. */
 const maxKeyLength = 500
 
-/** The JSON text of a value with sorted keys: equal values have the same text, and different values different ones. */
+/** The JSON text of a value with sorted keys: two values have the same text if and only if they are equal. */
 const canonical = (value: Schema.Json): string =>
   JSON.stringify(value, (_key, part: unknown) =>
     Predicate.isObject(part) && !Array.isArray(part) && !isLongInteger(part)

@@ -9,7 +9,7 @@ import type { Msg, NatsConnection } from "@nats-io/transport-node"
  * Publishes a text on a subject. Throws if either is too long.
  *
  * The maximum is half of the 64 MB that may wait for a subscriber before the server closes its connection. Requests may
- * have half as much as other messages, so a value that a client has sent fits into replies and messages between nodes.
+ * be half as long as other messages, so a value that a client has sent fits into replies and messages between nodes.
  */
 export const publish = (connection: NatsConnection, subject: string, text: string, isRequest: boolean): void => {
   if (subject.length > maxSubjectLength) {
@@ -38,8 +38,8 @@ export const publish = (connection: NatsConnection, subject: string, text: strin
 }
 
 /**
- * Returns the function that maps each message of a subscription to its text, and all but the last part of a long one to
- * `undefined`. A message of which a part is lost is dropped.
+ * Returns the function that maps each message of a subscription to its text, and all but the last part of a long
+ * message to `undefined`. A message with a lost part is dropped.
  */
 export const joiner = (): ((message: Msg) => string | undefined) => {
   const incomplete = new Map<string, Array<Uint8Array>>()
@@ -68,7 +68,7 @@ export const joiner = (): ((message: Msg) => string | undefined) => {
   }
 }
 
-/** The server closes a connection that sends a line of more than 4,096 bytes, which the subject is a part of. */
+/** The server closes a connection that sends a line of more than 4,096 bytes, including the subject. */
 const maxSubjectLength = 4000
 
 const maxHeaderLength = 100

@@ -1,5 +1,5 @@
 /**
- * A work queue on JetStream: each item is delivered to one worker, and to another if it is not done in time.
+ * A work queue on JetStream: each item is delivered to one worker, and to another worker if it is not done in time.
  *
  * ```ts
  * const queue = yield* WorkQueue.open("orders", Schema.fromJsonString(Order))
@@ -16,7 +16,7 @@ import { Context, Duration, Effect, Schedule, Schema, Stream } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
 import { fromClient, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
 
-/** How long an item stays with a worker that sends no sign of life. Workers send one three times as often. */
+/** How long an item stays with a worker that sends no heartbeat. Workers send heartbeats three times as often. */
 export const HoldTime = Context.Reference<Duration.Duration>("glomers/nats/WorkQueue/HoldTime", {
   defaultValue: () => Duration.seconds(6)
 })
@@ -28,7 +28,7 @@ export interface Taken<out A> {
   readonly times: number
   /** Runs the work on the item, and keeps the item from other workers in the meantime. */
   working<B, E, R>(work: Effect.Effect<B, E, R>): Effect.Effect<B, E, R>
-  /** Removes it from the queue. */
+  /** Removes the item from the queue. */
   readonly done: Effect.Effect<unknown>
   /** Returns the item to the queue at once. */
   readonly giveBack: Effect.Effect<void>
@@ -39,7 +39,7 @@ export type Take<A> = (max: number, wait: Duration.Duration) => Effect.Effect<Re
 
 /**
  * Opens a queue, or creates it. Its name consists of letters, digits, `-` and `_`. It has items of one type by name:
- * words of such signs, separated by dots. Items that are not taken are removed after a week.
+ * words of those characters, separated by dots. Items that are not taken are removed after a week.
  */
 export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, schema: Schema.Codec<A, string>) {
   const { connection, request } = yield* Nats
@@ -54,7 +54,7 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
       subjects: [`${name}.>`],
       retention: "workqueue",
       max_age: nanos(maxAge),
-      // Rejects an item while the queue has one of the same name.
+      // Rejects an item while the queue has an item of the same name.
       discard: "new",
       discard_new_per_subject: true,
       max_msgs_per_subject: 1
@@ -89,7 +89,7 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
      */
     put: (item: string, value: A): Effect.Effect<Effect.Effect<void, NatsError>, NatsError> =>
       request(() => client.publish(`${name}.${item}`, encode(value))).pipe(
-        // Deletes the message itself: after a purge by subject, consumers of other items miss theirs (nats-server 2.9).
+        // Deletes the message itself: a purge by subject makes consumers miss other items (nats-server 2.9).
         Effect.map(({ seq }) => Effect.asVoid(request(() => manager.streams.deleteMessage(name, seq, false)))),
         Effect.catchIf(exists, () => Effect.succeed(Effect.void))
       ),
@@ -128,5 +128,5 @@ const maxAge = Duration.weeks(1)
 
 const nanos = (duration: Duration.Duration): number => Duration.toMillis(duration) * 1e6
 
-/** Whether an item was rejected because the queue has one of its name. */
+/** Whether an item was rejected because the queue has an item of the same name. */
 const exists = (error: NatsError): boolean => error._tag === "Refused" && /per subject/.test(error.text)

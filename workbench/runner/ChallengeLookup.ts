@@ -12,8 +12,8 @@ import type { DurabilityLevel } from "../../src/services/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 
 /**
- * The challenges of Gossip Glomers for `all`, and those of Maelstrom's other workloads as well for `everything`;
- * undefined for any other word.
+ * The challenges of Gossip Glomers for `all`, and Maelstrom's other workloads as well for `everything`; undefined for
+ * any other word.
  */
 export const several = (word: string): ReadonlyArray<Challenge> | undefined =>
   word === "all" ? officialChallenges : word === "everything" ? challenges : undefined

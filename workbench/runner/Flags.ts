@@ -1,4 +1,4 @@
-/** What the flags of a test are made of: names, seeds and numbers within bounds. */
+/** The building blocks of a test's flags: names, seeds and bounded numbers. */
 import { Effect, type FileSystem, Option, Record } from "effect"
 import { type CliError, type Command, Flag } from "effect/cli"
 import type { Seeds } from "./SeedSet.ts"

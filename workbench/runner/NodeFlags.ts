@@ -51,7 +51,7 @@ export const names = (
     : Effect.fail(cannotRun(problem))
 }
 
-/** Why a name cannot be that of a node; undefined if it can. */
+/** Why a name is invalid for a node; undefined if it is valid. */
 const problemOf = (name: string): string | undefined => {
   if (!/^[^\s/\\]+$/.test(name) || name === "." || name === "..") {
     return `expected the name of a node, without spaces and slashes, got ${JSON.stringify(name)}`

@@ -12,7 +12,7 @@ export const isJudged = (outcome: Outcome): outcome is TestReport.TestReport => 
 
 export const isValid = (outcome: Outcome): boolean => isJudged(outcome) && outcome.valid
 
-/** Runs a test. If a node fails, this is the outcome instead of an error, so other runs can continue. */
+/** Runs a test. If a node fails, the failure becomes the outcome instead of an error, so other runs can continue. */
 export const fromRun = <R>(
   run: Effect.Effect<TestReport.TestReport, CannotRun | RunFailed, R>
 ): Effect.Effect<Outcome, CannotRun, R> => Effect.catchTag(run, "RunFailed", Effect.succeed)
@@ -27,7 +27,7 @@ export const jsonLine = (outcome: Outcome): string => (isJudged(outcome) ? TestR
 const enough = 5
 
 /**
- * Whether all runs so far failed in the same way, and often enough to give up. This is so for a program that never
+ * Whether all runs so far failed in the same way, and often enough to give up. This happens with a program that never
  * starts.
  */
 export const isHopeless = (outcomes: ReadonlyArray<Outcome>): boolean =>

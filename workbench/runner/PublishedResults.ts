@@ -1,4 +1,4 @@
-/** Published results: what other solutions reach under real Maelstrom, by their authors' own account. */
+/** Published results: the figures of other solutions under real Maelstrom, as their authors report them. */
 
 /** Server messages per operation, and stable latency in milliseconds. */
 export interface PublishedResult {

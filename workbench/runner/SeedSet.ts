@@ -38,7 +38,7 @@ export const initialSizes = ({ first }: Seeds): Sizes => [{ first, size: 1 }]
 
 /**
  * Makes ranges larger from the seed `from` on, if the measured time per seed allows at least twice the current size. No
- * range exceeds a hundredth of the sweep, so that the last ones are spread over all workers.
+ * range exceeds a hundredth of the sweep, so that the last ranges are spread over all workers.
  */
 export const grownSizes = (sizes: Sizes, from: number, millisPerSeed: number, seeds: Seeds): Sizes => {
   const seedsPerSecond = Math.round(1000 / Math.max(millisPerSeed, 0.001))

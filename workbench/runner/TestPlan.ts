@@ -31,7 +31,7 @@ export const ProcessNodes = Schema.Struct({
 })
 export interface ProcessNodes extends Schema.Schema.Type<typeof ProcessNodes> {}
 
-/** A program whose nodes run in this process, in simulated time. `digest` tells it from another build. */
+/** A program whose nodes run in this process, in simulated time. `digest` identifies its build. */
 export const GuestNodes = Schema.Struct({
   ...ProcessNodes.fields,
   kind: Schema.Literal("guest"),

@@ -1,4 +1,4 @@
-/** Converts the flags of a test into plans, and reports those that do not fit together. */
+/** Converts the flags of a test into plans, and reports conflicting flags. */
 import { Duration, Effect, Option } from "effect"
 import { type Challenge, promisedModels, type Strategy } from "../../src/challenges/Challenge.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
@@ -11,7 +11,7 @@ import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as TestFlags from "./TestFlags.ts"
 import type { Nodes, ProgramNodes, TestPlan } from "./TestPlan.ts"
 
-/** What determines the plans: flags as they were given, and what became of others. */
+/** The input for plans: the flags as given, and values derived from other flags. */
 export interface Request extends TestFlags.AllFlags {
   /** The id of a challenge, or a word for several, see `ChallengeLookup`. */
   readonly challenge: string | undefined
@@ -61,7 +61,7 @@ export const plans = Effect.fn("TestRequest.plans")(function* (request: Request)
   return all
 })
 
-/** What is wrong with the first operation that no client could invoke. */
+/** The problem with the first operation that no client could invoke. */
 const operationsProblem = ({ concurrency, operations = [] }: TestOptions, workload: WorkloadName) => {
   const { functions, malformed, misfit }: AnyWorkload = workloads[workload]
   for (const [index, operation] of operations.entries()) {
@@ -122,8 +122,8 @@ const subjectsOf = Effect.fnUntraced(function* (request: Request): Effect.fn.Ret
 })
 
 /**
- * What a strict test has besides the official flags. With one client for each node, or without latencies, hardly
- * anything happens while a request waits. And official models are weaker than what most nodes promise.
+ * The options that a strict test adds to the official flags. With one client for each node, or without latencies,
+ * hardly anything happens while a request waits. And official models are weaker than the guarantees of most nodes.
  */
 const strictOptions = (
   flags: Request,
@@ -175,7 +175,7 @@ const plan = (request: Request, subject: Subject): TestPlan => {
 
 /**
  * The time for which processes must be silent before the final operations, unless `--recovery` sets a fixed time. It is
- * longer than most nodes pause between two rounds; those of `per-node` pause for 1.7 seconds. In simulated time a fixed
+ * longer than most nodes pause between two rounds; `per-node` nodes pause for 1.7 seconds. In simulated time a fixed
  * wait costs nothing.
  */
 export const silenceOf = (

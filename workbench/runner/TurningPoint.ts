@@ -73,7 +73,7 @@ export const find = Effect.fn("TurningPoint.find")(function* <E, R>(
 /** A value cannot be lost before it is written, or while its node still returns it. */
 const earliest = ({ readNanos, writtenNanos }: Failure): number => readNanos ?? writtenNanos ?? Number.NEGATIVE_INFINITY
 
-/** Describes what a search has found. */
+/** Describes the result of a search. */
 export const make = (
   failure: Failure,
   { high, isCutOff = false, low, shares, verdict }: Found,
@@ -83,7 +83,7 @@ export const make = (
   const end = high.atNanos - originNanos
   const from = Math.min(end, Math.max(low.atNanos - originNanos, earliest(failure)))
   const transfers = pair(run.journal, originNanos)
-  // What was sent in the stretch shows its effect on arrival. With random priorities, that may be much later.
+  // A message sent in the stretch takes effect on arrival. With random priorities, that may be much later.
   const to = transfers.reduce(
     (last, { received = 0, sent }) =>
       changePoints === undefined && from <= sent && sent < end ? Math.max(last, received) : last,

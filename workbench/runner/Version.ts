@@ -5,7 +5,7 @@ import manifest from "../../package.json" with { type: "json" }
 declare global {
   /** The build replaces this name by the commit, if it is known. */
   var GLOMERS_COMMIT: string | undefined
-  /** The same for a digest of the sources, if the commit does not identify them. */
+  /** The build replaces this name by a digest of the sources, if the commit does not identify them. */
   var GLOMERS_SOURCES: string | undefined
 }
 
@@ -29,6 +29,6 @@ export const build: Build = { version, ...(commit !== undefined && { commit }) }
 export const name = ({ commit, version }: Build): string =>
   commit === undefined ? version : `${version} (${commit.slice(0, 12)}${commit.endsWith("-dirty") ? ", changed" : ""})`
 
-/** This build in words, different for each state of the sources. */
+/** A name of this build that differs for each state of the sources. */
 export const unique: string =
   typeof GLOMERS_SOURCES === "string" ? `${name(build)}, sources ${GLOMERS_SOURCES}` : name(build)

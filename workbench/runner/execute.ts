@@ -36,7 +36,7 @@ export const execute = Effect.fn("execute")(function* <E = never>(
 })
 
 /**
- * Runs the plan of a guest again, and returns its record with what the nodes held. Returns the record as it is for
+ * Runs the plan of a guest again, and returns its record with the nodes' variables. Returns the record unchanged for
  * other nodes, for a long run, and if the program behaves differently under watch.
  */
 export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: TestRecord) {
@@ -52,8 +52,8 @@ export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: T
 const maxWatchedEntries = 6000
 
 /**
- * Runs plans whose nodes are not our own. The command line starts programs from files, and the workshop that of its
- * visitor.
+ * Runs plans whose nodes are not our own. The command line starts programs from files, and the workshop starts its
+ * visitor's program.
  */
 export const Programs = Context.Reference<
   <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>) => Effect.Effect<TestRecord, CannotRun | NodeFailed | E>

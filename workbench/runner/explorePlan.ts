@@ -20,7 +20,7 @@ export const Bounds = Schema.Struct({
 })
 export interface Bounds extends Schema.Schema.Type<typeof Bounds> {}
 
-/** The numbers of `workbench/explore`, and the order of the first run in which something is wrong. */
+/** The numbers of `workbench/explore`, and the order of the first failing run. */
 export const Explored = Schema.Struct({
   executions: Schema.Int,
   pruned: Schema.Int,
@@ -33,7 +33,7 @@ export const Explored = Schema.Struct({
 })
 export interface Explored extends Schema.Schema.Type<typeof Explored> {}
 
-/** Explores until something is wrong, while `progress` counts the orders that were tried. */
+/** Explores until a run fails, while `progress` counts the orders that were tried. */
 export const explorePlan = Effect.fn("explorePlan")(function* (
   plan: TestPlan,
   { atMostMillis, ...bounds }: Bounds,
@@ -54,7 +54,7 @@ export const explorePlan = Effect.fn("explorePlan")(function* (
       sendsLater ||= hasLaterMessages(plan.options, record)
       // With `schedule`, late messages explain requests that failed.
       const { anomalies, warnings } = judge(plan.workload, { ...plan.options, schedule: [] }, record, { strict: true })
-      // So few operations may all fail, which says nothing about the order.
+      // With so few operations, all of them may fail, which says nothing about the order.
       return [...anomalies, ...warnings].filter(
         ({ name, operations }) => operations.length > 0 && name !== "never-succeeded"
       )

@@ -18,11 +18,11 @@ export interface Smallest {
   readonly record: TestRecord
 }
 
-/** Told of a search as it goes on. */
+/** Callbacks for the progress of a search. */
 export interface Watcher {
   /** A smaller run was found. The search may be interrupted before it ends. */
   readonly onSmaller?: (smaller: Smallest) => void
-  /** So many runs were tried. */
+  /** Reports the number of runs tried so far. */
   readonly onTried?: (smallest: NonNullable<Progress["smallest"]>) => Effect.Effect<void>
 }
 
@@ -51,7 +51,7 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
   const once = (options: TestOptions) =>
     execute({ ...plan, options }).pipe(
       Effect.map((record) => runOf(options, record, judge(workload, options, record, { strict }))),
-      // A node that fails has another bug.
+      // A node failure is a different bug.
       Effect.catchCause((cause) =>
         Cause.hasInterrupts(cause) ? Effect.interrupt : Effect.succeed({ options, record, anomalies: [] })
       )

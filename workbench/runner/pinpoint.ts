@@ -94,13 +94,13 @@ const maxFromStart = 48
 const maxWhileLong = 120
 export const maxFutures = 200
 
-/** A smaller rise may be chance, or one of many. */
+/** A smaller rise may be noise, or one of many rises. */
 const leastRise = 0.3
 
 /** In a longer stretch, as a share of the run, the share rises little by little. */
 const longestStretch = 0.05
 
-/** What the futures show so far, and the moment from which to run more; absent once the search is over. */
+/** The result of the futures so far, and the moment from which to run more; absent once the search is over. */
 const step = (
   tried: ReadonlyArray<Tried>,
   moments: ReadonlyArray<number>,

@@ -87,6 +87,6 @@ export const tryFuture = Effect.fn("tryFuture")(
     )
     return { fails, originNanos: record.originNanos }
   },
-  // A node that fails has another bug.
+  // A node failure is a different bug.
   Effect.catchTag("NodeFailed", () => Effect.succeed({ fails: false, originNanos: 0 }))
 )

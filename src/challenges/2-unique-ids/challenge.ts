@@ -1,4 +1,4 @@
-/** Challenge 2: unique ids, also during partitions. */
+/** Challenge 2: unique ids, even during partitions. */
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as counter from "./counter.ts"

@@ -19,7 +19,7 @@ import * as Journal from "../../services/storage/Journal.ts"
 export interface Options {
   /** Where a new value is sent first. `"given"`: to the neighbours in Maelstrom's `topology` message. */
   readonly topology: Topology.Topology | "given"
-  /** When it is sent. */
+  /** When a new value is sent. */
   readonly flush: Flush
 }
 
@@ -54,9 +54,7 @@ export const layer = ({ flush, topology }: Options): NodeLayer =>
     })
   )
 
-/**
- * The node of 3a. With the `Durability` `synced`, it acknowledges a value once it is on disk, so it survives a crash.
- */
+/** The node of 3a. With `Durability` `synced`, a value is acknowledged once it is on disk, and survives a crash. */
 export const singleNode = Broadcast.toLayer(
   Effect.gen(function* () {
     const known = makeKnown()
@@ -117,7 +115,7 @@ export const handlers = (known: KnownValues, { appendWith, durable }: Log) => ({
     const { length } = known.values
     yield* durable
     // Values that arrived during the wait may not be durable yet, so they are left out. The list may be long, so it is
-    // copied only then.
+    // copied only in that case.
     return { messages: known.values.length === length ? known.values : known.values.slice(0, length) }
   })
 })

@@ -19,7 +19,7 @@ import * as Queues from "./published/queues.ts"
 import * as VectorGossip from "./published/vectorGossip.ts"
 import * as simple from "./simple.ts"
 
-/** 3a: one node, which only has to remember. */
+/** 3a: a single node, which only stores values. */
 export const challenge3a: Challenge = {
   id: "3a",
   title: "Single-node broadcast",
@@ -38,7 +38,7 @@ const acknowledged: Strategy = {
   ignoresDurability: true
 }
 
-/** Designs of other authors, to compare ours with. All but `flood` lose nothing in partitions. */
+/** Published designs, for comparison with ours. Only `flood` loses values in partitions. */
 const published = Record.map(
   {
     flood: {
@@ -125,7 +125,7 @@ export const challenge3d: Challenge = {
   }
 }
 
-/** `hub-<ms>`: a shorter period costs more messages, a longer period more time. */
+/** `hub-<ms>`: a shorter period costs more messages, a longer period adds latency. */
 const hub = (millis: number): Strategy => ({
   summary: `through a hub, on a time grid of ${millis} ms`,
   layer: Broadcast.layer({ topology: Topology.star, flush: Flush.onGrid(millis) }),
@@ -138,7 +138,7 @@ export const challenge3e: Challenge = {
   title: "Efficient broadcast, part 2",
   ...official["3e"],
   strategies: {
-    // Fewer messages than every published result, and a lower median latency than all that send batches.
+    // Fewer messages than every published result, and a lower median latency than every design that batches.
     "hub-300": hub(300),
     "hub-jittered": {
       summary: "through a hub, each node about twice a second by its own timer",

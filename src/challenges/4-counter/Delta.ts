@@ -23,7 +23,7 @@ export const sum = (totals: Iterable<number>): Effect.Effect<number, RpcError> =
   return exact(sum)
 }
 
-/** Converts a sum to a JSON number. Fails with `Abort` if that cannot hold it exactly. */
+/** Converts a sum to a JSON number. Fails with `Abort` if the conversion would round. */
 export const exact = (sum: bigint): Effect.Effect<number, RpcError> =>
   Number.isSafeInteger(Number(sum))
     ? Effect.succeed(Number(sum))

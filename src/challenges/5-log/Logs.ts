@@ -26,7 +26,7 @@ export const make = () => {
     return log
   }
 
-  /** Those of these offsets that are higher than the committed ones. */
+  /** Keeps the offsets that are higher than the committed offsets. */
   const advancing = (offsets: Offsets) =>
     Object.entries(offsets).filter(([key, offset]) => offset > (committed.get(key) ?? -1))
 
@@ -87,7 +87,7 @@ export const make = () => {
 /** The handlers for committed offsets. */
 export type CommitHandlers = HandlersOf<typeof Kafka.commit_offsets | typeof Kafka.list_committed_offsets>
 
-/** Answers all but sends from a node's own copy, once everything in the answer is as safe as `Durability` requires. */
+/** Answers every request except sends from the node's own copy, once the reply is as safe as `Durability` requires. */
 export const handlers = (
   logs: Logs,
   { append, durable }: Journal<Offsets>
@@ -118,7 +118,7 @@ export interface PollLimits {
   readonly total: number
 }
 
-/** These fit in a message of some tens of kilobytes. */
+/** A reply within these limits takes some tens of kilobytes. */
 export const defaultLimits: PollLimits = { perKey: 512, total: 4_096 }
 
 /** The first records of each log, as many as the limits allow. */
@@ -128,7 +128,7 @@ export const withinLimits = (
 ): Records => share(polled, limits, (all, most) => all.slice(0, most))
 
 /**
- * Divides the limit for all logs evenly among those that are left, so a log is not starved by others that always have
+ * Divides the limit for all logs evenly among the remaining logs, so a log is not starved by others that always have
  * more records.
  */
 const share = <A>(
@@ -146,8 +146,8 @@ const share = <A>(
 }
 
 /**
- * The index of the first entry that is not before `place`, by binary search in entries that are sorted by place. Their
- * number if there is none.
+ * The index of the first entry that is not before `place`, by binary search in entries that are sorted by place.
+ * Returns the number of entries if there is no such entry.
  */
 export const firstFrom = (
   entries: ReadonlyArray<readonly [place: number, ...rest: ReadonlyArray<unknown>]>,
@@ -178,8 +178,8 @@ export const highest = (all: Iterable<Offsets>): Offsets => {
 }
 
 /**
- * Remembers something of a send by its name, if it has one. Forgets all but the latest 10,000 sends: those of some
- * seconds, longer than a message can be in flight.
+ * Records a value under a send's name, if the send has a name. Keeps only the latest 10,000 sends, which cover several
+ * seconds: longer than a message can be in flight.
  */
 export const remember = <A>(latest: Map<string, A>, name: string | undefined, value: A): void => {
   if (name !== undefined) {

@@ -9,8 +9,8 @@
  *
  * A watermark is valid once all earlier items of the same log have arrived, which replication ensures, and all items of
  * the node's earlier logs. A restarted node may have sent some of these only to other nodes. So the watermarks of its
- * new log count once that log is settled (`settle` of `Replication`). Until then, the last one of its earlier log stays
- * in force.
+ * new log count once that log is settled (`settle` of `Replication`). Until then, the last watermark of its earlier log
+ * stays in force.
  *
  * After Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System" (1978).
  */
@@ -30,7 +30,7 @@ type Waiting<A> = ReadonlyArray<readonly [place: number, value: A]>
 export interface Options<A> {
   readonly nodeIds: ReadonlyArray<NodeId>
   readonly self: NodeId
-  /** Receives each item once no earlier one can arrive, in order of their places. */
+  /** Receives each item once no earlier item can arrive, in order of their places. */
   readonly release: (place: number, value: A) => void
 }
 
@@ -68,7 +68,7 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
     }
   }
 
-  /** Takes a node's watermark: its later items in this log have at least this tick. */
+  /** Records a node's watermark: its later items in this log have at least this tick. */
   const promise = (log: Origin, tick: number) => {
     watermarks.add(log, tick)
     next = Math.max(next, tick)
@@ -107,7 +107,7 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
 
     /**
      * This node's watermark, which `Replication` sends with a flush if other nodes have advanced the clock since the
-     * last one.
+     * last flush.
      */
     atFlush: {
       isWanted: ({ incarnation }: Origin): boolean => next > (promised.log === incarnation ? promised.tick : 0),
@@ -118,7 +118,7 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
       }
     },
 
-    /** Declares these the present logs of all nodes: no item of an earlier log can arrive. */
+    /** Marks these logs as the current logs of all nodes: no item of an earlier log can arrive. */
     settle: (logs: ReadonlyArray<Origin>): void => {
       present = logs.find(({ node }) => node === self)
       logs.forEach(watermarks.settle)
@@ -126,8 +126,8 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
     },
 
     /**
-     * The held items and the watermarks, for a snapshot. `merge` takes them from a node that also has everything before
-     * them.
+     * The held items and the watermarks, for a snapshot. `merge` imports them from a node that also has all earlier
+     * items.
      */
     take: () => {
       if (present !== undefined) {
@@ -139,7 +139,7 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
     },
 
     merge: (waiting: Waiting<A>, taken: ReadonlyArray<Watermark>): void => {
-      // Most of them belong at the end of the queue, where inserting is fast.
+      // Most items belong at the end of the queue, where inserting is fast.
       for (const [place, value] of waiting.toSorted(([a], [b]) => a - b)) {
         hold(place, value)
       }
@@ -153,8 +153,8 @@ export const make = <A>({ nodeIds, release, self }: Options<A>) => {
 }
 
 /**
- * Runs what a node must do before it may append anything, such as to catch up. Returns the effect with which its
- * requests wait for that.
+ * Runs the work that must precede a node's first append, such as catching up. Returns an effect that requests use to
+ * wait for that work.
  */
 export const beginWith = Effect.fnUntraced(function* (start: Effect.Effect<void>) {
   const started = yield* Effect.forkScoped(start)
@@ -166,7 +166,7 @@ export const beginWith = Effect.fnUntraced(function* (start: Effect.Effect<void>
   })
 })
 
-/** Shorter than clients wait. */
+/** Shorter than the timeout of clients. */
 const patience = "4 seconds"
 
 /**
@@ -201,7 +201,7 @@ const makeWatermarks = () => {
     return source
   }
 
-  /** Takes a watermark: the node appends nothing below `from` in this log. */
+  /** Records a watermark: the node appends nothing below `from` in this log. */
   const add = ({ incarnation, node }: Origin, from: number) => {
     const source = sourceOf(node)
     if (incarnation <= source.settled) {
@@ -211,7 +211,7 @@ const makeWatermarks = () => {
     }
   }
 
-  /** Declares this the present log of its node: no item of an earlier one can arrive. */
+  /** Marks this log as the current log of its node: no item of an earlier log can arrive. */
   const settle = ({ incarnation, node }: Origin) => {
     const source = sourceOf(node)
     source.settled = Math.max(source.settled, incarnation)

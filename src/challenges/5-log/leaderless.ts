@@ -1,32 +1,31 @@
 /**
  * Challenge 5c: logs in memory without owners, with a copy at every node.
  *
- * A node that receives a send assigns the offset by its own Lamport clock, and forwards nothing. Offsets are `tick × n
- * + node`, so no two nodes assign the same one. They have gaps, which Kafka allows. Records are sent to all other nodes
- * in batches. A poll returns records up to the lowest watermark of all nodes (see `TotalOrder`), so it skips nothing,
- * and all nodes return the same. A record is visible once it has arrived and the other nodes have reported higher
- * watermarks: one flush and one hop later than with owners. An idle node whose clock was advanced by others sends its
- * watermark with its next flush. In clusters of more than five nodes all messages go through a hub, which takes twice
- * as long and saves most of them.
+ * A node that receives a send assigns the offset by its own Lamport clock, and forwards nothing. Offsets are
+ * `tick × n + node`, so no two nodes assign the same offset. They have gaps, which Kafka allows. Records are sent to
+ * all other nodes in batches. A poll returns records up to the lowest watermark of all nodes (see `TotalOrder`), so it
+ * skips nothing, and all nodes return the same records. A record is visible once it has arrived and the other nodes
+ * have reported higher watermarks: one flush and one hop later than with owners. An idle node whose clock was advanced
+ * by others sends its watermark with its next flush. In clusters of more than five nodes all messages go through a hub,
+ * which takes twice as long and saves most of them.
  *
- * Sends are always available, also during partitions. Polls are always answered, but a node that is away holds them
- * back at all others: they see new records once it has returned. If nodes disappear for good, logs with owners
- * (`replicated`) are better.
+ * Sends are always available, even during partitions. Polls are always answered, but while one node is down, no node
+ * returns new records. If nodes can disappear permanently, logs with owners (`replicated`) are better.
  *
  * A record is acknowledged once it is as safe as `Durability` requires. With `memory` that is at once: a crashed node
- * loses what it had not sent, which is the records of 50 ms, or of the whole time in which it was cut off. The same is
- * true of commits, which are merged by maximum.
+ * loses its unsent records: those of the last 50 ms, or of the whole time in which it was cut off. The same is true of
+ * commits, which are merged by maximum.
  *
  * With `synced`, a restarted node continues above its last clock at once, even if it reaches no other node: its peers
  * have received nothing that is not on its disk (`outputCommit` of `Replication`).
  *
  * Without a disk, a restarted node no longer knows which offsets it assigned, so it rejects sends and lists until it
  * has caught up. It is then above everything that any poll has returned, because polls only return what is below all
- * watermarks. It also has to skip offsets that it may have assigned without telling anyone. No cluster appends more
+ * watermarks. It also has to skip offsets that it may have assigned without replicating them. No cluster appends more
  * than `ticksPerMilli` records a millisecond on average, so it continues at the tick that corresponds to the present
  * time. Two limits remain: if all reachable nodes have crashed too, logs start again at 0; and if the node's clock was
- * set back, the time does not tell what it had assigned. If its clock is ahead, it only skips more offsets, and the
- * other nodes follow.
+ * set back, the time does not bound the offsets that it assigned. If its clock is ahead, it only skips more offsets,
+ * and the other nodes follow.
  */
 import { Effect, Schema } from "effect"
 import { isList, Json } from "../../protocol/Json.ts"
@@ -49,7 +48,7 @@ export const layer: NodeLayer = Kafka.toLayer(
       self,
       release: (offset, [key, record]) => logs.put(key, offset, record)
     })
-    /** The earliest start of any node that this node has heard of. */
+    /** The earliest start time of any node known to this node. */
     let since = Number.POSITIVE_INFINITY
 
     const replication = yield* Replication.make({
@@ -97,7 +96,7 @@ export const layer: NodeLayer = Kafka.toLayer(
     })
     since = Math.min(since, replication.origin.incarnation)
 
-    // Continues above everything that this node may have assigned before.
+    // Continues above every offset that this node may have assigned before.
     const hasStarted = yield* TotalOrder.beginWith(
       Effect.andThen(
         replication.caughtUp,

@@ -10,8 +10,8 @@
  * stored once, because its name is stored with it. So requests are answered as long as the store is available, even in
  * partitions or if a node never returns.
  *
- * A node stores the offsets that are committed at it in its own log, together with its records. To list committed
- * offsets it asks all peers, and replays the logs of those that do not answer.
+ * A node stores the commits that it receives in its own log, together with its records. To list committed offsets it
+ * asks all peers, and replays the logs of those that do not answer.
  */
 import { Array, Effect, Record, Schema } from "effect"
 import { Kafka, Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
@@ -39,7 +39,7 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
       yield* own.catchUp
       yield* own.keep
 
-      /** Nodes that have not answered since a request to them timed out. */
+      /** Nodes that have not replied since a request to them timed out. */
       const silent = new Set<NodeId>()
 
       /**
@@ -111,7 +111,7 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
 /** A send that is forwarded to the owner of its log. */
 const Forward = Rpc.make("forward_send", { request: { record: StoredLog.NamedRecord }, reply: { offset: Offset } })
 
-/** Asks a node for the offsets that were committed at it. */
+/** Asks a node for the commits that it received. */
 const ListOwnCommits = Rpc.make("list_own_commits", {
   request: { keys: Schema.Array(Schema.String) },
   reply: { offsets: Offsets }

@@ -1,7 +1,7 @@
 /**
  * The simplest log for several nodes: the first node keeps all logs, and the others forward every request to it.
  *
- * One node assigns all offsets, so no two records can get the same one, and no reader can see a gap. A request is
+ * One node assigns all offsets, so no two records can get the same offset, and no reader can see a gap. A request is
  * forwarded only once, because a second copy would append its record again. If it is lost, the client gets a timeout.
  *
  * The default, `sharded`, divides the logs among the nodes, and stores them in `lin-kv`: a crash loses nothing that was

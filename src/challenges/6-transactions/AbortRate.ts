@@ -26,7 +26,7 @@ export const chance: Effect.Effect<Effect.Effect<void, RpcError>> = Effect.map(A
 /** Fails with `TxnConflict` at the {@link AbortRate}. */
 export const mayAbort: Effect.Effect<void, RpcError> = Effect.flatten(chance)
 
-/** Aborts writing transactions before they reach a node that knows nothing of it. */
+/** Aborts writing transactions before they reach a node that does not support aborts itself. */
 export const abortable = (node: NodeLayer): NodeLayer =>
   Layer.provide(
     node,

@@ -7,18 +7,18 @@
  * aborted one, and its own reads are consistent with each other. A client that stays with its node sees its own writes,
  * and never goes back in time.
  *
- * Write sets are applied in causal order: a node holds one back until it has applied everything that the transaction's
- * node had applied before. If concurrent transactions write the same key, the later timestamp wins, by hybrid logical
- * clock and then by node. All nodes decide this in the same way for all keys, so writes of two transactions never
- * interleave, and once everything has arrived, all nodes agree. A wrong clock only changes which of two concurrent
- * writes wins.
+ * Write sets are applied in causal order: a node holds a write set back until it has applied everything that the
+ * transaction's node had applied before. If concurrent transactions write the same key, the later timestamp wins, by
+ * hybrid logical clock and then by node. All nodes decide this in the same way for all keys, so writes of two
+ * transactions never interleave, and once everything has arrived, all nodes agree. A wrong clock only changes which of
+ * two concurrent writes wins.
  *
  * That is causal consistency with atomic visibility, about the strongest model that is possible without waiting for
  * other nodes: Bailis et al., "Highly Available Transactions: Virtues and Limitations" (2013). Two nodes may still read
  * the same value and both replace it.
  *
- * A transaction is acknowledged once it is as safe as `Durability` requires. With `memory`, a crashed node loses what
- * it had not sent. A node that restarts without a disk gets the registers with their versions from a peer. Until then,
+ * A transaction is acknowledged once it is as safe as `Durability` requires. With `memory`, a crashed node loses its
+ * unsent writes. A node that restarts without a disk gets the registers with their versions from a peer. Until then,
  * its clients may read older data than before.
  */
 import { Effect, Schema } from "effect"

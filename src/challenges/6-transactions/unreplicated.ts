@@ -1,9 +1,9 @@
 /**
  * Transactions on one node's own copy, without replication.
  *
- * On a single node that is all there is to do: transactions run one after another, each in one step, and are strictly
- * serializable. On several nodes it is a shortcut that published solutions take. The consistency models of 6b and 6c do
- * not require that a write is ever visible at another node, so Maelstrom accepts it.
+ * On a single node that is enough: transactions run one after another, each in one step, and are strictly serializable.
+ * On several nodes it is a shortcut that published solutions take. The consistency models of 6b and 6c do not require
+ * that a write is ever visible at another node, so Maelstrom accepts it.
  */
 import { Effect } from "effect"
 import { Txn } from "../../protocol/WorkloadCalls.ts"

@@ -5,7 +5,7 @@ import type { CompletedListOperation, ListOperation } from "../../protocol/Workl
 /** All lists with their keys. */
 export type Entries = ReadonlyArray<readonly [key: Schema.Json, list: ReadonlyArray<Schema.Json>]>
 
-/** Lists by key, which start with these. Keys are JSON, compared by content. */
+/** Lists by key, starting with `entries`. Keys are JSON, compared by content. */
 export const make = (entries: Entries = []) => {
   const lists = MutableHashMap.fromIterable(entries)
   const run = (operation: ListOperation): CompletedListOperation => {

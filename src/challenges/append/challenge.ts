@@ -22,7 +22,7 @@ export const append: Challenge = {
   }
 }
 
-/** The same lists with total availability: a node may not wait for another. What 6c is for registers. */
+/** The same lists with total availability: a node may not wait for another. The counterpart of 6c for lists. */
 export const availableAppend: Challenge = {
   id: "append-available",
   title: "Totally available lists",

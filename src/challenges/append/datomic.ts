@@ -7,11 +7,11 @@
  * meanwhile. So transactions are ordered like the roots, and take effect between request and reply: strictly
  * serializable. A read-only transaction needs only the root. A tree node is written once under a new name, so it does
  * not matter that the last writer wins in `lww-kv`; a replica that lacks the node is asked again. Each node of the
- * cluster adds the name of its last batch to the root. If its compare-and-set was refused or timed out, it finds out
- * there whether it was applied.
+ * cluster adds the name of its last batch to the root. If its compare-and-set was refused or timed out, the root shows
+ * whether the batch was applied.
  *
  * Cost for each batch: two round trips to `lin-kv`, and a few to `lww-kv` for tree nodes that are not cached. They
- * never change, so they can be cached for good. Transactions that arrive while a batch is in flight share the next one.
+ * never change, so they can be cached forever. Transactions that arrive while a batch is in flight share the next one.
  *
  * Not guaranteed: progress of a single node, since only one of several concurrent writers succeeds; and a reply without
  * the stores. Old tree nodes are never deleted.
@@ -30,7 +30,7 @@ import { fnv1a } from "../../services/replication/hash.ts"
 import { optimistic } from "../6-transactions/further/optimistic.ts"
 import * as Lists from "./Lists.ts"
 
-/** A node keeps nothing but cached tree nodes. */
+/** A node's only state is its cache of tree nodes. */
 export const layer: NodeLayer = ListAppend.toLayer(
   Effect.gen(function* () {
     const { id } = yield* Node
@@ -115,7 +115,7 @@ interface Nodes {
   write(node: TreeNode): Effect.Effect<string, RpcError>
 }
 
-/** The lists of these keys, as far as they exist, in the tree with this root. `null` is the empty tree. */
+/** The lists of those keys that exist in the tree with this root. `null` is the empty tree. */
 const readLists = Effect.fnUntraced(function* (
   nodes: Nodes,
   name: string | null,

@@ -4,8 +4,8 @@
  * Transactions run one after another, each in one step, and are strictly serializable. A transaction costs no message
  * at the first node, and two at the others.
  *
- * Not guaranteed: transactions without the first node. Acknowledged ones survive its crash only with `Durability`
- * `synced`. If the network duplicates a message, a forwarded transaction can run twice.
+ * Not guaranteed: transactions without the first node. Acknowledged transactions survive that node's crash only with
+ * `Durability` `synced`. If the network duplicates a message, a forwarded transaction can run twice.
  */
 import { Effect, Schema } from "effect"
 import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"

@@ -4,8 +4,8 @@
  *
  * Why it is correct: a write or a compare-and-set is a command of the log. It takes effect once a majority has it, at
  * one place in the order in which all nodes apply commands, and only once, however often it is sent. A read is answered
- * from a node's own copy, once that contains everything that was committed when the request arrived. The leader reports
- * that position after it has confirmed that it still is the leader.
+ * from a node's own copy, once the copy contains everything that was committed when the request arrived. The leader
+ * reports that position after it has confirmed that it still is the leader.
  *
  * Cost with n nodes: 2 (n − 1) messages for a write, and three more if the client's node is not the leader. A read
  * costs the same, or with `leases` two messages, and none at the leader. An idle cluster sends some 8 (n − 1) pairs of

@@ -7,7 +7,7 @@ import { Json } from "../../protocol/Json.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { Incarnation } from "../Incarnation.ts"
 
-/** What a server reads from its disk when it starts. */
+/** The state that a server reads from its disk when it starts. */
 export interface Persistent {
   readonly term: number
   /** The candidate that the server has voted for in this term. */
@@ -24,7 +24,7 @@ export const RequestId = Schema.Struct({
   /** The index of the node that the client asked, and that node's incarnation. */
   node: Count,
   incarnation: Incarnation,
-  /** Requests are numbered in each incarnation. All before `floor` have been answered or abandoned. */
+  /** Requests are numbered in each incarnation. All requests before `floor` are answered or abandoned. */
   number: Count,
   floor: Count
 })
@@ -63,7 +63,7 @@ export const at = (log: Log, index: number): Entry => log.entries[index - log.ba
 export const termAt = (log: Log, index: number): number | undefined =>
   index === log.base.index ? log.base.term : log.entries[index - log.base.index - 1]?.term
 
-/** Whether the log has this entry, and so all before it. Entries before the base are committed, hence the same. */
+/** Whether the log has this entry, and so all earlier entries. Entries before the base are committed, so they match. */
 export const has = (log: Log, { index, term }: Place): boolean => index < log.base.index || termAt(log, index) === term
 
 /** At most `limit` entries from an index on. */
@@ -73,8 +73,8 @@ export const from = (log: Log, index: number, limit: number): ReadonlyArray<Entr
 }
 
 /**
- * Adds entries behind the index `previous`, up to which the log equals the sender's. An entry of another term in the
- * place of a new one is removed with everything behind it. Returns the new entries, and the index of the first.
+ * Adds entries after the index `previous`, up to which the log equals the sender's. An existing entry with a
+ * conflicting term is removed, together with all later entries. Returns the new entries, and the index of the first.
  */
 export const merge = (
   log: Log,
@@ -97,7 +97,7 @@ export const truncate = (log: Log, index: number): void => {
   log.base = base
 }
 
-/** Whether a log that ends at `one` is at least as up-to-date as one that ends at `other` (§ 3.6.1 of the thesis). */
+/** Whether a log that ends at `one` is at least as up-to-date as a log that ends at `other` (§ 3.6.1 of the thesis). */
 export const isUpToDate = (one: Place, other: Place): boolean =>
   one.term > other.term || (one.term === other.term && one.index >= other.index)
 
@@ -107,7 +107,7 @@ export const isUpToDate = (one: Place, other: Place): boolean =>
 export const Session = Schema.Struct({
   node: Count,
   incarnation: Incarnation,
-  /** All requests before it have been answered or abandoned. */
+  /** All requests before this number have been answered or abandoned. */
   floor: Count,
   /** The requests from `floor` on that have been applied. */
   applied: Schema.Array(Count)
@@ -146,8 +146,8 @@ export const isApplied = (sessions: Sessions, { incarnation, node, number }: Req
 }
 
 /**
- * Decides about a committed request, and records it if it is to be applied. It is skipped if it has been applied
- * (`repeated`), or if it is of an earlier incarnation of its node (`outlived`): no client waits for its answer.
+ * Decides whether to apply a committed request, and records it if so. It is skipped if it has been applied
+ * (`repeated`), or if it comes from an earlier incarnation of its node (`outlived`): no client waits for its answer.
  */
 export const admit = (sessions: Sessions, request: RequestId): "apply" | "repeated" | "outlived" => {
   const { floor, incarnation, node, number } = request
@@ -174,7 +174,7 @@ export const admit = (sessions: Sessions, request: RequestId): "apply" | "repeat
 /** The current term, and the server's vote in it. */
 const Ballot = Schema.Struct({ term: Count, vote: Schema.NullOr(NodeId) })
 
-/** Entries from an index on. They replace all earlier ones from that index on. */
+/** Entries from an index on. They replace all stored entries from that index on. */
 const Entries = Schema.Struct({ first: Count, entries: Schema.Array(Entry) })
 
 /** The beginning of a log, and the nodes of its cluster. Entries follow the base, which may be before the snapshot. */
@@ -192,7 +192,7 @@ export const initial = (): Persistent => ({
   log: make()
 })
 
-/** The whole state, as changes of the initial one. */
+/** The whole state, as changes to the initial state. */
 export const toChanges = (
   { log, snapshot, term, vote }: Persistent,
   nodeIds: ReadonlyArray<NodeId>
@@ -202,7 +202,7 @@ export const toChanges = (
   { first: log.base.index + 1, entries: [...log.entries] }
 ]
 
-/** The state after changes in the order in which they were stored. */
+/** Rebuilds the state from changes, in the order in which they were stored. */
 export const recover = (changes: Iterable<Change>): Persistent => {
   let { log, snapshot, term, vote } = initial()
   for (const change of changes) {

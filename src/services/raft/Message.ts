@@ -8,11 +8,11 @@ import { Json } from "../../protocol/Json.ts"
 import { Incarnation } from "../Incarnation.ts"
 import { Count, Entry, Place, RequestId, Snapshot } from "./Log.ts"
 
-/** The reads of a node's incarnation, which are numbered: all up to this one. */
+/** The numbered reads of a node's incarnation, up to a given number. */
 export const Reads = Schema.Struct({ incarnation: Incarnation, upTo: Count })
 export interface Reads extends Schema.Schema.Type<typeof Reads> {}
 
-/** A payload that has its tag once it is decoded. Encoded, it has none: the type of the message tells its kind. */
+/** A payload that gets its tag when it is decoded. The encoded form has no tag, because the message type implies it. */
 const tagged = <const Tag extends string, const Fields extends Schema.Struct.Fields>(tag: Tag, fields: Fields) =>
   Schema.Struct({ _tag: Schema.tagDefaultOmit(tag), ...fields })
 
@@ -60,8 +60,8 @@ const payloads = {
   ReadIndex: tagged("ReadIndex", { reads: Reads }),
 
   /**
-   * Tells a node what it waits for before the next entries do: that the entry at `place` is committed, or that reads
-   * may be answered once the entry at `index` is applied.
+   * Notifies a waiting node ahead of the next entries: that the entry at `place` is committed, or that reads may be
+   * answered once the entry at `index` is applied.
    */
   Committed: tagged("Committed", {
     place: Place,

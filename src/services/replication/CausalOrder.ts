@@ -16,7 +16,7 @@ import { Count } from "./VersionVector.ts"
 const Applied = Schema.Tuple([NodeId, Incarnation, Count])
 type Applied = typeof Applied.Type
 
-/** The causal dependencies of an item: how many items had been applied of each log, without those named before. */
+/** The causal dependencies of an item: the applied count of each log, except for counts that earlier items named. */
 export const After = Schema.Array(Applied)
 
 /** An item that its node appended after it had applied these items, and those that earlier items of its log name. */
@@ -47,11 +47,11 @@ export interface CausalOrder<A extends Caused> {
   /** Counts an item that this node appends and applies itself. Returns its causes. */
   commit(origin: Origin): Caused["after"]
 
-  /** All nodes have the same items of a closed log, so no item waits for further ones of it. */
+  /** All nodes have the same items of a closed log, so no item needs to wait for more of that log. */
   retire(origin: Origin): void
 
   take(): ReadonlyArray<Element<A>>
-  /** The state has been merged with the one that had these elements. */
+  /** Merges the order from a snapshot whose state the application has merged. */
   merge(elements: ReadonlyArray<Element<A>>): void
 }
 
@@ -66,9 +66,9 @@ interface Log<A> {
 export const make = <A extends Caused>(apply: (item: A, origin: Origin) => void): CausalOrder<A> => {
   /** In the order in which this node learned of them. */
   const logs = new Set<Log<A>>()
-  /** The same by node and incarnation. */
+  /** The same logs, by node and incarnation. */
   const logsOf = new Map<NodeId, Map<Incarnation, Log<A>>>()
-  /** The last retired log of each node: those before it are retired as well. */
+  /** The last retired log of each node. Earlier logs are retired as well. */
   const retired = new Map<NodeId, Incarnation>()
   /** The logs with items that were applied since the last {@link CausalOrder.commit}. */
   const changed = new Set<Log<A>>()
@@ -114,7 +114,7 @@ export const make = <A extends Caused>(apply: (item: A, origin: Origin) => void)
   }
 
   const applyReady = () => {
-    // An item of another queue may have waited for the one that was applied, so all queues are searched again.
+    // An item of another queue may have waited for the applied item, so all queues are searched again.
     for (let progress = true; progress;) {
       progress = forget()
       isHolding = false
@@ -132,7 +132,7 @@ export const make = <A extends Caused>(apply: (item: A, origin: Origin) => void)
     receive: (item, origin) => {
       const log = logOf(origin)
       if (!isHolding && retired.size === 0 && isReady(item)) {
-        // The same as below, but faster. Nearly all items take this path.
+        // A fast path for the code below. Nearly all items take it.
         applyNext(log, item)
       } else {
         log.waiting.push(item)

@@ -3,13 +3,13 @@
  *
  * **Confirmation.** A peer confirms items with any message that reports them. Usually no node waits for that, as repair
  * is enough. There are two exceptions: the application may wait until a peer has an item, and a leaf of a star depends
- * on its hub. If no confirmation arrives in time, the node asks a target for one. If there is still none, it suspects a
- * silent hub, and pushes everything that the hub has not reported to the next one.
+ * on its hub. If no confirmation arrives in time, the node asks a target for a confirmation. If none arrives, it
+ * suspects the hub, and pushes everything that the hub has not reported to the next hub.
  *
  * **Repair** (anti-entropy). A node compares its counts with those of a peer on three occasions:
  *
  * - The peer has reported items that do not arrive (the timer `gap`).
- * - There was no news for a while (`quiet`). The last items before the silence may have been lost.
+ * - No new items arrived for a while (`quiet`). The last items before the silence may have been lost.
  * - Lost items have been found (`repair`). Other nodes are likely to lack them as well.
  */
 import { Struct } from "effect"
@@ -37,7 +37,7 @@ export const scheduleFlush = (replica: Replica, news: News) => {
   emit(replica, { _tag: "Flush", as: relays && targets.length > 1 ? "hub" : "leaf", news })
 }
 
-/** Sends the items that are new since the last push to the targets that the topology gives. */
+/** Sends the items that are new since the last push to the targets that the topology names. */
 export const push = (replica: Replica) => {
   const { logs, own, peers, settings } = replica
   const { branches, isRedundant, relays, targets } = roleOf(replica)
@@ -92,7 +92,7 @@ const multicast = (
   const share = Math.ceil(targets.length / branches)
   for (let first = 0; first < targets.length; first += share) {
     const branch = targets.slice(first, first + share)
-    // Another one each time. If it cannot be reached, its branch learns of the items from the next message, and asks.
+    // A different node each time. If it is unreachable, its branch learns of the items from the next message, and asks.
     const to = oneOf(replica, branch)
     const forward = branch.flatMap(({ index }) => (index === to.index ? [] : [index]))
     const ask = isAsking && first === 0 ? ({ ask: "always" } as const) : {}
@@ -155,8 +155,8 @@ const askToConfirm = (replica: Replica, peer: Peer) => {
 }
 
 /**
- * Counts how many of this node's items a peer has. If the node has several logs, those of a later one only count if the
- * peer has all of the earlier ones.
+ * Counts how many of this node's items a peer has. If the node has several logs, the items of a later log count only if
+ * the peer has all items of the earlier logs.
  */
 export const confirm = (replica: Replica, have: Logs.Counts) => {
   const { logs, own } = replica
@@ -169,7 +169,7 @@ export const confirm = (replica: Replica, have: Logs.Counts) => {
   }
 }
 
-/** Replies to a peer that has asked: sends the items that it lacks, and asks for those that this replica lacks. */
+/** Replies to a peer's request: sends the items that the peer lacks, and asks for the items that this replica lacks. */
 export const answer = (replica: Replica, peer: Peer, question: "always" | "difference") => {
   const { logs, repaired } = replica
   // A peer that asks may not have received this replica's view.
@@ -178,7 +178,7 @@ export const answer = (replica: Replica, peer: Peer, question: "always" | "diffe
   const [runs = [], ...others] = needsSnapshot ? [] : partsFrom(replica, peer.have)
   const isBehind = Logs.isAhead(peer.have, Logs.counts(logs))
   if (Logs.isAhead(repaired, peer.have)) {
-    // The peer lacks items of the last repair here, so other nodes may lack them too.
+    // The peer lacks items from this node's last repair, so other nodes may lack them too.
     compareSoon(replica, 1)
   }
   if (question === "always" || needsSnapshot || runs.length > 0 || isBehind) {
@@ -216,9 +216,9 @@ export const onGap = (replica: Replica, peer: Peer) => {
 }
 
 /**
- * Called at the start and with any news. After a while without news, this node compares its counts with a peer, and
- * then does so regularly. Under load that never happens, so this function also sends the reports that the collector
- * needs.
+ * Called at the start and for every new item. After a while without new items, this node compares its counts with a
+ * peer, and then does so regularly. Under load that never happens, so this function also sends the reports that the
+ * collector needs.
  */
 export const compareWhenQuiet = (replica: Replica) => {
   if (isReportDue(replica)) {
@@ -251,9 +251,7 @@ const choosePeer = (replica: Replica): Peer => {
   return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
 }
 
-/**
- * Called when lost items have arrived. Others are likely to lack them as well, so counts are compared with some soon.
- */
+/** Called when lost items arrive. Other nodes probably lack them too, so counts are soon compared with some peers. */
 export const spreadRepair = (replica: Replica) => {
   replica.repaired = Logs.counts(replica.logs)
   compareSoon(replica, Math.max(minComparisons, Math.round(2 * Math.log2(replica.peers.size + 1))))
@@ -286,11 +284,11 @@ const maxParts = 10
 /** The minimum number of comparisons after a repair. */
 const minComparisons = 5
 
-/** Milliseconds: under load there is news all the time, and it is enough to restart the timer now and then. */
+/** Milliseconds: under load new items arrive constantly, and it is enough to restart the timer now and then. */
 const quietRestart = 500
 
 /** Milliseconds after which a node reports to the collector, if it has not sent it anything since. */
 const reportAfter = 6_000
 
-/** The number of targets that are sent items which they should already have. */
+/** The number of targets that receive redundant copies of items. */
 const maxSpares = 4

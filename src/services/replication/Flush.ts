@@ -4,7 +4,7 @@
  */
 import { Duration, Effect, Schedule } from "effect"
 
-/** The reason for a flush: an item of this node, or items that it has just received from another one. */
+/** The reason for a flush: an item of this node, or items that it has just received from another node. */
 export type News = "own" | "heard"
 
 export interface Flush {
@@ -17,10 +17,10 @@ export interface Flush {
 /** At once: the lowest latency, a message per item and target. */
 export const immediately: Flush = { leaf: Schedule.forever, hub: Schedule.forever }
 
-/** A while after the first new item, so later ones can join it. */
+/** Flushes a while after the first new item, so later items can join the batch. */
 export const after = (delay: Duration.Input): Flush => same(Schedule.spaced(delay))
 
-/** The same with a delay that differs by up to a fifth, so nodes do not send at the same time. */
+/** Like `after`, with a delay that differs by up to a fifth, so nodes do not send at the same time. */
 export const jittered = (delay: Duration.Input): Flush => same(Schedule.jittered(Schedule.spaced(delay)))
 
 const same = (schedule: Schedule.Schedule<unknown>): Flush => ({ leaf: schedule, hub: schedule })
@@ -67,9 +67,9 @@ const hubGrid = (periodMillis: number, hopMillis: number): Schedule.Schedule<voi
 const initialMarginMillis = 15
 
 /**
- * The margin in milliseconds after an arrival that was this late. It grows at once to cover another arrival like it,
- * and shrinks slowly, as a margin delays all items, while a straggler costs one message to every node. It is between 5
- * ms, the inaccuracy of timers, and 40 ms.
+ * The margin in milliseconds after an arrival that was this late. It grows at once to cover another such delay, and
+ * shrinks slowly, as a margin delays all items, while a straggler costs one message to every node. It is between 5 ms,
+ * the inaccuracy of timers, and 40 ms.
  */
 export const margin = (marginMillis: number, lateMillis: number): number => {
   const enough = Math.min(40, Math.max(5, lateMillis + 5))

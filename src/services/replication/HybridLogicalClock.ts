@@ -1,11 +1,11 @@
 /**
  * A hybrid logical clock: its timestamps are close to the wall clock and always respect causality. A timestamp is
- * greater than all that its node had observed before, even if the clocks of the nodes differ.
+ * greater than every timestamp that its node had observed before, even if the clocks of the nodes differ.
  *
  * After Kulkarni et al., "Logical Physical Clocks" (2014). Databases that promise more than causality also limit how
  * far ahead an observed timestamp may be, and stop nodes whose clocks are further off. Here the clock follows any
- * timestamp: a limit would order an effect before its cause, or lose what a node with a wrong clock has acknowledged.
- * After such a timestamp the clock only counts, until the wall clock has caught up.
+ * timestamp: a limit would order an effect before its cause, or lose writes that a node with a wrong clock
+ * acknowledged. After such a timestamp the clock only counts, until the wall clock has caught up.
  */
 import { Clock, Effect, Schema } from "effect"
 
@@ -14,11 +14,11 @@ export const Timestamp = Schema.Tuple([Schema.Int, Schema.Int])
 export type Timestamp = typeof Timestamp.Type
 
 export interface HybridLogicalClock {
-  /** A timestamp greater than all that were taken here or observed. */
+  /** A timestamp greater than every timestamp that this clock has issued or observed. */
   now(): Timestamp
   /**
-   * Observes another node's timestamp. Returns false for one that no clock can show, and ignores it: there may be no
-   * later timestamp. All nodes reject the same ones, whatever their own clocks show.
+   * Observes another node's timestamp. Ignores an impossible timestamp and returns false, since no later timestamp may
+   * exist. All nodes reject the same timestamps, whatever their own clocks show.
    */
   observe(other: Timestamp): boolean
 }
@@ -47,7 +47,7 @@ export const make: Effect.Effect<HybridLogicalClock> = Effect.map(Clock.Clock, (
 /** The latest time that a `Date` can have. */
 const latestMillis = 8.64e15
 
-/** Leaves room for as many later timestamps. */
+/** Leaves half of the range for later timestamps. */
 const maxCount = Number.MAX_SAFE_INTEGER / 2
 
 /** Negative if `a` is before `b`, positive if it is after `b`. */

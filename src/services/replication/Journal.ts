@@ -14,7 +14,7 @@ const Checkpoint = Schema.Struct({
   nodeIds: Schema.Array(NodeId),
   view: Schema.Struct({
     logs: Schema.Array(LogName),
-    /** Closed logs of which all nodes had the same, with their counts. */
+    /** Closed logs that were identical on all nodes, with their counts. */
     retired: Schema.optionalKey(Schema.Array(Schema.Tuple([Count, Incarnation, Count])))
   }),
   version: VersionVector,
@@ -56,7 +56,7 @@ export const open = Effect.fnUntraced(function* (
     append: journal.append,
     /** Whether the journal has become so long that another checkpoint is worth its cost. */
     isLong: (): boolean => journal.isLongerThan(minEntries + 2 * checkpointed),
-    /** Replaces all entries by a checkpoint, in the background. If that fails, the next `sync` writes another one. */
+    /** Replaces all entries by a checkpoint, in the background. If that fails, the next `sync` tries again. */
     checkpoint: (includes: Included, elements: ReadonlyArray<Schema.Json>): Effect.Effect<void> => {
       checkpointed = elements.length
       const view = { logs: includes.map(([name]) => name) }

@@ -1,8 +1,8 @@
 /**
- * The logs that a replica knows: one for each incarnation of each node. A node's _present_ log is the one of its newest
+ * The logs that a replica knows: one for each incarnation of each node. A node's _present_ log belongs to its newest
  * incarnation. Its earlier logs are _closed_: nothing is appended to them again.
  *
- * A _view_ consists of the names of all logs and the counts of the closed ones. Most of the time all nodes are in the
+ * A _view_ consists of the names of all logs and the counts of the closed logs. Most of the time all nodes are in the
  * same view, and it changes only after a restart. It has two uses:
  *
  * - Messages contain the id of the view and the counts of the present logs. Otherwise each message would have to name
@@ -20,9 +20,9 @@ export interface Log {
   readonly incarnation: Incarnation
   /** How many items this replica has without a gap. */
   count: number
-  /** How many of them it has dropped. */
+  /** How many of those items it has dropped. */
   start: number
-  /** How many of them it has pushed, or need not push. */
+  /** How many of those items it has pushed, or need not push. */
   pushed: number
   /** How many items all nodes have, as far as this replica knows. */
   stable: number
@@ -83,7 +83,7 @@ export const isAhead = (some: Counts, others: Counts): boolean =>
   some.some((count, position) => count > (others[position] ?? 0))
 
 /**
- * Adds items to a log. Returns the items that now follow the earlier ones without a gap, and the number of the first.
+ * Adds items to a log. Returns the items that now follow the earlier items without a gap, and the number of the first.
  */
 export const add = (
   logs: Logs,
@@ -118,7 +118,7 @@ export const skip = (logs: Logs, position: number, count: number): void => {
   }
 }
 
-/** Drops the items of a log before the one with the number `before`. */
+/** Drops the items of a log whose numbers are below `before`. */
 export const drop = (log: Log, before: number): void => {
   log.items.splice(0, before - log.start)
   log.start = Math.max(log.start, before)
@@ -145,14 +145,14 @@ export const viewOf = (logs: Logs, positions: ReadonlyArray<number>, counts: Cou
     // A sum does not depend on the order, and nodes list their logs in different orders.
     id = (id + hash(node, incarnation, isPresent ? -1 : counts[index]!)) >>> 0
   }
-  // The list has holes where no log of a node is known.
+  // The list has holes for nodes without a known log.
   return { id, present: newest.filter(() => true), closed }
 }
 
 /** The view of this replica. */
 export const currentView = (logs: Logs): View => (logs.view ??= viewOf(logs, [...logs.all.keys()], counts(logs)))
 
-/** The view of this replica, which is remembered because a message is about to report it. */
+/** The view of this replica. Remembers the view, because a message is about to report it. */
 export const reportView = (logs: Logs): View => {
   const view = currentView(logs)
   if (logs.reported[0] !== view) {
@@ -164,8 +164,8 @@ export const reportView = (logs: Logs): View => {
 const hash = (node: number, incarnation: Incarnation, count: number): number =>
   [node, incarnation, Math.floor(incarnation / 2 ** 32), count].reduce((bits, number) => murmurMix(bits ^ number), 1)
 
-/** How far beyond `count` items are kept that arrive early. Later ones are requested again. */
+/** How far beyond `count` early items are kept. Items further ahead are requested again. */
 const maxEarly = 10_000
 
-/** How many of the reported views are remembered. Peers refer to recent ones. */
+/** How many of the reported views are remembered. Peers refer to recent views. */
 const keptViews = 8

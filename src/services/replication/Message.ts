@@ -24,7 +24,7 @@ const gossipFields = {
    */
   have: Schema.Array(Count),
   runs: Schema.Array(Run),
-  /** Requests a reply: in any case, or only if one of the two nodes lacks something. */
+  /** Requests a reply: always, or only if one of the two nodes lacks items. */
   ask: Schema.optionalKey(Schema.Literals(["always", "difference"])),
   /**
    * Marks the first message of a reply. `snapshot` means that the sender has dropped items which the receiver lacks, so
@@ -43,7 +43,7 @@ const gossipFields = {
 export const gossip = (name: string) => OneWay.make(`replicate ${name}`, gossipFields)
 export type Gossip = OneWay.Payload<ReturnType<typeof gossip>>
 
-/** Whether a message that `sender` has sent to `receiver` refers to nodes of the cluster, and to logs that it names. */
+/** Whether a message that `sender` has sent to `receiver` refers only to cluster nodes and to logs that it names. */
 export const isSound = (message: Gossip, sender: number, receiver: number, nodes: number): boolean => {
   const { forward = [], from = sender, have, logs, runs, stable = have } = message
   return (

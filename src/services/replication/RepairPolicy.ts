@@ -1,9 +1,9 @@
-/** When a replica repairs what was lost: the timeouts and schedules of anti-entropy, and the size of its messages. */
+/** When a replica repairs losses: the timeouts and schedules of anti-entropy, and the size of its messages. */
 import { Duration, Schedule } from "effect"
 
 /** Shorter delays repair losses sooner, and cost more messages. */
 export interface RepairPolicy {
-  /** When a node without news compares its counts with a random peer. It starts again with any news. Jittered. */
+  /** When an idle node compares its counts with a random peer. Any new item restarts the schedule. Jittered. */
   readonly quiet: Schedule.Schedule<unknown>
 
   /**
@@ -36,16 +36,16 @@ export interface RepairPolicy {
 }
 
 /**
- * Fits the networks of the challenges, where a message takes up to 100 ms. Without news, each node sends a message
- * after 2 s, and then every 4 s.
+ * Fits the networks of the challenges, where a message takes up to 100 ms. An idle node sends a message after 2 s, and
+ * then every 4 s.
  *
  * For other networks, with a one-way latency of d (a high percentile, not the mean):
  *
  * - `gapAfter`: 3 d. A node often learns of an item from a third node before the item arrives.
  * - `confirmAfter`: 10 d, several round trips. If it is shorter, a slow hub is suspected, and all unconfirmed items are
- *   sent again to another one. If it is longer, leaves take longer to leave a dead hub: twice this time.
- * - `quiet`: bounds the time for which a node can lack an item that no message has reported to it, such as the last one
- *   before a silence. Its last delay is the cost of an idle cluster: one message per node, two if the counts differ.
+ *   sent again to another hub. If it is longer, leaves take longer to leave a dead hub: twice this time.
+ * - `quiet`: bounds the time for which a node can lack an item that no message has reported to it, such as the last
+ *   item of a burst. Its last delay is the cost of an idle cluster: one message per node, two if the counts differ.
  * - `unrest`: 10 d. It costs nothing unless messages are lost.
  * - `maxItems`: times the size of an item, this is the size of a message, which delays others on the same link.
  */

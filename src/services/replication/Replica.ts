@@ -39,7 +39,7 @@ export type Event =
   | { readonly _tag: "FlushWanted" }
   /** The application waits until a peer has this many of the node's items. */
   | { readonly _tag: "ConfirmationWanted"; readonly count: number }
-  /** The application waits until this node has what its peers have. */
+  /** The application waits until this node has caught up with its peers. */
   | { readonly _tag: "CatchUpWanted" }
   | { readonly _tag: "Received"; readonly src: NodeId; readonly message: Gossip }
   /** A snapshot of a peer's state has arrived. The peer sent it in the incarnation `from`. */
@@ -57,7 +57,7 @@ export type Action =
   | { readonly _tag: "FetchSnapshot"; readonly from: NodeId }
   | { readonly _tag: "Deliver"; readonly log: LogName; readonly first: number; readonly items: Items }
   | { readonly _tag: "Merge"; readonly elements: Items }
-  /** All nodes agree on the present logs, and have all items of the closed ones. */
+  /** All nodes agree on the present logs, and have all items of the closed logs. */
   | { readonly _tag: "Settled"; readonly present: ReadonlyArray<LogName>; readonly closed: ReadonlyArray<LogName> }
   /** A peer has this many of the items that this node has appended since it started. */
   | { readonly _tag: "Confirmed"; readonly count: number }
@@ -72,35 +72,35 @@ export type Action =
  * - `flush`: new items are pushed.
  * - `confirm`: a target should have confirmed the last push by now.
  * - `gap 3`: items that the peer with the index 3 has reported should have arrived by now.
- * - `quiet`: there was no news for a while, so counts are compared with a peer.
+ * - `quiet`: no new items arrived for a while, so counts are compared with a peer.
  * - `repair`: lost items have been found, so counts are compared with more peers.
  * - `start`: the peer that was asked after the start should have replied by now.
- * - `catch up`: the same for all peers, while the application waits.
+ * - `catch up`: all peers should have replied by now, while the application waits.
  *
  * `Replication` has the delays. A timer that fires early or late costs messages or time, and nothing else.
  */
 export type Timer = "flush" | "confirm" | `gap ${number}` | "quiet" | "repair" | "start" | "catch up"
 
-/** What is known of a peer. Starts again when the peer has restarted. */
+/** This replica's knowledge of a peer. Reset when the peer restarts. */
 const newPeer = () => ({
-  /** Its last report: how many items it has of each log, and the id of its view. */
+  /** The peer's last report: how many items it has of each log, and the id of its view. */
   have: [] as Logs.Counts,
   view: undefined as number | undefined,
-  /** The last view that it has sent in full, with the names of all logs. */
+  /** The last view that the peer has sent in full, with the names of all logs. */
   receivedView: undefined as Logs.View | undefined,
-  /** The id of the last view that this replica has sent to it in full. */
+  /** The id of the last view that this replica has sent to the peer in full. */
   sentView: undefined as number | undefined,
-  /** Its first report since it knows this node's present log, so the report was sent after this node's start. */
+  /** The peer's first report that names this node's present log, and so was sent after this node's start. */
   firstReport: undefined as Logs.Counts | undefined,
   /**
-   * Why and when it was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are known
-   * to have been lost. Otherwise they may just have been in flight.
+   * Why and when the peer was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are
+   * known to have been lost. Otherwise they may just have been in flight.
    */
   asked: undefined as "loss" | "other" | undefined,
   askedAt: -Infinity,
-  /** Whether the topology avoids it, because it did not reply although other nodes depend on it. */
+  /** Whether the topology avoids the peer, because it did not reply although other nodes depend on it. */
   isSuspected: false,
-  /** The id of the last view of which it has reported that all nodes are in it. */
+  /** The id of the last view that the peer has reported as shared by all nodes. */
   settled: undefined as number | undefined,
   sentStableAt: -Infinity
 })
@@ -140,12 +140,12 @@ const newReplica = (settings: Settings, seed: number, now: number) => ({
   /** The counts after the last repair, and how many more comparisons follow it. */
   repaired: [] as Logs.Counts,
   comparisonsLeft: 0,
-  /** When the timer `quiet` was last started anew. */
+  /** When the timer `quiet` was last restarted. */
   quietSince: -Infinity,
 
-  /** Whether the application waits until this node has what its peers have. */
+  /** Whether the application waits until this node has caught up with its peers. */
   catchUp: "not wanted" as "not wanted" | "wanted" | "done",
-  /** How often peers were asked for what this node may have missed. */
+  /** How often peers were asked for items that this node may have missed. */
   attempts: 0,
 
   /** The id of the last view that all nodes were in. */
@@ -159,7 +159,7 @@ const newReplica = (settings: Settings, seed: number, now: number) => ({
 
 export interface Replica extends ReturnType<typeof newReplica> {}
 
-/** A replica that knows nothing but its own log, which is empty. */
+/** A replica that knows only its own empty log. */
 export const make = (settings: Settings, incarnation: Incarnation, seed: number, now: number): Replica => {
   const replica = newReplica(settings, seed, now)
   replica.own.push(learn(replica, [replica.self, incarnation]))
@@ -177,8 +177,8 @@ export const appendedCount = ({ logs, own }: Replica): number =>
 export const includes = ({ logs }: Replica): Included => logs.all.map((log) => [Logs.nameOf(log), log.count])
 
 /**
- * How many items of a log this replica reports. Its own new items count once they are pushed: peers would request them
- * earlier otherwise, instead of waiting for the next batch.
+ * How many items of a log this replica reports. Its own new items count once they are pushed: otherwise peers would
+ * request them instead of waiting for the next batch.
  */
 export const reportedCount = ({ logs, own }: Replica, position: number): number =>
   position === own.at(-1) ? logs.all[position]!.pushed : logs.all[position]!.count
@@ -209,7 +209,7 @@ export const isSettled = ({ logs, settled }: Replica): boolean => settled === Lo
  */
 export const collectorOf = ({ peers, settings }: Replica): Peer | undefined => peers.get(settings.nodeIds[0]!)
 
-/** The part of this node in the topology at present, without targets that are not in the cluster. */
+/** The node's current role in the topology, without targets that are not in the cluster. */
 export const roleOf = (replica: Replica) => {
   const { nodeIds, self, topology } = replica.settings
   const isSuspected = (node: NodeId) => replica.peers.get(node)?.isSuspected === true

@@ -1,5 +1,5 @@
 /**
- * Writes and reads messages. Each of them reports how many items of each log its sender has.
+ * Writes and reads messages. Every message reports how many items of each log its sender has.
  *
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
@@ -111,7 +111,7 @@ export const noteReport = (
   peer.view = view.id
   peer.isSuspected = false
   if (from === undefined) {
-    // A forwarded message does not show that the peer receives what this node sends.
+    // A forwarded message does not show that the peer receives this node's messages.
     peer.asked = undefined
   }
   if (settled === true) {

@@ -8,23 +8,23 @@
  * be dropped.
  *
  * In this example n0 appends "a" and "b". `have` has a count for each log. A run is the index of a log, the number of
- * the first item, and the items. The transcripts in `test/services/replication/transcripts` go on from here.
+ * the first item, and the items. The transcripts in `test/services/replication/transcripts` continue this example.
  *
  *     n0 → n1  have [2, 0, 0], runs [[0, 0, ["a", "b"]]]
  *     n0 → n2  have [2, 0, 0], runs [[0, 0, ["a", "b"]]]                   lost
  *
  * **Repair** (`Delivery`). Any later message shows n2 that it lacks items. If they do not arrive soon, n2 requests them
- * from the sender of that message. After a while without news, nodes also compare their counts with random peers
+ * from the sender of that message. After a while without new items, nodes also compare their counts with random peers
  * (anti-entropy, Demers et al., 1987).
  *
  * **Truncation.** An item is stable once all nodes have reported it (Wuu and Bernstein, 1984). Nodes drop stable items,
- * as no node will request them. A node that cannot be reached does not report new items, so the others keep these for
- * it. Any node can find out which items are stable, but most receive few reports. So all nodes report to the first one,
- * and messages pass the stable counts on.
+ * as no node will request them. A node that cannot be reached does not report new items, so the others keep those
+ * items. Any node can find out which items are stable, but most receive few reports. So all nodes report to the first
+ * node, and messages pass the stable counts on.
  *
  * **Restarts.** Now n2 is cut off, and n1 restarts with empty memory. It is a new incarnation, and opens a new log,
  * n1′. Its earlier log is closed: nothing is appended to it again, but other nodes still pass on its items. n1 asks a
- * peer for everything that it may have had. If there is no reply within a second, it asks another one. Here n0 has
+ * peer for everything that it may have had. If there is no reply within a second, it asks another peer. Here n0 has
  * dropped the items, so n1 fetches a snapshot of the application's state instead (`StateTransfer`), and then has the
  * same counts:
  *
@@ -34,7 +34,7 @@
  * From now on n0 ignores delayed messages of n1's earlier incarnation. New items are not stable, as n2 has not reported
  * them, so n0 and n1 keep them.
  *
- * **Views** (`Logs`). The names of all logs, and the counts of the closed ones, are a view. A node sends its view to
+ * **Views** (`Logs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its view to
  * each peer once. Later messages only have the id of the view, and `have` counts only the present log of each node.
  * This keeps messages short, however often nodes restart. n0 has sent its new view while n2 was cut off. So when n2 can
  * be reached again, it receives an id that it does not know, and asks:
@@ -45,7 +45,7 @@
  *
  * **Settling.** Once all nodes have reported the same view, they have the same items of the closed logs, and all ignore
  * messages of earlier incarnations. So no further item of a closed log can arrive anywhere. The application learns
- * that, and can forget what it remembers of these logs.
+ * that, and can drop its state for these logs.
  *
  * **A hub that fails** (`Delivery`). In a star, the leaves send their items to a hub, which passes them on. If the hub
  * does not report an item within a second, the leaf asks it to, and a second later sends the item to the next node
@@ -155,7 +155,7 @@ const start = (replica: Replica, { includes, runs }: Extract<Event, { _tag: "Sta
 }
 
 /**
- * Asks for the items that this node may have missed or lost before it started. One peer is enough, and another one is
+ * Asks for the items that this node may have missed or lost before it started. One peer is enough, and another peer is
  * asked if it does not reply. But if the application waits until the node has caught up, all peers are asked until all
  * have replied. After some attempts, a majority is enough.
  */
@@ -189,7 +189,7 @@ const endIfCaughtUp = (replica: Replica) => {
   }
 }
 
-/** Receives a message, and decides whether it can be read and is of the peer's present incarnation. */
+/** Receives a message, and decides whether it can be read and comes from the peer's present incarnation. */
 const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   const { nodeIds } = replica.settings
   if (!isSound(message, sender.index, replica.self, nodeIds.length)) {
@@ -214,7 +214,7 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   }
 }
 
-/** Accepts a message of the peer's present incarnation: its report, its items and its question. */
+/** Accepts a message of the peer's present incarnation: its report, its items and its request. */
 const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) => {
   const { logs, own } = replica
   const positions = typeof message.logs === "number" ? view.present : message.logs.map((name) => learn(replica, name))
@@ -260,8 +260,8 @@ const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) 
 
 /**
  * Opens another log if this node has an earlier log with a greater incarnation, because its clock was set back before
- * it started. Other nodes accept messages of a node's greatest incarnation only, so the other log gets an even greater
- * one.
+ * it started. Other nodes accept messages of a node's greatest incarnation only, so the new log gets an even greater
+ * incarnation.
  */
 const reopenIfOld = (replica: Replica) => {
   const { logs, own, self } = replica
@@ -291,9 +291,7 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
   return added.length > 0
 }
 
-/**
- * Counts the first `count` items of a log, which are part of a state that was merged, and delivers those after them.
- */
+/** Counts the first `count` items of a log, which are part of a state that was merged, and delivers the later items. */
 const skip = (replica: Replica, position: number, count: number) => {
   if (count > replica.logs.all[position]!.count) {
     Logs.skip(replica.logs, position, count)
@@ -332,7 +330,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
 const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable: Logs.Counts): void => {
   for (const [index, count] of stable.entries()) {
     const log = logs.all[positions[index]!]!
-    // If this node has fewer items, it has restarted since, and the count is from before.
+    // If this node has fewer items, it has restarted since, and the count predates the restart.
     if (count <= log.count) {
       log.stable = Math.max(log.stable, count)
     }
@@ -340,8 +338,8 @@ const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable
 }
 
 /**
- * Drops stable items, and then finds out which further ones are stable. These are kept until the next time, as a
- * request for them may still be in flight.
+ * Drops stable items, and then finds the newly stable items. Those are kept until the next truncation, as a request for
+ * them may still be in flight.
  */
 const truncate = (replica: Replica) => {
   if (replica.settings.hasSnapshots && replica.now - replica.truncatedAt >= truncateAfter) {
@@ -374,7 +372,7 @@ const settle = (replica: Replica) => {
   for (const [position, count] of closed) {
     const log = logs.all[position]!
     log.stable = count
-    // Drops items that arrived early, behind a gap that no node can fill.
+    // Drops items that arrived early, after a gap that no node can fill.
     log.items.length = count - log.start
   }
   emit(replica, { _tag: "Settled", present: namesOf(present), closed: namesOf(closed.map(([position]) => position)) })
@@ -383,7 +381,7 @@ const settle = (replica: Replica) => {
 /** How often a node asks its peers after its start before it continues without those that do not reply. */
 const maxAttempts = 3
 
-/** Milliseconds after which a peer is asked again whose messages cannot be read. */
+/** Milliseconds before a peer whose messages cannot be read is asked again. */
 const askAgainAfter = 1_000
 
 /**

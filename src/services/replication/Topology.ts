@@ -1,7 +1,7 @@
 /** Topologies that new items are pushed along: direct, star, tree, ring, or neighbours that are given. */
 import type { NodeId } from "../../protocol/NodeId.ts"
 
-/** The part of a node in a topology. */
+/** The role of a node in a topology. */
 export interface Role {
   /** The nodes to which it pushes new items. */
   readonly targets: ReadonlyArray<NodeId>
@@ -14,7 +14,7 @@ export interface Role {
   readonly isRedundant?: (origin: NodeId) => boolean
   /**
    * Whether other nodes receive its items only through its targets, as from a leaf of a star. A target that does not
-   * confirm items is then suspected (`Cluster.isSuspected`), and the topology can choose another one.
+   * confirm items is then suspected (`Cluster.isSuspected`), and the topology can choose another target.
    */
   readonly replaceable: boolean
   /**
@@ -58,8 +58,8 @@ export const star: Topology = ({ isSuspected, nodeIds, self }) => {
 }
 
 /**
- * Direct in clusters of up to five nodes, a star in larger ones. If all n nodes have new items, they send n² messages
- * directly, but only 2n through a hub.
+ * Direct in clusters of up to five nodes, a star in larger clusters. If all n nodes have new items, they send n²
+ * messages directly, but only 2n through a hub.
  */
 export const directOrStar: Topology = (cluster) => (cluster.nodeIds.length > 5 ? star : direct)(cluster)
 
@@ -101,7 +101,7 @@ export const neighbours =
     return { ...flood(targets), isRedundant: (origin) => covering?.has(origin) === true }
   }
 
-/** A node's neighbours, and those of them that have all of the node's other neighbours as neighbours as well. */
+/** A node's neighbours, and the subset of them that are adjacent to all its other neighbours. */
 export interface Neighbourhood {
   readonly targets: ReadonlyArray<NodeId>
   readonly covering?: ReadonlySet<NodeId>

@@ -1,6 +1,6 @@
-/** Fast hashes of 32 bits, which are no protection against chosen collisions. */
+/** Fast 32-bit hashes. They offer no protection against deliberate collisions. */
 
-/** Mixes the bits of a number, so each bit of the result depends on all: the last step of MurmurHash3. */
+/** Mixes the bits of a number, so each bit of the result depends on every input bit: the last step of MurmurHash3. */
 export const murmurMix = (bits: number): number => {
   let mixed = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b)
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35)

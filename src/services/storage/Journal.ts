@@ -70,9 +70,9 @@ export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* 
     append: log.append,
 
     /**
-     * Replaces all records by these. The write begins with the call, whether or not the returned effect is run, so
-     * later records follow them. If it fails, the next `sync` writes a new checkpoint: the state may include something
-     * that was never appended, such as a snapshot from another node.
+     * Replaces all records with the given records. The write begins with the call, whether or not the returned effect
+     * is run, so later records follow them. If it fails, the next `sync` writes a new checkpoint: the state may include
+     * something that was never appended, such as a snapshot from another node.
      */
     checkpoint: (records: Iterable<A>): Effect.Effect<void, StorageError> => {
       const replaced = Effect.tap(

@@ -28,7 +28,7 @@ export interface StorageLog<A> {
    */
   replace(records: Iterable<A>): Effect.Effect<void, StorageError>
 
-  /** The number of records, including those that are not on the disk yet. Tells when a checkpoint is worthwhile. */
+  /** The number of records, including those that are not on the disk yet. Used to schedule checkpoints. */
   readonly length: number
 }
 
@@ -38,7 +38,7 @@ export interface Opened<A> {
   readonly log: StorageLog<A>
 }
 
-/** Fails with `StorageError` if a node could not recover this file. Its node may be writing to it. */
+/** Fails with `StorageError` if a node could not recover this file. The node may be writing to the file meanwhile. */
 export const check = Effect.fn("LogFile.check")(function* (path: string) {
   const bytes = yield* Effect.mapError(
     FileSystem.FileSystem.use((fileSystem) => fileSystem.readFile(path)),
@@ -49,7 +49,7 @@ export const check = Effect.fn("LogFile.check")(function* (path: string) {
 
 /**
  * Opens the log `<folder>/<name>.log` until the scope closes, or creates it. Removes a torn write. Fails with
- * `StorageError` if the file is damaged in another way, has other records, or cannot be read or written.
+ * `StorageError` if the file is damaged in another way, has records of another schema, or cannot be read or written.
  */
 export const open = Effect.fn("LogFile.open")(function* <A>(
   folder: string,
@@ -89,7 +89,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   let syncedBytes = goodBytes - (isSealed ? LogFormat.seal.length : 0)
   /** The length with the seal. Undefined after a failure: anything may follow the synced part. */
   let fileBytes: number | undefined = goodBytes
-  /** Whether the folder is synced since the file was last replaced. */
+  /** Whether the folder has been synced since the file was last replaced. */
   let isListed = true
   /** The records that are not on the disk. The first is number `firstPending` of all that were ever appended. */
   const pending: Array<string> = []
@@ -113,7 +113,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     }
   }).pipe(Effect.ignore)
   yield* seal
-  // A node that has crashed in a simulation has its operations interrupted.
+  // A crash in a simulation interrupts the node's operations.
   yield* Effect.addFinalizer(() => Effect.exit(seal))
 
   /** Writes the pending records up to `end`. Later records may be part of a replacement that waits for its turn. */
@@ -130,7 +130,7 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     if (fileBytes === undefined) {
       yield* file.handle.truncate(syncedBytes)
     }
-    // Encoded only now: while the disk keeps failing, this would be wasted work on ever more records.
+    // Encoded only now: while the disk keeps failing, this would be wasted work on a growing list.
     const texts = pending.slice(0, count)
     const frame = LogFormat.frame(syncedBytes === 0 ? [LogFormat.header, ...texts] : texts)
     const length = (fileBytes ?? syncedBytes) + frame.length
@@ -220,7 +220,7 @@ const decode = <A>(
   return Effect.fromResult(Result.all(decoded))
 }
 
-/** Asks for the first `end` of all records ever appended to be on the disk, or `texts` in their place. */
+/** A request to store all appended records up to `end`, or `texts` in their place. */
 interface Request {
   readonly end: number
   readonly texts?: ReadonlyArray<string>

@@ -1,5 +1,5 @@
 /**
- * Format of a log's file: checksummed frames, one a line, each with the records of one write.
+ * Format of a log's file: checksummed frames, one per line, each with the records of one write.
  *
  * ```text
  * ef1989d9 [{"format":{"name":"log","version":1,"since":"0.2.0"}},{"add":1},{"add":2}]
@@ -7,15 +7,15 @@
  * ```
  *
  * The first item of a file is its {@link header}, which is written with the first records. Logs of release 0.1.0 have
- * none, and get one when they are replaced.
+ * none, and get a header when they are replaced.
  *
- * A write starts only after the one before is on the disk, so a crash can tear only the last write of a file. Any part
- * of it may be on the disk, and none of its records was acknowledged. A bad frame without a good one behind it is
- * therefore a torn write, and is skipped as a whole. A bad frame with a good one behind it is damage.
+ * A write starts only after the previous write is on the disk, so a crash can tear only the last write of a file. Any
+ * part of it may be on the disk, and none of its records was acknowledged. A bad frame with no good frame after it is
+ * therefore a torn write, and is skipped as a whole. A bad frame before a good frame is damage.
  *
  * An empty frame, the _seal_, follows a write once it is on the disk, before its records are acknowledged. So damage to
- * the last write is not mistaken for a torn one. A crash of the process leaves the seal in the page cache. A power
- * failure may take it, as it reaches the disk only with the next write, or when the system writes its cache back.
+ * the last write is not mistaken for a torn write. A crash of the process leaves the seal in the page cache. A power
+ * failure may lose the seal, as it reaches the disk only with the next write, or when the system writes its cache back.
  */
 import { Option, Result, type Schema } from "effect"
 import { parseJson } from "../../protocol/Json.ts"
@@ -102,13 +102,13 @@ const headerBytes = 9
 
 const checksum = (payload: Uint8Array) => crc32(payload).toString(16).padStart(8, "0")
 
-/** A frame and the byte behind it. */
+/** A frame and the position after it. */
 interface Frame {
   readonly records: ReadonlyArray<Schema.Json>
   readonly end: number
 }
 
-/** The next good frame. A seal before it may be bad: a crash during a write may take the seal, and leave the write. */
+/** The next good frame. A seal before it may be bad: a crash during a write may lose the seal but keep the write. */
 const frameFrom = (bytes: Uint8Array, at: number): Frame | undefined =>
   frameAt(bytes, at) ?? frameAt(bytes, at + seal.length)
 

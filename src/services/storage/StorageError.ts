@@ -4,8 +4,8 @@ import { Crash } from "../../protocol/RpcError.ts"
 import { describe } from "../Files.ts"
 
 /**
- * A problem with a node's disk, in one line: it cannot be read or written, a log on it is damaged, or there is none. A
- * write that failed may still have reached the disk, or may reach it later.
+ * A problem with a node's disk, in one line: it cannot be read or written, a log on it is damaged, or there is no disk.
+ * A write that failed may still have reached the disk, or may reach it later.
  */
 export class StorageError extends Schema.TaggedError<StorageError>()("StorageError", {
   text: Schema.String,

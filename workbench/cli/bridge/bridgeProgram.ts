@@ -18,7 +18,7 @@ export const bridgeProgram = (input: Input<typeof parameters>) =>
     yield* Cluster.checkReplicas(Option.getOrElse(replicas, () => 1))
     const { lost, transport } = yield* NatsNode.join({
       cluster,
-      // The messages between its nodes are up to the program, so any two builds of it may talk to each other.
+      // The program defines the messages between its nodes, so any two builds of it may talk to each other.
       candidate: {
         challenge: challenge.id,
         strategy: path.basename(bin),

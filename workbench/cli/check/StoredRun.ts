@@ -1,4 +1,4 @@
-/** Finds the history of a stored run, of ours or of Maelstrom, and the flags with which it was made. */
+/** Finds the history of a stored run, ours or Maelstrom's, and the flags that the run used. */
 import { Effect, FileSystem, Option, Order, Path, Record, Result, Schema, Struct } from "effect"
 import type { Command } from "effect/cli"
 import { find as findChallenge } from "../../../src/challenges/registry.ts"
@@ -17,14 +17,14 @@ import * as MaelstromJournal from "../maelstrom/MaelstromJournal.ts"
 import * as Arguments from "../process/Arguments.ts"
 import { CannotRun, cannotRun, orMissing } from "../../runner/CannotRun.ts"
 
-/** The settings of a run, as far as it names them. */
+/** The settings that a run records. */
 interface Settings {
   /** Any name, as Maelstrom has workloads that are not supported here. */
   readonly workload: string | undefined
   readonly nodeNames: Option.Option<ReadonlyArray<NodeId>>
   readonly flags: UsualFlags
   readonly strict: boolean
-  /** Which flags are assumed, in words, if the run has results but does not name its flags. */
+  /** A description of the assumed flags, if the run has results but does not name its flags. */
   readonly assumed?: string
   /** Why the run does not name its flags or its workload, as the end of a sentence about it. */
   readonly lacking?: string
@@ -36,7 +36,7 @@ const noSettings: Settings = { workload: undefined, nodeNames: Option.none(), fl
 export interface StoredRun extends Settings {
   /** The path of the history file. */
   readonly history: string
-  /** The key, if the history has only the operations on one: Jepsen stores them in `independent/<key>` as well. */
+  /** The key, if the history covers a single key: Jepsen stores such histories in `independent/<key>` as well. */
   readonly key?: string
 }
 
@@ -82,7 +82,7 @@ const isPartOfRun = (name: string): boolean =>
   historyFile.test(name) ||
   /^(history\.txt|results\.(json|edn)|messages\.(jsonl(\.zst)?|svg)|jepsen\.log|test\.jepsen)$/.test(name)
 
-/** The history in a folder, for which `run` stands: the folder itself, or another file in it. */
+/** The history in a folder. `run` is the path that was given: the folder itself, or a file in it. */
 const historyIn = Effect.fnUntraced(function* (folder: string, run: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -128,7 +128,7 @@ export const parse = (
 const decode = Schema.decodeEffect(TestReport.Line)
 const decodeTest = Schema.decodeOption(Schema.fromJsonString(Schema.Struct({ test: Schema.String })))
 
-/** Whether the `results.json` in a folder is ours, or no JSON, and does not hold a report. */
+/** Whether the `results.json` in a folder is ours or invalid JSON, and holds no report. */
 const isDamaged = Effect.fnUntraced(function* (folder: string) {
   const text = yield* textOf(`${folder}/results.json`)
   const json = Option.map(text, (text) => Result.try((): unknown => JSON.parse(text)))
@@ -163,7 +163,7 @@ const settings = Effect.fnUntraced(function* (
   }
 })
 
-/** The settings in a report. Without options in it, the official ones of its challenge, or undefined. */
+/** The settings in a report. If it has no options, the official settings of its challenge, or undefined. */
 const ofReport = ({ challenge, options, strict, workload }: TestReport.TestReport): Settings | undefined => {
   if (options !== undefined) {
     const flags = { ...Struct.pick(options, historyOptions), concurrency: String(options.concurrency) }
@@ -175,7 +175,7 @@ const ofReport = ({ challenge, options, strict, workload }: TestReport.TestRepor
   )
 }
 
-/** What the list of runs shows of the command line in Maelstrom's `jepsen.log`. */
+/** The parts of the command line in Maelstrom's `jepsen.log` that the list of runs shows. */
 export const subject = Effect.fn("JepsenLog.subject")(function* (folder: string) {
   const path = yield* Path.Path
   const words = Option.getOrElse(yield* commandLine(path.join(folder, "jepsen.log")), () => [])

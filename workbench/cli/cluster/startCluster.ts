@@ -82,7 +82,7 @@ const flag = (name: string, value: Option.Option<string>): ReadonlyArray<string>
 export interface Options {
   readonly cluster: Cluster.ClusterName
   readonly node: NodeId
-  /** The folder for its data, if it stores any. Each test gets a new folder inside it, which is removed at the end. */
+  /** The folder for the node's data, if any. Each test gets a new folder inside it, which is removed at the end. */
   readonly dataDir: Option.Option<string>
   readonly commandOf: (dataDir: Option.Option<string>) => ChildProcess.StandardCommand
 }
@@ -155,7 +155,7 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
     if (process === undefined) {
       return yield* notRunning
     }
-    // A node that has its name may end with an error later, for instance if its store loses data.
+    // A node that has claimed its name may exit with an error later, for instance if its store loses data.
     const up = Effect.repeat(Lease.isTaken(cluster, node), {
       until: (isTaken) => isTaken,
       schedule: Schedule.spaced("1 second")

@@ -115,7 +115,7 @@ const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string =>
 interface ComparisonPlan extends Effect.Success<ReturnType<typeof makePlan>> {}
 
 interface Comparison {
-  /** A challenge, or the number of several. */
+  /** A challenge's id, or a number that stands for several challenges. */
   readonly id: string
   readonly flags: TestFlags
   readonly seed: number
@@ -124,8 +124,8 @@ interface Comparison {
 
 /**
  * Plans the comparison of a challenge, or of all challenges of a number: `3` stands for 3b to 3e. Several challenges
- * use the flags of the first one with limits, or else of the last, and strategies for a single node are omitted. A
- * strategy shared by several challenges runs once.
+ * use the flags of the first challenge with limits, or else of the last, and strategies for a single node are omitted.
+ * A strategy shared by several challenges runs once.
  */
 export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id, programs = [], seed }: Comparison) {
   const chosen = choose(id)
@@ -196,7 +196,7 @@ const choose = (id: string): ReadonlyArray<Challenge> => {
   return clusters.length > 0 ? clusters : parts
 }
 
-/** All strategies of these challenges, those that they share only once. */
+/** All strategies of these challenges. A shared strategy is listed once. */
 const distinct = (challenges: ReadonlyArray<Challenge>): ReadonlyArray<ChallengeLookup.Chosen> => {
   const all = challenges.flatMap((challenge) =>
     withSamples(challenge).map(([name, strategy]) => ({ challenge, strategy: { ...strategy, name } }))

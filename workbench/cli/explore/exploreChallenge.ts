@@ -1,4 +1,4 @@
-/** Explores a challenge's strategy, and stores the first run in which something is wrong. */
+/** Explores a challenge's strategy, and stores the first failing run. */
 import { Console, Duration, Effect, Option, Stdio } from "effect"
 import * as Script from "../../engine/run/Script.ts"
 import * as TestOptions from "../../engine/run/TestOptions.ts"
@@ -20,12 +20,12 @@ import type { parameters } from "./command.ts"
 
 export interface ExploreInput extends Input<typeof parameters> {}
 
-/** Explores what the command line asks for. Fails with `Invalid` if something is wrong. */
+/** Runs the requested exploration. Fails with `Invalid` if a run fails. */
 export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: ExploreInput) {
   const { atMost, crashes, drops, operations, out } = input
   yield* prepareFolder(out)
   const { at, nodes, options } = yield* planOf(input)
-  // A program that never waits blocks its thread, and JavaScript needs one with flags of its own.
+  // A program that never waits blocks its thread, and JavaScript needs a thread with special flags.
   const explore = nodes.kind === "guest" ? (yield* ThreadPool.make(1)).explore : explorePlan
   let leftMillis = atMost * 1000
   let isCutOff = false
@@ -77,8 +77,8 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
 }, Effect.scoped)
 
 /**
- * Milliseconds between operations. Without timers one is enough. A mistake in what a timer does often needs an
- * operation soon after it fires, and nodes commonly gossip every 100 to 500 ms.
+ * Milliseconds between operations. Without timers, 1 ms is enough. A bug in a timer's code often needs an operation
+ * soon after it fires, and nodes commonly gossip every 100 to 500 ms.
  */
 export const usualGaps = [1, 10, 100, 300, 1000] as const
 
@@ -96,7 +96,7 @@ const inWords = (
       ? "; there are more"
       : `; these are all${window === undefined ? "" : ` in the first ${window}`}${isBounded ? "" : ", whatever --waits"}`)
 
-/** What came before it, without the time that passed at the end. */
+/** The steps that preceded the failure, without the time that passed at the end. */
 const after = (schedule: ReadonlyArray<string>): string => {
   const steps = schedule.slice(0, schedule.findLastIndex((name) => name !== "idle") + 1)
   return steps.length === 0 ? "without any message between nodes." : `after: ${steps.join(", ")}`
@@ -143,7 +143,7 @@ export const planOf = Effect.fnUntraced(function* ({ challenge: id, operations: 
     limits: null,
     strict: true
   }
-  // The operations do not depend on the nodes, unless clients ask for what nodes have told them.
+  // The operations do not depend on the nodes, unless clients base requests on the nodes' replies.
   const { history } = yield* Effect.mapError(execute({ ...plan, nodes: own }), CannotRun.because)
   const writing = Script.ofHistory(history, options).filter(
     (operation) => workload.written?.(Script.invocation(operation)).length !== 0

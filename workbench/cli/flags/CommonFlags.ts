@@ -1,4 +1,4 @@
-/** Flags that several commands have, with those of tests. */
+/** Flags that several commands share, including the flags of tests. */
 import { Effect, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
 import { toggle, whole } from "../../runner/Flags.ts"

@@ -1,4 +1,4 @@
-/** The names of a test's nodes on a command line, which may be in a file. */
+/** Reads the names of a test's nodes from the command line or from a file. */
 import { Effect, FileSystem, Option } from "effect"
 import { cannotRun, orMissing } from "../../runner/CannotRun.ts"
 import * as NodeFlags from "../../runner/NodeFlags.ts"

@@ -56,5 +56,5 @@ const timeout = Duration.seconds(5)
 /** Copies a message, as sending it would. It may contain a list to which the node still appends. */
 const copy = (message: Message): Message => parseJson(JSON.stringify(message)) as Message
 
-/** Cannot clash with a real address: it starts like a client's but contains a space. */
+/** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const self = NodeId.make("c local")

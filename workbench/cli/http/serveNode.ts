@@ -1,6 +1,6 @@
 /**
- * Serves the requests of a node's workload over HTTP: `POST /send` with the fields of the request as JSON returns those
- * of the reply.
+ * Serves the requests of a node's workload over HTTP: `POST /send` with the fields of the request as JSON returns the
+ * fields of the reply.
  */
 import { Array, ByteSize, Context, Effect, Layer, Result, Schema, Struct } from "effect"
 import { HttpIncomingMessage, HttpRouter, HttpServer, HttpServerResponse, type HttpServerRequest } from "effect/http"
@@ -128,7 +128,7 @@ export const routes = (
   )
 }
 
-/** As much as a message on NATS may have. */
+/** The maximum size of a message on NATS. */
 const longest = ByteSize.mebibytes(1)
 
 const answer = (client: LocalClient.LocalClient, type: string, request: HttpServerRequest.HttpServerRequest) =>
@@ -145,7 +145,7 @@ const answer = (client: LocalClient.LocalClient, type: string, request: HttpServ
     Effect.provideService(HttpIncomingMessage.MaxBodySize, longest)
   )
 
-/** The fields of a request; none, where there is no body. The reserved keys of a message are not for clients to set. */
+/** The fields of a request; none without a body. Clients may not set the reserved keys of a message. */
 const parse = (text: string): Result.Result<Payload, MalformedRequest> => {
   const parsed = Result.try(() => (text === "" ? {} : parseJson(text)))
   return Result.isSuccess(parsed) && isPayload(parsed.success)

@@ -13,8 +13,8 @@ export interface Language {
   /** The command that runs the node's own tests. */
   readonly test: string
   /**
-   * The commands that build the node and run a challenge in simulated time, given how a test of the challenge begins.
-   * Absent for languages that run as processes only.
+   * The commands that build the node and run a challenge in simulated time, given the start of its test command. Absent
+   * for languages that run as processes only.
    */
   readonly simulated?: (test: string) => ReadonlyArray<string>
   /** The command that builds the program, if it has to be built. */
@@ -89,7 +89,7 @@ export const languages = {
   },
   java: {
     test: "javac -d classes *.java && java -cp classes MainTest",
-    // `--watch` looks at the script that starts the classes.
+    // `--watch` watches the script that starts the classes.
     build: "javac -d classes *.java && touch node",
     bin: "./node",
     handlers: "Main.java",

@@ -6,7 +6,7 @@ import { Effect, FileSystem, Path, type PlatformError, Schema } from "effect"
 import { pathToFileURL } from "node:url"
 
 export interface PackageSource {
-  /** What `npm install` takes for this package. */
+  /** The argument of `npm install` for this package. */
   readonly name: string
   /** The lines that npm needs in `.npmrc` to install it. */
   readonly settings: ReadonlyArray<string>
@@ -52,7 +52,7 @@ const find = Effect.fnUntraced(function* (root: string, folder: string) {
   )
   const source = { ...devDependencies, ...dependencies }["glomers"]
   if (source === undefined) {
-    // npm does not record the source of a global package. `npm publish` marks those that go to a registry.
+    // npm does not record the source of a global package. `npm publish` marks packages that go to a registry.
     const isPublished = yield* fileSystem.exists(path.join(root, "dist/published"))
     const isPackage = yield* fileSystem.exists(path.join(root, "package.json"))
     return isPackage && !isPublished ? `file:${root}` : undefined

@@ -31,14 +31,14 @@ export const load = Effect.fn("MaelstromJournal.load")(function* (folder: string
   }))
 })
 
-/** An entry with its number among those of all files. */
+/** An entry with its sequence number across all files. */
 interface Event extends JournalEntry {
   readonly order: number
 }
 
 /**
  * The time in the journal at which the history begins. The journal has the time of Maelstrom's process, so the first
- * request of a client is taken for the first operation of this kind.
+ * request of a client is matched to the first operation of this kind.
  */
 const originOf = (events: ReadonlyArray<Event>, history: History): number => {
   for (const { message, timeNanos } of events) {
@@ -51,18 +51,18 @@ const originOf = (events: ReadonlyArray<Event>, history: History): number => {
   return events[0]?.timeNanos ?? 0
 }
 
-/** Reads events, with their bodies as JSON text, which is what a journal keeps. */
+/** Reads events. Their bodies stay JSON text, as in a journal. */
 class Reader {
   readonly #bytes: Buffer
   #at = 0
-  /** JSON of the values to which later ones refer by their number. */
+  /** The JSON of values that later values refer to by number. */
   readonly #cached: Array<string> = []
 
   constructor(bytes: Uint8Array) {
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
 
-  /** All events up to the first that cannot be read: a run that was killed may end in a part of one. */
+  /** All events up to the first unreadable event: a killed run may end in a partial event. */
   events(): ReadonlyArray<Event> {
     const events: Array<Event> = []
     try {
@@ -185,7 +185,7 @@ class Reader {
     return isPart ? text + this.#text(this.#code()) : text
   }
 
-  /** The elements of a list that begins with its length, or of one that ends with a mark. */
+  /** The elements of a list that begins with its length, or that ends with a mark. */
   #elements(code: number): ReadonlyArray<string> {
     if (code !== codes.list + 9) {
       const length = code === codes.list + 8 ? Number(this.#value()) : code - codes.list
@@ -214,7 +214,7 @@ class Reader {
   }
 }
 
-/** Codes with which values begin: each of these stands for itself and some that follow. */
+/** The first byte of each kind of value. Each code starts a range of codes. */
 const codes = { cached: 0x80, structure: 0xa0, string: 0xda, list: 0xe4, newStructure: 0xef, end: 0xfd }
 
 const unexpected = (code: number) => new RangeError(`No value begins with ${code}.`)

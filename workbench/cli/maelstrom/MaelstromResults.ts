@@ -16,7 +16,7 @@ export const Results = Schema.StructWithRest(Schema.Struct({ "valid?": Validity 
 /** Maelstrom's results in their original form. */
 export type MaelstromResults = typeof Results.Type
 
-/** Reads the `results.edn` of a folder; none if there is none that can be read. */
+/** Reads the `results.edn` of a folder; none if it is missing or unreadable. */
 export const load = (folder: string): Effect.Effect<Option.Option<MaelstromResults>, never, FileSystem.FileSystem> =>
   Effect.map(textOf(`${folder}/results.edn`), Option.flatMap(decode))
 

@@ -42,7 +42,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
     const text = [`${subject}: ${problem}`, ...(words.length > 0 ? ["Its last output:", ...words] : [])]
     return cannotRun(text.join("\n"))
   }
-  // These stand for valid, invalid and unknown.
+  // These exit codes mean valid, invalid and unknown.
   if (![0, 1, 2].includes(code)) {
     return yield* failed(`Maelstrom ended with exit code ${code}`)
   }
@@ -140,7 +140,7 @@ export const lastWords = ({ tail }: MaelstromLog): ReadonlyArray<string> => {
   return exception === -1 ? lines.slice(-shownLines) : lines.slice(exception + 1).slice(0, shownLines)
 }
 
-// Messages of Jepsen.
+// Jepsen's log messages.
 const phases = [
   { begins: "Setting up ", name: "setting up" },
   { begins: "Relative time begins now", name: "running" },

@@ -39,7 +39,7 @@ export const parameters = {
   login: NatsFlags.login
 }
 
-/** The command. It loads no workbench. */
+/** The command. It does not load the workbench. */
 export const node = Command.make(
   "node",
   parameters,

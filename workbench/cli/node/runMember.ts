@@ -52,7 +52,7 @@ export const runMember = (
   }
   return Effect.gen(function* () {
     yield* Cluster.checkReplicas(membership.candidate.replicas ?? 1)
-    // Before the node takes the name of a process that works.
+    // Checked before the node takes its name from a working process.
     if (Option.isSome(dataDir) && Option.isSome(node)) {
       yield* DataDirectory.check(dataDir.value, node.value)
     }
@@ -87,7 +87,7 @@ export const runMember = (
 
 /**
  * Logs a warning if a node starts in a new folder though it has stored data before: in another folder, or on a disk
- * that is not mounted. A test gives a node a folder inside its usual one for a while, which is no move.
+ * that is not mounted. A test's temporary folder inside the node's usual folder does not count as a move.
  */
 const warnIfMoved = Effect.fnUntraced(function* (
   cluster: Cluster.ClusterName,

@@ -26,8 +26,8 @@ export const prepare = (url: string): Effect.Effect<void, CannotRun> =>
 
 /**
  * Sends all messages as children of one span for the whole run, which is named by `title`. To the collector, each node
- * is a service, each service of Maelstrom is one, and all clients together are one. Times are shifted so that the run
- * has just ended, because collectors show the last hour.
+ * and each of Maelstrom's services is a service, and all clients together form one service. Times are shifted so that
+ * the run has just ended, because collectors show the last hour.
  */
 export const send = Effect.fn("Otlp.send")(function* (url: string, title: string, journal: Journal) {
   const now = BigInt(yield* Clock.currentTimeMillis) * 1_000_000n
@@ -126,7 +126,7 @@ const post = (url: string, resourceSpans: Traces): Effect.Effect<void, CannotRun
     })
   )
 
-/** What a collector answers if it rejects spans, or has a warning. JSON has 64-bit integers as strings. */
+/** A collector's response if it rejects spans, or has a warning. JSON has 64-bit integers as strings. */
 const Answer = Schema.Struct({
   partialSuccess: Schema.Struct({
     rejectedSpans: Schema.optionalKey(Schema.Union([Schema.String, Schema.Number])),

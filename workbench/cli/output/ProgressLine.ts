@@ -3,7 +3,7 @@ import { Clock, Console, Effect, Stdio, Stream, SubscriptionRef, Terminal } from
 import { sizeInWords } from "../../runner/TestReport.ts"
 import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
 
-/** The initial value of a progress, and its description. */
+/** The initial progress value, and how to describe it. */
 export interface Shown<in out P> {
   readonly initial: P
   readonly describe: (progress: P) => string

@@ -44,7 +44,7 @@ export const commandLine = (args: ReadonlyArray<string>, { nodes, seed }: TestPl
 export const program = (path: Path.Path, folder: string): ReadonlyArray<string> => {
   const entry = process.argv[1] ?? "glomers"
   const tool = runner()
-  // pnpm and yarn start the file in the package, where npm starts a link to it.
+  // pnpm and yarn start the file in the package, whereas npm starts a link to it.
   if (tool !== "npx" && (path.extname(entry) === "" || entry.split(path.sep).includes("node_modules"))) {
     return [tool, "glomers"]
   }

@@ -64,7 +64,7 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   const search = (progress: SubscriptionRef.SubscriptionRef<string>) =>
     TurningPoint.find(
       failure,
-      // Stored messages have the time of the history.
+      // Stored messages use the history's time.
       { ...plan.options, history, journal, originNanos: 0 },
       ({ fromNanos, seed }) =>
         Effect.map(future(plan, failure, { fromNanos: fromNanos + originNanos, seed }), ({ fails }) => {

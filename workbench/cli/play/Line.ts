@@ -3,7 +3,7 @@ import { Option, Predicate, Result, Schema } from "effect"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 
-/** What to do with nodes, the names of which follow it: how many there may be. */
+/** The actions on nodes, each with the minimum and maximum number of node names that follow it. */
 const ofNodes = { cut: [1, 2], heal: [0, 0], crash: [1, 1], restart: [1, 1], pause: [1, 1], resume: [1, 1] } as const
 
 const ofNumbers = ["loss", "wait"] as const
@@ -16,10 +16,10 @@ export type Line =
   | { readonly what: (typeof ofNumbers)[number]; readonly amount: number }
   | { readonly what: (typeof others)[number] }
 
-/** How a call is typed. */
+/** The syntax of a call. */
 export const usage = (rpc: AnyRpc): string => [rpc.type, ...fieldsOf(rpc)].join(" ")
 
-/** What can be typed, for people. */
+/** The help text that lists the commands. */
 export const help = (nodes: ReadonlyArray<string>, calls: ReadonlyArray<AnyRpc>): string =>
   [
     ...calls.map((rpc) => `${nodes[0]} ${usage(rpc)}`),
@@ -97,7 +97,7 @@ const bodyOf = (
 
 const json = Option.liftThrowable(parseJson)
 
-/** The fields of a request that have to be there, in order. */
+/** The required fields of a request, in order. */
 const fieldsOf = ({ request }: AnyRpc): ReadonlyArray<string> => {
   const { required } = Schema.toJsonSchemaDocument(request).schema
   return Array.isArray(required) ? required : []

@@ -1,4 +1,4 @@
-/** Starts a cluster of a program, and does with it what is typed, or comes from a pipe, line by line. */
+/** Starts a cluster of a program, and executes typed or piped commands on it, line by line. */
 import { Console, Duration, Effect, Fiber, Function, Option, Queue, Result, Stdio, Stream, Terminal } from "effect"
 import * as WorkerThreads from "node:worker_threads"
 import { type Body, MessageId } from "../../../src/protocol/Message.ts"
@@ -26,22 +26,22 @@ import * as Line from "./Line.ts"
 import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** What is left to chance here is the same each time. */
+/** Random choices are the same each time. */
 const random = (name: string) => Seeds.random("0", name)
 
-/** How long a reply is waited for, as clients do. */
+/** How long to wait for a reply, as clients do. */
 const patience = Duration.seconds(5)
 
 const mostShown = 50
 
-/** Runs until the input ends or says `quit`. Fails with `CannotRun` where a node ends on its own. */
+/** Runs until the input ends or says `quit`. Fails with `CannotRun` if a node exits by itself. */
 export const playCluster = Effect.fn("playCluster")(
   function* (input: Input<typeof parameters>) {
     const { args, bin, latency, nodeCount, simulated, topology, workload } = input
     const { rpcs, setup }: AnyWorkload = workloads[workload]
     const ids = nodeIds(Option.getOrElse(nodeCount, () => 3))
     const program = yield* ProgramFlags.nodesOf(bin, args, simulated)
-    // A program that never waits blocks its thread, and JavaScript needs one with flags of its own.
+    // A program that never waits blocks its thread, and JavaScript needs a thread with special flags.
     if (program.kind === "guest" && WorkerThreads.isMainThread) {
       return yield* ThreadPool.continueOnThread
     }
@@ -158,7 +158,7 @@ type Latencies = Pick<Network.NetworkOptions, "latency" | "latencyDistribution">
 
 interface World extends Omit<Simulation.World, "random" | "time"> {
   readonly time: Timeline
-  /** Waits for something that happens outside of this world. */
+  /** Waits for an event outside the cluster. */
   whileWaiting<A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E>
 }
 
@@ -206,7 +206,7 @@ const inVirtualTime = Effect.fnUntraced(function* ({ args, bin }: GuestNodes, la
 /** Maelstrom's Go library logs each message that it sends and receives. Here, `messages` prints them. */
 const isMessage = /^\S+ \S+ (Sent|Received) \{/
 
-/** A client that sends any body, and prints what comes back, whatever it is. */
+/** A client that sends any body, and prints any reply. */
 const makeClient = Effect.fnUntraced(function* (network: Network.Network) {
   const id = NodeId.make("cyou")
   const replies = yield* Queue.unbounded<Body>()

@@ -1,5 +1,5 @@
 /**
- * Runs the workbench on a version of Node.js that it supports: the one that runs already, or that of the package `node`
+ * Runs the workbench on a version of Node.js that it supports: the current one, or the one in the package `node`
  * (https://www.npmjs.com/package/node), which npm installs beside the program or in the project.
  */
 import { Effect, Stdio } from "effect"
@@ -13,10 +13,10 @@ import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
 /** The first major version of Node with everything that the workbench uses. Nodes also run on 20. */
 const wanted = 24
 
-/** The first version that runs everything but WebAssembly programs, and so is better than nothing. */
+/** The oldest usable version: it runs everything except WebAssembly programs. */
 const oldest = 22.14
 
-/** The major version, and the minor one as two decimals. */
+/** The major version, and the minor version as two decimals. */
 const numberOf = (version: string): number => {
   const [major, minor] = version.split(".").map(Number)
   return major! + minor! / 100
@@ -26,8 +26,8 @@ const numberOf = (version: string): number => {
 const suspending = "--experimental-wasm-jspi"
 
 /**
- * Completes on a Node that is recent enough. On an older one the same command continues on an installed package `node`.
- * Without that package it fails with `CannotRun`, rather than somewhere in the midst of a test.
+ * Completes on a Node that is recent enough. On an older Node the same command continues on an installed package
+ * `node`. Without that package it fails with `CannotRun`, rather than in the middle of a test.
  */
 export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(function* () {
   const current = numberOf(process.versions.node)
@@ -50,7 +50,7 @@ export const require: Effect.Effect<void, CannotRun, Stdio.Stdio> = Effect.gen(f
   }
 })
 
-/** The words that start this program on the first Node in the PATH. */
+/** The arguments that start this program on the first Node in the PATH. */
 const program = (): ReadonlyArray<string> => {
   const [, entry = "glomers"] = process.argv
   if (process.env["npm_command"] === "exec") {
@@ -72,8 +72,8 @@ const installedIn = (folder: string): string | undefined => {
 }
 
 /**
- * Runs the same command on another Node, and ends as it does. A process on Node 20 cannot be replaced, so this one
- * stays to pass on signals and the exit code.
+ * Runs the same command on another Node, and exits as that process does. A process on Node 20 cannot be replaced, so
+ * this process stays to pass on signals and the exit code.
  */
 const continueOn = (node: string, ...flags: ReadonlyArray<string>): Effect.Effect<never, CannotRun> =>
   Effect.callback((resume) => {

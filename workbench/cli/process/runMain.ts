@@ -21,8 +21,8 @@ import { isNode } from "./Arguments.ts"
 import { CannotRun, cannotRun, exitCode } from "../../runner/CannotRun.ts"
 
 /**
- * Runs a command until it ends or is stopped by SIGINT, SIGTERM, SIGHUP or SIGQUIT. Logs and the reason of a
- * failure go to stderr, never to stdout; how it ended becomes the exit code.
+ * Runs a command until it ends or is stopped by SIGINT, SIGTERM, SIGHUP or SIGQUIT. Logs and the reason of a failure go
+ * to stderr, never to stdout; the outcome determines the exit code.
  */
 export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
   // A closed stderr does not end the command.
@@ -31,7 +31,7 @@ export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
     process.once(signal, () => process.emit("SIGTERM"))
   }
   const logged = flushed(process.stderr)
-  // A node handles its stdout itself, since that belongs to the protocol. It does not wait for unread output.
+  // A node handles its stdout itself, since stdout belongs to the protocol. It does not wait for unread output.
   const [program, ending] = isNode(process.argv.slice(2))
     ? [command, Effect.timeoutOption(logged, "1 second")]
     : [written(command), logged]
@@ -143,7 +143,7 @@ export const teardown: Runtime.Teardown = (exit, onExit) => onExit(Exit.isSucces
 
 const failureCode = (cause: Cause.Cause<unknown>): number => {
   if (Cause.hasInterruptsOnly(cause)) {
-    // Stopping a node is a normal end: Maelstrom ends every node that way.
+    // Stopping a node is a normal exit: Maelstrom ends every node that way.
     return isNode(process.argv.slice(2)) ? 0 : 130
   }
   const error = Cause.squash(cause)

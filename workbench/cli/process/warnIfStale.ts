@@ -15,7 +15,7 @@ export const warnIfStale: Effect.Effect<void> = Effect.suspend(() => {
     : Console.error(`glomers: ${changed} is newer than this build; run npm run build to include your changes`)
 })
 
-/** A source file that is newer than the built file, if that is in a clone. An installed package has no tests. */
+/** A source file that is newer than the built file, if the build is in a clone. An installed package has no tests. */
 const changedSince = (built: string): string | undefined => {
   const root = dirname(dirname(built))
   if (basename(dirname(built)) !== "dist" || !existsSync(join(root, "workbench/test"))) {

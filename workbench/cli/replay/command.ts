@@ -6,7 +6,7 @@ export const parameters = {
   run: Argument.String("run").pipe(Argument.withDescription("The folder of a stored run, or its results.json")),
   out: CommonFlags.out("The folder for the results").pipe(Flag.withDefault("store")),
   json: CommonFlags.json(),
-  // Where the run was one of a cluster.
+  // Used if the run tested a cluster.
   login: NatsFlags.login
 }
 

@@ -1,4 +1,4 @@
-/** Runs a stored run again, from its `results.json` alone, and prints what came of it. */
+/** Runs a stored run again, from its `results.json` alone, and prints the result. */
 import { Array, Console, Effect, FileSystem, Path } from "effect"
 import * as StoredRun from "../check/StoredRun.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
@@ -26,7 +26,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
   }
   yield* prepareFolder(out)
   const output = { directory: out, keep: "all", shrink } as const
-  // No run of processes is like another: it may take some until one fails again.
+  // Runs of processes are not repeatable, so it may take several runs until one fails again.
   const times = shrink && plan.nodes.kind === "process" ? 10 : 1
   const again = runAndPrint(Array.replicate(plan, times), output, { json, untilInvalid: true })
   return yield* plan.nodes.kind === "cluster"
@@ -50,7 +50,7 @@ export const read = Effect.fn("replayRun.read")(function* (run: string) {
   return { file, plan, report }
 })
 
-/** The nodes of a stored run as they are now, and in words what may make another run of it. */
+/** The current nodes of a stored run, and notes on the changes that may alter the run. */
 export const sinceThen = Effect.fn("replayRun.sinceThen")(function* ({
   file,
   plan: { nodes: then },

@@ -45,7 +45,7 @@ const ofProcesses = new Set<string>(["pause", "crash", "crash-for-good"])
 /**
  * Reserves a cluster until the scope ends. If `glomers cluster up` supervises the nodes, they are stopped and the
  * stores emptied. Otherwise all nodes must be up and unused, or this fails with `CannotRun`. When the scope ends, or
- * this process is no longer heard, the nodes return to their previous state, except for data that was only in memory.
+ * this process stops responding, the nodes return to their previous state, except for data that was only in memory.
  * `test` is a unique name; `strikesNodes` is whether the test pauses or ends nodes.
  */
 const take = Effect.fn("TestedCluster.take")(
@@ -226,7 +226,7 @@ const keyOf = ({ body, src }: Message): string => `${src} ${JSON.stringify(body.
 /**
  * Hosts the nodes of the cluster. Each receives its network faults when they change, and regularly, as they expire. A
  * node fails if it does not answer for {@link maxAbsence} although it should be running, if its supervisor does not, or
- * if the supervisor released it because this process was not heard. Logs stay on the machines of the nodes.
+ * if the supervisor released it because this process fell silent. Logs stay on the machines of the nodes.
  */
 const makeHost = Effect.fnUntraced(function* (
   { setLinks, setProcess }: Effect.Success<ReturnType<typeof take>>,
@@ -252,7 +252,7 @@ const makeHost = Effect.fnUntraced(function* (
       /** When the node, and its supervisor, last answered. */
       const seenMillis = { node: 0, supervisor: 0 }
 
-      /** Notes whether one of the two answered. A server that is away does not count as an absence of theirs. */
+      /** Records whether the node or its supervisor answered. Time in which the server is down does not count. */
       const note = Effect.fnUntraced(function* (who: keyof typeof seenMillis, isThere: boolean) {
         const now = yield* Clock.currentTimeMillis
         if (isThere) {
@@ -285,7 +285,7 @@ const makeHost = Effect.fnUntraced(function* (
         Effect.gen(function* () {
           seenMillis.node = seenMillis.supervisor = yield* Clock.currentTimeMillis
           is = next
-          // Waits for the server and the supervisor if they are away.
+          // Waits for the server and the supervisor if they are down.
           yield* Effect.retry(hold, Schedule.spaced("250 millis"))
         }).pipe(Effect.orDie)
       const start = put("running").pipe(

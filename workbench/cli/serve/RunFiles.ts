@@ -68,7 +68,7 @@ const policy = [
   "frame-ancestors 'self'"
 ].join("; ")
 
-/** The report page of a run. If it cannot be made, as after the failure of a node, the reason and the list of files. */
+/** The report page of a run. If that fails, as after a node failure, shows the reason and the list of files. */
 const madeReport = Effect.fnUntraced(function* (asked: string, folder: string, name: string) {
   const made = yield* Effect.result(StoredReport.page(folder, name))
   if (Result.isFailure(made)) {

@@ -68,7 +68,7 @@ const newestFirst = Order.combine(
 )
 
 /**
- * Reads what the list shows of a run from its `results.json`, or Maelstrom's `results.edn`. The run has no verdict if
+ * Reads a run's summary for the list from its `results.json`, or Maelstrom's `results.edn`. The run has no verdict if
  * there is neither; the result is `undefined` if the folder does not contain a run.
  *
  * Decodes only the parts of the report that are needed, and does not keep numbers exact: for thousands of runs that
@@ -130,7 +130,7 @@ const read = Effect.fnUntraced(function* (
 const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
   ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
 
-/** Whether a file of this name identifies the folder of a run, of ours or of Maelstrom. */
+/** Whether a file of this name identifies the folder of a run, ours or Maelstrom's. */
 const isOfRun = (name: string): boolean => /^(history\.|results\.(json|edn)$|jepsen\.log$|node-logs$)/.test(name)
 
 /** The names of anomalies. Early reports of 0.1.0 have them under other keys. */
@@ -163,7 +163,7 @@ const Summary = Schema.fromJsonString(
 
 /**
  * The time in the name of a run's folder, of ours (`20261217T182403.073Z-seed-0`) or of Jepsen's
- * (`20261217T182403.073+0100`); null in any other.
+ * (`20261217T182403.073+0100`); null for any other name.
  */
 const beganOf = (name: string): number | null => {
   const time = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d+)(?:Z|([+-]\d\d)(\d\d))/.exec(name)

@@ -98,7 +98,7 @@ const makeQueue = Effect.gen(function* () {
         ? FiberMap.remove(fibers, id)
         : SubscriptionRef.update(tests, (all) => all.filter((other) => other !== test))
     }),
-    /** The current tests, and again after each change. */
+    /** The current tests, emitted again after each change. */
     tests: SubscriptionRef.changes(tests)
   }
 })
@@ -106,7 +106,7 @@ const makeQueue = Effect.gen(function* () {
 /** A test to run: the arguments of `glomers test`, and optionally the stored run whose program to use. */
 const NewTest = Schema.Struct({ arguments: Schema.Array(Schema.String), programOf: Schema.optionalKey(Schema.String) })
 
-/** The scenario of a page's arguments, which are those of `glomers test`. Flags of its output have no effect here. */
+/** The scenario of a page's arguments, which are those of `glomers test`. Output flags have no effect here. */
 export const scenarioOf = (args: ReadonlyArray<string>): Scenario => {
   const { challenge, flags } = fromArguments(explicit(args).map((word) => word.replace(/^-w(?==|$)/, "--workload")))
   return { challenge, flags: Record.filter(flags, (_, name) => !ofOutput.has(name)) }

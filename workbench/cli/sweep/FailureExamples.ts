@@ -15,7 +15,7 @@ import type { SweepRecord } from "./SweepRecord.ts"
 import type { Failing } from "../../runner/Tally.ts"
 import * as ThreadPool from "../thread/ThreadPool.ts"
 
-/** The number of seeds printed for each finding. All of them are in the folder of the sweep. */
+/** The number of seeds printed for each finding. All seeds are stored in the folder of the sweep. */
 const maxPrinted = 10
 
 export const make = Effect.fn("FailureExamples.make")(function* (

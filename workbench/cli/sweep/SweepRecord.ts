@@ -106,7 +106,7 @@ export const load = Effect.fn("SweepRecord.load")(function* (folder: string) {
   return Option.flatMap(yield* textOf(`${folder}/${fileName}`), Schema.decodeOption(Line))
 })
 
-/** Completes a sentence about the record in a folder that {@link load} cannot read. Undefined if there is none. */
+/** Says why {@link load} cannot read a folder's record, as the end of a sentence. Undefined without a record. */
 export const problem = Effect.fn("SweepRecord.problem")(function* (folder: string) {
   const text = yield* textOf(`${folder}/${fileName}`)
   if (Option.isNone(text)) {

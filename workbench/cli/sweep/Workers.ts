@@ -23,17 +23,17 @@ export interface Workers {
   /** Waits for results and returns at most `limit` of them; the batch may be empty. */
   results(limit: number): Effect.Effect<Batch, CannotRun>
 
-  /** Releases what the sweep occupied, after its last result. */
+  /** Releases the sweep's resources after its last result. */
   readonly finished: Effect.Effect<void>
 }
 
-/** The result of a range. If a worker was wrongly considered dead, a range may have several. */
+/** The result of a range. If a worker was wrongly considered dead, a range may have several results. */
 export interface RangeResult {
   readonly seeds: Seeds
   readonly counted: Counted
 }
 
-/** Results. They are delivered again unless they are `confirmed`, which is done once they are stored. */
+/** Results. They are delivered again unless they are `confirmed`, which happens once they are stored. */
 export interface Batch {
   readonly results: ReadonlyArray<RangeResult>
   readonly confirmed: Effect.Effect<unknown>
@@ -71,7 +71,7 @@ const soon = Duration.seconds(5)
 
 /**
  * Queues ranges on the NATS server, and withdraws them when the scope ends. Results that arrive later stay on the
- * server for `--resume`. `id` is that of the sweep.
+ * server for `--resume`. `id` identifies the sweep.
  */
 export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<SweepRecord, "id" | "plan">) {
   const { answers, tasks } = yield* Effect.mapError(openQueues(), CannotRun.because)
@@ -153,7 +153,7 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
   return workers
 })
 
-/** Retries while the server is away. Fails if the server refuses the request, or the connection is closed for good. */
+/** Retries while the server is down. Fails if the server refuses the request, or the connection is closed for good. */
 const patiently = <A>(request: Effect.Effect<A, NatsError, Nats>): Effect.Effect<A, CannotRun, Nats> =>
   request.pipe(
     Effect.retry(whileAway),
@@ -161,7 +161,7 @@ const patiently = <A>(request: Effect.Effect<A, NatsError, Nats>): Effect.Effect
     Effect.mapError(CannotRun.because)
   )
 
-/** Retries while the server is away, but not if it refuses the request. */
+/** Retries while the server is down, but not if it refuses the request. */
 export const whileAway = {
   while: ({ _tag }: { readonly _tag: string }) => _tag !== "Refused",
   schedule: Schedule.spaced("500 millis")
@@ -171,7 +171,7 @@ export const whileAway = {
 export const Task = Schema.Struct({ sweep: Schema.String, plan: TestPlan, seeds: Seeds })
 export interface Task extends Schema.Schema.Type<typeof Task> {}
 
-/** The result of a task, or the reason why it cannot have one. */
+/** The result of a task, or the reason why it has no result. */
 const Answer = Schema.Struct({
   seeds: Seeds,
   counted: Schema.Union([Counted, Schema.Struct({ problem: Schema.String })])
@@ -185,9 +185,7 @@ export const openQueues = Effect.fn("Workers.openQueues")(function* () {
   }
 })
 
-/**
- * This build, as a part of a task's name. Workers take tasks of their own build only: another may run a seed otherwise.
- */
+/** This build, as part of a task's name. Workers take only tasks of their build: others may run seeds differently. */
 export const build = Version.unique.replaceAll(/[^\w-]+/g, "_")
 
 /** The name of a range and of its result, unique among all sweeps. */

@@ -36,7 +36,7 @@ export const countAll = Effect.fn("countAll")(function* <E, R>(
   let record = begun
   let ranges = SeedSet.ranges(record.sizes, record.seeds)
   let unconfirmed: Array<Batch> = []
-  /** The ranges in progress: the last seed of each by its first. */
+  /** The ranges in progress: a map from each first seed to its last seed. */
   const given = new Map<number, number>()
   let next = record.seeds.first
 
@@ -108,7 +108,7 @@ const countResults = (
       fresh.push(result)
     }
   }
-  // Summed up first, since the tally of the record is much larger than these.
+  // Summed up first, since the tally of the record is much larger than these results.
   const added = fresh.map(({ counted }) => counted.tally).reduce(Tally.add, Tally.none)
   const speeds = fresh.map(({ counted, seeds }) => counted.millis / SeedSet.size([seeds]))
   const isNew = next > (done.at(-1)?.last ?? 0)

@@ -66,7 +66,7 @@ interface Sweep {
 /** The parts of a program that are not among the arguments of a sweep. */
 const programIn = ({ nodes }: TestPlan) => (nodes.kind === "guest" ? [nodes.digest, nodes.args] : [])
 
-/** The interrupted sweep, if it is to continue, or else a new one. No other process can continue it meanwhile. */
+/** The interrupted sweep, if it is resumed, or else a new sweep. No other process can continue it meanwhile. */
 const begin = Effect.fnUntraced(function* (plan: TestPlan, { out, resume, seeds }: SweepInput) {
   const args = yield* Replay.argumentsOf(plan)
   const what = JSON.stringify([args, programIn(plan), seeds, Version.name(Version.build)])

@@ -157,7 +157,7 @@ const totals = (outcomes: ReadonlyArray<Outcome>, seconds: number): string => {
   ].join("\n")
 }
 
-/** What so many runs prove: `n` of them miss a bug that shows in a share `p` with probability `(1 - p) ** n`. */
+/** The confidence from valid runs: `n` runs miss a bug that shows in a share `p` with probability `(1 - p) ** n`. */
 export const certainty = (valid: number, runs: number): string => {
   const needed = Math.max(1, Math.ceil(Math.log(0.01) / Math.log(valid / runs)))
   return valid === runs

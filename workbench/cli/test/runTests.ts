@@ -60,7 +60,7 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
   const output: Output = {
     directory: input.out,
     keep: Option.isSome(input.seeds) ? "invalid" : "all",
-    // Of many failing runs, most fail in the same way. Processes run in real time, so shrinking them takes long.
+    // Most failing runs fail in the same way. Processes run in real time, so shrinking them takes long.
     shrink:
       untilShrunk ||
       (input.shrink && Option.isNone(input.seeds) && plans.every(({ nodes }) => nodes.kind !== "process")),
@@ -154,7 +154,7 @@ const runOnThread = (...test: Parameters<ThreadPool.ThreadPool["run"]>) =>
 
 /**
  * `--watch`: runs an effect now, and again when the program changes, or a file next to it with the same extension, such
- * as an imported module. A change interrupts the current run. Errors are printed and do not end this.
+ * as an imported module. A change interrupts the current run. Errors are printed and do not stop watching.
  */
 const repeatOnChange = Effect.fn("repeatOnChange")(function* <R>(
   bin: string,

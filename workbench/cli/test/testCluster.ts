@@ -1,4 +1,4 @@
-/** `glomers test`: tests nodes of its own, or with `--transport` a running cluster on NATS. */
+/** `glomers test`: tests local nodes, or with `--transport` a running cluster on NATS. */
 import { Duration, Effect, Option, Schedule } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import * as Cluster from "../../nats/Cluster.ts"

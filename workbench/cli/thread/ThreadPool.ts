@@ -77,18 +77,18 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
 
   return {
     size,
-    /** The same as `TestRun.run`. */
+    /** Runs `TestRun.run` on a thread. */
     run: (plan: TestPlan, output: Output, progress?: SubscriptionRef.SubscriptionRef<Progress>) =>
       call(plan, 1, ({ follow, run }) =>
         progress === undefined ? run({ plan, output }) : resultOf(follow({ plan, output }), isReport, progress)
       ),
-    /** The same as `countSeeds`. */
+    /** Runs `countSeeds` on a thread. */
     count: (plan: TestPlan, seeds: Seeds) =>
       orCannotRun(call(plan, sizeOf([seeds]), ({ count }) => count({ plan, seeds }))),
-    /** The same as `explorePlan`. */
+    /** Runs `explorePlan` on a thread. */
     explore: (plan: TestPlan, bounds: Bounds, progress: SubscriptionRef.SubscriptionRef<number>) =>
       orCannotRun(call(plan, 1, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
-    /** The same as `tryFuture`. */
+    /** Runs `tryFuture` on a thread. */
     future: (plan: TestPlan, failure: Failure, future?: Future) =>
       orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) })))
   }
@@ -103,7 +103,7 @@ const isExplored = (next: number | Explored): next is Explored => Predicate.isOb
 const orCannotRun = <A>(run: Effect.Effect<A, CannotRun | RunFailed>): Effect.Effect<A, CannotRun> =>
   Effect.catchTag(run, "RunFailed", ({ description }) => cannotRun(description))
 
-/** The result of a call, which is the last element of its stream. The others are its progress. */
+/** The result of a call, which is the last element of its stream. Earlier elements report progress. */
 const resultOf = <P, A extends object, E>(
   stream: Stream.Stream<A | P, E>,
   isResult: (next: A | P) => next is A,
@@ -130,8 +130,8 @@ const flags = [
 ]
 
 /**
- * Starts a thread with the flags of this process, as far as a thread can have them. Those that apply to the whole
- * process, such as `--max-old-space-size`, are named in an error.
+ * Starts a thread with the flags of this process, if threads accept them. Flags that apply to the whole process, such
+ * as `--max-old-space-size`, are named in an error.
  */
 const startThread = (
   file: string,
@@ -154,7 +154,7 @@ const startThread = (
 const ownFile = FileSystem.FileSystem.use((fileSystem) => Effect.orDie(fileSystem.realPath(process.argv[1] ?? "")))
 
 /**
- * Runs the command of this process on a thread, and ends the process as that ends. Fails if a node blocks the thread,
+ * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
  * which could not even react to Ctrl-C itself.
  */
 export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileSystem> = Effect.gen(function* () {
@@ -169,7 +169,7 @@ export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileS
     worker.on("error", (error) => resume(isOutOfMemory(error) ? Effect.fail(tooLarge({ watched })) : Effect.die(error)))
     worker.on("exit", async (code) => {
       await Promise.all([finished(worker.stdout), finished(worker.stderr)])
-      // A process drops what it has not written yet.
+      // An exiting process drops unwritten output.
       process.stdout.write("", () => process.stderr.write("", () => process.exit(code)))
     })
   })
@@ -182,7 +182,7 @@ export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileS
   )
 })
 
-/** On a thread of this module: where its guests count for the thread that watches it, see `Guest.watched`. */
+/** On a worker thread: the counters that its guests share with the watching thread, see `Guest.watched`. */
 export const ownCounts = (): Int32Array => {
   const shared: unknown = WorkerThreads.workerData?.watched
   return shared instanceof SharedArrayBuffer ? new Int32Array(shared) : newCounts()
@@ -191,7 +191,7 @@ export const ownCounts = (): Int32Array => {
 const newCounts = (): Int32Array<SharedArrayBuffer> => new Int32Array(new SharedArrayBuffer(1024))
 
 interface Watched {
-  /** What `Guest.watched` counts there. */
+  /** The thread's counters, see `Guest.watched`. */
   readonly watched: Int32Array
   readonly usage: ReturnType<typeof usageOf>
 }
@@ -215,9 +215,9 @@ const start = Effect.fnUntraced(function* (program: string) {
   )
   const client = yield* RpcClient.make(TestRpcs).pipe(Effect.provideContext(protocol))
 
-  // The protocol interrupts a call with a message, and gives a thread five seconds to end. A thread that runs nodes in
-  // itself does not read messages while it computes, and has nothing to clean up, so there is no need to wait for it. A
-  // thread that has started processes reads at once, and ends them.
+  // The protocol interrupts a call with a message, and gives a thread five seconds to end. A thread that runs nodes
+  // in-process does not read messages while it computes, and has nothing to clean up, so there is no need to wait for
+  // it. A thread that has started processes reads at once, and ends them.
   const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
 
   const usage = usageOf(() => workers[0]!)
@@ -226,7 +226,7 @@ const start = Effect.fnUntraced(function* (program: string) {
 
 const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === "ERR_WORKER_OUT_OF_MEMORY"
 
-/** The memory and the CPU time of a thread. It also answers while it computes, but only once it runs. */
+/** The memory and the CPU time of a thread. A thread reports them even while it computes, once it has started. */
 const usageOf = (workerOf: () => WorkerThreads.Worker) =>
   Effect.tryPromise(async () => {
     const worker: Partial<WorkerThreads.Worker> = workerOf()
@@ -235,7 +235,7 @@ const usageOf = (workerOf: () => WorkerThreads.Worker) =>
     return {
       heap: memory?.used_heap_size ?? 0,
       external: memory?.external_memory ?? 0,
-      // Node before 24.6 only has the real time.
+      // Node before 24.6 only reports real time.
       cpuMillis: cpu === undefined ? performance.now() : (cpu.user + cpu.system) / 1000
     }
   }).pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.orDie)
@@ -256,7 +256,7 @@ const stuck = (thread: Watched): Effect.Effect<never, NodeFailed> =>
       yield* Effect.sleep("200 millis")
       const { cpuMillis, external, heap } = yield* thread.usage
       const isSame = node! > 0 && watched[0] === node && watched[1] === begun
-      // The heap also has the garbage of earlier runs, which a node that computes for long has had collected.
+      // The heap also holds garbage from earlier runs, but that is collected while a node computes for long.
       if (watched[0]! > 0 && external + (isSame ? heap : 0) > maxBytes) {
         return yield* tooLarge(thread)
       }
@@ -278,7 +278,7 @@ const tooLarge = (thread: Pick<Watched, "watched">): NodeFailed =>
     `was computing when all nodes together used more than ${maxBytes / 2 ** 20} MiB of memory, expected them to use less`
   )
 
-/** The failure of the node that computes. */
+/** The failure of the node that is computing. */
 const failure = ({ watched }: Pick<Watched, "watched">, text: string): NodeFailed =>
   new NodeFailed({ node: NodeId.make(String.fromCharCode(...watched.subarray(3, 3 + watched[2]!))), text, log: [] })
 

@@ -34,7 +34,7 @@ const following = <P, A, E, R>(
 
 Guest.watched.counts = ownCounts()
 
-/** Answers {@link TestRpcs}. Fails with `CannotRun` in a process that is no worker thread. */
+/** Answers {@link TestRpcs}. Fails with `CannotRun` in a process that is not a worker thread. */
 export const runThread = Effect.fn("runThread")(
   function* () {
     const protocol = yield* RpcServer.makeProtocolWorkerRunner

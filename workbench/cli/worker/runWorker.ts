@@ -12,7 +12,7 @@ import * as ThreadPool from "../thread/ThreadPool.ts"
 import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** If this many workers end while running a range, the range is considered the cause. */
+/** If this many workers die while running a range, the range is considered the cause. */
 const maxAttempts = 5
 
 /** The time that a request for work waits on the server. */

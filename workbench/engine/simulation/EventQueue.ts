@@ -1,7 +1,7 @@
 /**
  * A priority queue of pending events, earliest first, as a binary heap.
  *
- * Effect's `TxPriorityQueue` is transactional, which is too slow here: a simulation does nothing as often as this.
+ * Effect's `TxPriorityQueue` is transactional, which is too slow here: this is the hottest path of a simulation.
  */
 
 export interface Event {

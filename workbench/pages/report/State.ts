@@ -43,7 +43,7 @@ const around = (times: ReadonlyArray<number>, end: number) => {
   return { from: Math.max(sorted[0]! - room, 0), to: Math.min(last + room, end) }
 }
 
-/** A canvas knows no variables, and a variable may depend on light or dark: an element tells what they come to. */
+/** Reads the theme's colours from a probe element, because a canvas cannot use CSS variables. */
 const readColours = (): Colours => {
   const probe = document.documentElement.appendChild(document.createElement("i"))
   const colour = (name: string) => {

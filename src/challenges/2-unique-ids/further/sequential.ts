@@ -1,10 +1,9 @@
 /**
  * Ids without gaps: 0, 1, 2, … for the whole cluster, by compare-and-set on `lin-kv`.
  *
- * A node takes one id for each request that waits, and only then takes more, so at most one update for each node gets
- * in the way of others. An id alone costs at least four messages and needs the store, so this is neither fast nor
- * available in a partition: the price of a total order. If a compare-and-set times out, its ids may be taken, and are
- * skipped.
+ * A node reserves one id per waiting request, one batch at a time, so each node has at most one update competing with
+ * others. A single id costs at least four messages and needs the store, so this is neither fast nor available in a
+ * partition: the price of a total order. If a compare-and-set times out, its ids may be taken, and are skipped.
  */
 import { Effect, Option, Schema } from "effect"
 import { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"

@@ -1,9 +1,9 @@
 /**
- * What the designs of other authors in this folder have in common: a node that answers its clients, and a rule for
- * sending their values to other nodes.
+ * The shared part of the published designs in this folder: a node that answers its clients, and a rule for sending
+ * their values to other nodes.
  *
- * All of them acknowledge a value as soon as it is in memory, so a crash before the next message loses it. Only those
- * that send all values again and again bring a restarted node what it had before.
+ * All of them acknowledge a value as soon as it is in memory, so a crash before the next message loses it. Only designs
+ * that keep resending all values restore a restarted node's earlier values.
  */
 import { Effect, Ref, Schema, type Scope } from "effect"
 import { Json } from "../../../protocol/Json.ts"
@@ -19,19 +19,19 @@ import { makeKnown } from "../Broadcast.ts"
 
 type Values = ReadonlyArray<Schema.Json>
 
-/** What a design may use. */
+/** The node state that a design may use. */
 export interface LocalState {
   /** All known values. The array grows, so send a copy. */
   readonly values: Values
   /** Adds received values, and returns those that are new. */
   readonly learn: (values: Values) => Values
-  /** Those of these values that are unknown. */
+  /** Returns the given values that this node lacks. */
   readonly missing: (values: Values) => Values
   /** The neighbours in Maelstrom's `topology` message. None before it arrives. */
   readonly neighbours: Effect.Effect<ReadonlyArray<NodeId>>
 }
 
-/** Sends a new value of a client to other nodes. The reply to the client waits for it. */
+/** Sends a client's new value to other nodes. The reply to the client waits for this effect. */
 export type Disseminate = (value: Schema.Json) => Effect.Effect<void>
 
 /** A node that answers its clients, and sends their values as `start` sets up. */
@@ -57,7 +57,7 @@ export const layer = (
     })
   )
 
-/** Returns the function that passes values on by `tell`: to all `targets` except the node that they came from. */
+/** Returns a function that relays values by `tell` to all `targets` except their sender. */
 export const passing = (
   targets: Effect.Effect<ReadonlyArray<NodeId>>,
   tell: (id: NodeId, values: Values) => Effect.Effect<unknown>

@@ -21,7 +21,7 @@ export const layer = Dissemination.layer(({ learn }) =>
   )
 )
 
-/** Relays values along the tree. Returns how to send a node's own values, which does not wait for acknowledgements. */
+/** Relays values along the tree. Returns a function that sends the node's own values without awaiting replies. */
 export const relay = Effect.fnUntraced(function* (learn: Dissemination.LocalState["learn"]) {
   const node = yield* Node
   const scope = yield* Effect.scope

@@ -5,9 +5,8 @@
  * 3c to 3e. It costs n(n − 1) messages in each period, with or without load, and each contains all values. So the
  * number of characters grows with the square of the time that a cluster runs.
  *
- * If it is sent `toFew`, to log₂ n random nodes, a value reaches all others in about three periods, as a rumour does.
- * That was the wish of the author of `primaryBackup.ts`, who also thought of √n nodes. In a cluster of 25, both are
- * five.
+ * With `toFew`, values go to log₂ n random nodes, and a value reaches all others in about three periods, as a rumour
+ * does. The author of `primaryBackup.ts` suggested this, or √n nodes. In a cluster of 25, both are five.
  */
 import { Effect, Random, Schedule } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"

@@ -6,9 +6,9 @@
  * After a published solution of 3d and 3e, of which only the description is known. A value takes one hop and n − 1
  * messages. Repeats and syncs add n(n − 1) messages in each period, the syncs also without load.
  *
- * Its author wished for cheaper repairs. With `repeat: "missing"`, a backup asks three random nodes which of its values
- * they lack, and sends them only those. Values that other nodes lack wait for the full sync. If that is sent to a few
- * nodes only, a value that was lost twice on the way to a node may be missing there for more than ten seconds.
+ * Its author suggested cheaper repairs. With `repeat: "missing"`, a backup asks three random nodes which of its values
+ * they lack, and sends them only those. Values that other nodes lack wait for the full sync. If that sync is sent to a
+ * few nodes only, a value that was lost twice on the way to a node may be missing there for more than ten seconds.
  */
 import { Effect, Random, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
@@ -68,7 +68,7 @@ export const layer = ({
     })
   )
 
-/** How long a backup waits for each of its three questions, so lost messages delay its next round by 3 s at most. */
+/** How long a backup waits for each of its three requests, so lost messages delay its next round by 3 s at most. */
 const patience = Schedule.duration("1 second")
 
 /** Sends a value and makes the receiver its backup. */

@@ -1,11 +1,11 @@
 /**
  * Queues: a node has a queue for each neighbour in Maelstrom's topology, and empties it every 150 ms into one message.
- * If that is not acknowledged within 250 ms, its values return to the queue.
+ * If the message is not acknowledged within 250 ms, its values return to the queue.
  *
- * After algao1/gossip-glomers, 3b to 3e. An edge costs four messages in each period in which both of its nodes have
- * news, however many values there are. A value waits at each hop, so it takes longer on the official grid than along a
- * tree. Nothing is lost in partitions. But a restarted node lacks all values that it had acknowledged, in the smallest
- * run a single one. A round trip that takes longer than 250 ms only repeats values.
+ * After algao1/gossip-glomers, 3b to 3e. An edge costs four messages in each period in which both of its nodes have new
+ * values, however many values there are. A value waits at each hop, so it takes longer on the official grid than along
+ * a tree. Nothing is lost in partitions. But a restarted node lacks all values that it had acknowledged, even if that
+ * is a single value. A round trip that takes longer than 250 ms only repeats values.
  *
  * `limit` adds a second reason to send: the queue holds that many values. Under load this costs messages and saves
  * time.

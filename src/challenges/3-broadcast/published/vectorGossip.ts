@@ -7,8 +7,8 @@
  * travel in order, each to each node once or a few times. A node never learns when it may forget a value. A restarted
  * node numbers its values from 0 again, so the others ignore them.
  *
- * Its author wished for a better choice than chance: the half that has been silent for longest. A node that is cut off
- * then takes a place in each round.
+ * Its author suggested a better choice than random: the half that has been silent longest. An unreachable node then
+ * occupies a slot in every round.
  */
 import { Effect, Random, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
@@ -28,7 +28,7 @@ export const layer = (choice: "random" | "silent"): NodeLayer =>
       const timers = yield* Timers
       const size = node.nodeIds.length
       const self = node.nodeIds.indexOf(node.id)
-      /** The other nodes, those that have been silent for longest first. */
+      /** The other nodes, ordered by how long they have been silent, longest first. */
       const bySilence = new Set(yield* Random.shuffle(node.peers))
       const noteSign = (peer: NodeId) => void (bySilence.delete(peer) && bySilence.add(peer))
       /** The values of each node that have arrived here, in that node's order. */

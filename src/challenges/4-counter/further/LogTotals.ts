@@ -11,9 +11,7 @@ import { Incarnation } from "../../../services/Incarnation.ts"
 import type { Origin } from "../../../services/replication/Replication.ts"
 import { Count } from "../../../services/replication/VersionVector.ts"
 
-/**
- * The node and incarnation of a log, its number of items, and its total as text: a JSON number may be too small for it.
- */
+/** A log's node, incarnation and item count, and its total as text: a JSON number may be too small for the total. */
 const Element = Schema.Tuple([NodeId, Incarnation, Count, Schema.BigIntFromString])
 type Element = typeof Element.Type
 

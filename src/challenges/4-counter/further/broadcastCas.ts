@@ -2,9 +2,9 @@
  * A counter with one copy for each node in `seq-kv`: every addition is sent to all nodes, and each node adds it to its
  * own key by compare-and-set.
  *
- * Only one node writes a key, so it always reads its own copy fresh. An addition costs n compare-and-sets, besides the
- * messages between nodes. It is acknowledged once it is in the copy of the node that received it. Before a node repeats
- * a compare-and-set that timed out, it checks whether it was applied.
+ * Only one node writes a key, so it always reads the latest value of its copy. An addition costs n compare-and-sets,
+ * besides the messages between nodes. It is acknowledged once it is in the copy of the node that received it. Before a
+ * node repeats a compare-and-set that timed out, it checks whether the first attempt was applied.
  *
  * It does not survive a crash. A restarted node cannot tell which additions its copy contains, so it starts with an
  * empty copy, and adds what its peers still have.

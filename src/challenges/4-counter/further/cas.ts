@@ -3,13 +3,13 @@
  *
  * A compare-and-set that changes the store is applied to the newest state, so no addition is lost. But a timeout does
  * not prove that it was not applied. Neither does a refusal: if the network delivers a request twice, the second copy
- * is refused. Therefore the value also names the latest compare-and-set of each node, and a node looks there before it
- * tries again. Since every value is unique, an old request can no longer succeed by then.
+ * is refused. Therefore the value also names the latest compare-and-set of each node, and a node checks that name
+ * before it retries. Since every value is unique, an old request can no longer succeed by then.
  *
- * Additions that arrive while a compare-and-set is under way are combined into the next one. It costs four messages if
- * no other node interferes, and so does a read. Before it reads, a node writes a key of its own, because `seq-kv` then
- * returns data at least as new as that write. The weakness is availability: two round trips to the store may take
- * longer than a client waits, if a hop takes a second or many messages are lost.
+ * Additions that arrive while a compare-and-set is under way are combined into the next one. A compare-and-set costs
+ * four messages if no other node interferes, and so does a read. Before it reads, a node writes a key of its own,
+ * because `seq-kv` then returns data at least as new as that write. The weakness is availability: two round trips to
+ * the store may take longer than a client waits, if a hop takes a second or many messages are lost.
  */
 import { Effect, Option, Result, Schedule, Schema } from "effect"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"

@@ -6,7 +6,7 @@
  * (2011). The totals of a node arrive in order, so the last one to arrive is the newest, and even a PN-counter needs no
  * second total. `Durability` determines when an addition is acknowledged. With `memory`, the default, this happens at
  * once, and the addition is lost if its node crashes before it has sent its total. A restarted node starts a new total,
- * and gets its earlier ones from its peers.
+ * and gets its earlier totals from its peers.
  */
 import { Effect, Schedule, Schema } from "effect"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"

@@ -4,7 +4,7 @@
  *
  * After emilioziniades/gossip-gloomers, whose author wondered why it works. The store always has the sum of the node
  * that wrote last. The next compare-and-set of that node succeeds, unless another node with the same sum was faster,
- * and then the store has the sum of that one. So once all nodes have all additions, the store has them too.
+ * and then the store has that node's sum. So once all nodes have all additions, the store has them too.
  *
  * That only holds if no node counts an addition twice, and the design does not prevent it: a node repeats an addition
  * until it is acknowledged. In the smallest run that fails, one node adds 4 and the acknowledgement is lost. The other

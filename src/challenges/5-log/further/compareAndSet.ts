@@ -7,8 +7,8 @@
  * store, but nodes that append to the same log slow each other down.
  *
  * A compare-and-set that timed out may have been applied, and is not repeated: the send fails with that error, which
- * leaves its outcome open. One that was refused may have been applied too, if the network duplicated it. So every
- * record has an id, and a node looks for it before it appends the record again.
+ * leaves its outcome unknown. A refused compare-and-set may have been applied too, if the network duplicated it. So
+ * every record has an id, and a node looks for it before it appends the record again.
  */
 import { Effect, Option, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
@@ -59,7 +59,7 @@ export const layer: NodeLayer = Kafka.toLayer(
                 Option.getOrElse((): Segment => [])
               ),
               (segment) => indexIn(name, segment) >= 0,
-              // Clients know nothing of the store's values.
+              // Hides the store's values from clients.
               () => (error._tag === "PreconditionFailed" ? new TemporarilyUnavailable({ text: error.text }) : error)
             )
           ),
@@ -127,7 +127,7 @@ class SegmentFull extends Abort {}
 const isRefusal = (error: RpcError) => error.definite && !(error instanceof SegmentFull)
 
 /**
- * Committed offsets: each node stores those committed at it under its own key, several commits at a time.
+ * Committed offsets: each node stores the commits that it received under its own key, several at a time.
  *
  * Only the node itself writes this key, but the last write of an earlier incarnation may arrive late. A refused
  * compare-and-set therefore reads the value again. Offsets only grow, so a write can be repeated after a timeout. A

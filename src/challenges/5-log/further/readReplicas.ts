@@ -1,8 +1,8 @@
 /**
  * One leader and read replicas: the first node appends all records, and every node answers polls from its own copy.
  *
- * The leader keeps all records in the order in which it appended them, across all logs. A replica fetches those that
- * follow its last one, ten times a second. It always has a prefix of that order, so a poll never skips a record.
+ * The leader keeps all records in the order in which it appended them, across all logs. A replica fetches the records
+ * after its last record, ten times a second. It always has a prefix of that order, so a poll never skips a record.
  */
 import { Effect, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"

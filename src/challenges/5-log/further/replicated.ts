@@ -11,8 +11,8 @@
  *
  * With `synced`, a restarted node has its logs. Otherwise it catches up from its peers before it accepts sends. It then
  * skips many offsets, because it may have assigned the next ones to records that it never sent: those records are lost,
- * and their offsets must not be used again. Consumers see a gap, which Kafka allows. Its new records refer to its
- * earlier ones (`CausalOrder`), and other nodes show them only after those.
+ * and their offsets must not be used again. Consumers see a gap, which Kafka allows. Its new records depend on its
+ * earlier records (`CausalOrder`), so other nodes show them in that order.
  */
 import { Deferred, Effect, Schedule, Schema } from "effect"
 import { isList, Json } from "../../../protocol/Json.ts"
@@ -47,7 +47,7 @@ export const layer: NodeLayer = Kafka.toLayer(
       }
     }
     const order = CausalOrder.make<Caused>(({ news }) => learn(news))
-    /** Lets an item refer to the items of this node's earlier incarnations, unless one has done so already. */
+    /** Makes an item depend on the items of this node's earlier incarnations, unless an earlier item already does. */
     const caused = (origin: Replication.Origin, news: News): Item => {
       const after = order.commit(origin).filter(([of]) => of === node.id)
       return after.length === 0 ? news : { after, news }
@@ -115,11 +115,11 @@ export const layer: NodeLayer = Kafka.toLayer(
 
 /**
  * The handler of sends, which forwards each to the owner of its log, at most once. The owner calls `append`, which
- * appends a record unless one with that name exists, and returns its offset.
+ * appends a record unless a send of that name exists, and returns its offset.
  *
- * A node does not repeat a request after a timeout, because that could append the record twice. Nor does a duplicate by
- * the network append it twice: each send has a name, and the owner remembers its offset. The name is stored with the
- * record, so a restarted owner still recognises it. While an owner starts, it rejects requests, but may accept a
+ * A node does not repeat a request after a timeout, because that could append the record twice. A duplicated message
+ * does not append it twice either: each send has a name, and the owner remembers its offset. The name is stored with
+ * the record, so a restarted owner still recognises it. While an owner starts, it rejects requests, but may accept a
  * duplicate a moment later. So a rejected send is repeated under the same name.
  */
 const forwarding = Effect.fnUntraced(function* (
@@ -153,7 +153,7 @@ const forwarding = Effect.fnUntraced(function* (
   })
 })
 
-/** For longer than a node takes to start. */
+/** Lasts longer than a node takes to start. */
 const whileRefused = Schedule.spaced("100 millis").pipe(
   Schedule.upTo({ times: 3 }),
   Schedule.setInputType<RpcError>(),
@@ -184,7 +184,7 @@ const News = Schema.Union([
 ])
 type News = typeof News.Type
 
-/** News that refer to those of an earlier incarnation of the same node. */
+/** News that depends on items from an earlier incarnation of the same node. */
 const Caused = Schema.Struct({ after: CausalOrder.After, news: News })
 type Caused = typeof Caused.Type
 

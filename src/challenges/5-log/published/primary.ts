@@ -4,7 +4,7 @@
  *
  * After emilioziniades/gossip-gloomers, 5b. Nothing that was acknowledged is lost, and polls work without the primary.
  * Sends do not: there is no other primary. A log is one value, which is sent to the store and back as a whole, so the
- * characters of a log grow with the square of its length. If the network repeats a send, its record is appended twice.
+ * traffic of a log grows with the square of its length. If the network repeats a send, its record is appended twice.
  *
  * In the same author's 5c, committed offsets are in `seq-kv`, as they need no real-time order. That saves nothing, and
  * loses a guarantee: only the primary writes there, so all other nodes may read old offsets forever. The smallest run
@@ -79,8 +79,8 @@ const readAll = <V>(values: Collection<typeof Key.Type, V>, kind: (typeof Key.Ty
   )
 
 /**
- * Updates values by compare-and-set from the last one that this node has written. It only reads a value if that fails,
- * as after a restart.
+ * Updates values by compare-and-set from the last value that this node wrote. Reads a value only if that fails, as
+ * after a restart.
  */
 const updater = <V>(values: Collection<typeof Key.Type, V>) => {
   const written = new Map<string, V>()

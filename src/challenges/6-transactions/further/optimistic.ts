@@ -1,6 +1,6 @@
 /**
- * Optimistic transactions: a node runs them on what it has read, and its compare-and-set succeeds only if no other node
- * has changed that meanwhile. There is one attempt at a time, for all transactions that have arrived until then.
+ * Optimistic transactions: a node runs them on the state it has read, and its compare-and-set succeeds only if no other
+ * node has changed that state. There is one attempt at a time, for all transactions that have arrived so far.
  */
 import { Effect, Schedule } from "effect"
 import type { RpcError } from "../../../protocol/RpcError.ts"
@@ -10,8 +10,8 @@ import { mayAbort } from "../AbortRate.ts"
 type Transaction<Operation> = ReadonlyArray<Operation>
 
 /**
- * Returns the handler of transactions. `attempt` runs a batch of them, which has a name, and is repeated almost at once
- * after some errors. The other node tries again within milliseconds, so a node that backs off starves.
+ * Returns the handler of transactions. `attempt` runs a named batch, and is repeated almost at once after some errors.
+ * The other node tries again within milliseconds, so a node that backs off starves.
  */
 export const optimistic = Effect.fnUntraced(function* <Operation extends readonly [f: string, ...unknown[]], Completed>(
   nextId: () => string,

@@ -8,9 +8,9 @@
  * read. The price is that all transactions of the cluster pass through one key. Each node therefore has at most one
  * attempt in flight, for all transactions that have arrived meanwhile.
  *
- * A compare-and-set that was refused may have been applied all the same, if the network duplicated it, and so may one
- * that timed out. Each batch in the root has a name, so a node can check. Repeating a compare-and-set from the same
- * root is safe, because it can succeed only once.
+ * A compare-and-set may have been applied even if it timed out, or was refused because the network duplicated it. Each
+ * batch in the root has a name, so a node can check. Repeating a compare-and-set from the same root is safe, because it
+ * can succeed only once.
  *
  * Pages are checkpoints: keys of bounded size that never change. A restarted node reads the root and then all pages at
  * once, so it needs only two round trips.
@@ -48,8 +48,8 @@ export const layer: NodeLayer = Txn.toLayer(
       ).pipe(Effect.tap((page) => Effect.sync(() => (held = { name, page }))))
 
     /**
-     * Brings the registers to a newer root. Returns the names of all batches that were added since, and of some earlier
-     * ones.
+     * Advances the registers to a newer root. Returns the names of all batches added since, and of some earlier
+     * batches.
      */
     const catchUpTo = Effect.fnUntraced(function* (newest: Root) {
       const applied = countOf(root)
@@ -121,7 +121,7 @@ export const layer: NodeLayer = Txn.toLayer(
 const Batch = Schema.Struct({ name: Schema.String, writes: Registers.Writes })
 type Batch = typeof Batch.Type
 
-/** Several batches in one: their names, and the last value of each key. */
+/** Several merged batches: their names, and the last value of each key. */
 const Page = Schema.Struct({ names: Schema.Array(Schema.String), writes: Registers.Writes })
 type Page = typeof Page.Type
 

@@ -204,7 +204,7 @@ const methods = {
 const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
   result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
 
-/** What programs import from the real module besides: constants, classes, and functions that fail. */
+/** The rest of `node:fs`: constants and classes as they are, functions as stubs that throw. */
 const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : () => refuse(name)))
 
 const refuse = (name: string): never => {

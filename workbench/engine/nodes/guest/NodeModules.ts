@@ -256,8 +256,8 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     adapt: (realm: typeof globalThis): void => {
       realm.global = realm
       realm.Date = dateOf(realm.Date, loop.now)
-      // Values of Node's modules are those of this realm. What has no syntax of its own can be the same class in both;
-      // of the others, instances of either count. Classes that extend them inherit this function.
+      // Node's modules return objects of the outer realm. Classes without literals are shared; for the others,
+      // `instanceof` accepts both realms. Subclasses inherit this function.
       for (const name of withoutSyntax) {
         Object.assign(realm, { [name]: (globalThis as unknown as Exports)[name] })
       }
