@@ -34,6 +34,8 @@ type Run = (prepare: (sql: string) => StatementSync) => unknown
 interface Session {
   readonly done: Array<{ readonly run: Run; readonly result: unknown }>
   isSuspended: boolean
+  /** Whether it has used a table that does not belong to Effect's cluster. */
+  isApplication: boolean
 }
 
 interface Query {
@@ -54,10 +56,12 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
   let holder: Session | undefined
   let waiting: Array<() => void> = []
   let statements = 0
+  /** The application's open transaction in each process. Like SQLite's client, a process runs only one at a time. */
+  const open = new Map<Connection<() => void>, Session>()
 
   const execute = (query: Query, connection: Connection<() => void>): void => {
     const { finish, run, session } = query
-    if (holder !== undefined && holder !== session) {
+    if ((holder ?? session) !== session || (session.isApplication && (open.get(connection) ?? session) !== session)) {
       return void waiting.push(() => execute(query, connection))
     }
     const result = attempt(() => {
@@ -74,12 +78,18 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
     connection.send("result", [], () => finish(result))
     if (!sqlite.isTransaction) {
       session.done.length = 0
+      if (session.isApplication) {
+        open.delete(connection)
+      }
       return release()
+    }
+    if (session.isApplication) {
+      open.set(connection, session)
     }
     holder = session
     statements += 1
     const last = statements
-    time.after(idleNanos, () => {
+    time.after(session.isApplication ? busyNanos : idleNanos, () => {
       if (statements === last && holder === session) {
         session.isSuspended = true
         sqlite.exec("ROLLBACK")
@@ -105,6 +115,9 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
  */
 const idleNanos = 200e6
 
+/** A transaction of the application keeps the lock for as long as SQLite's client waits for one. */
+const busyNanos = 5e9
+
 const attempt = (run: () => unknown): (() => unknown) => {
   try {
     const value = run()
@@ -121,34 +134,30 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
   const server = port.connect<Query, () => void>(hostName, (reply) => reply?.())
 
   const connection = (): SqlConnection.Connection => {
-    const session: Session = { done: [], isSuspended: false }
-    const all = (sql: string, params: ReadonlyArray<unknown>, asArrays: boolean) =>
+    const session: Session = { done: [], isSuspended: false, isApplication: false }
+    const all = (sql: string, params: ReadonlyArray<unknown>, form: "rows" | "arrays" | "raw") =>
       Effect.withFiber<any, SqlError.SqlError>(({ context }) =>
         Effect.callback((resume) => {
           const run: Run = (prepare) => {
             const statement = prepare(sql)
             statement.setReadBigInts(Context.get(context, SqlClient.SafeIntegers))
-            statement.setReturnArrays(asArrays)
-            return statement.all(...(params as Array<SQLInputValue>))
+            statement.setReturnArrays(form === "arrays")
+            const method = form === "raw" && statement.columns().length === 0 ? "run" : "all"
+            return statement[method](...(params as Array<SQLInputValue>))
           }
-          const finish = (result: () => unknown) =>
-            resume(
-              Effect.try({
-                try: result,
-                catch: (cause) => new SqlError.SqlError({ reason: SqlError.classifySqliteError(cause) })
-              })
-            )
+          const finish = (result: () => unknown) => resume(Effect.try({ try: result, catch: toSqlError }))
+          session.isApplication ||= /\b(INTO|FROM|UPDATE)\b/i.test(sql) && !sql.includes("cluster_")
           const shown = sql.trim().replaceAll(/\s+/g, " ")
           server.send(nameOf(shown), [shown, ...params.map(String)], { session, run, finish })
         })
       )
     const rows: SqlConnection.Connection["execute"] = (sql, params, transform) =>
-      transform ? Effect.map(all(sql, params, false), transform) : all(sql, params, false)
-    const values: SqlConnection.Connection["executeValues"] = (sql, params) => all(sql, params, true)
+      transform ? Effect.map(all(sql, params, "rows"), transform) : all(sql, params, "rows")
+    const values: SqlConnection.Connection["executeValues"] = (sql, params) => all(sql, params, "arrays")
     return {
       execute: rows,
       executeUnprepared: rows,
-      executeRaw: (sql, params) => all(sql, params, false),
+      executeRaw: (sql, params) => all(sql, params, "raw"),
       executeValues: values,
       executeValuesUnprepared: values,
       executeStream: (sql, params, transform) => Stream.fromIterableEffect(rows(sql, params, transform))
@@ -168,6 +177,13 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
   ).pipe(Layer.provide(Reactivity.layer))
 }
 
+/** Effect classifies an error by its `errno`, which `node:sqlite` calls `errcode`. */
+const toSqlError = (cause: unknown): SqlError.SqlError => {
+  const error = Object.assign(cause as Error, { errno: (cause as { readonly errcode?: number }).errcode })
+  const reason = SqlError.classifySqliteError(error, { message: "Failed to execute statement", operation: "execute" })
+  return new SqlError.SqlError({ reason })
+}
+
 /** What a statement does, and to which table: `INSERT cluster_messages`. */
 const nameOf = (sql: string): string => {
   const [verb] = sql.split(" ", 1)
@@ -178,10 +194,17 @@ const nameOf = (sql: string): string => {
 /** Makes SQL's functions for the current time return that of the simulation. */
 const replaceTime = (sqlite: DatabaseSync, now: () => string) => {
   const plain = new DatabaseSync(":memory:")
-  for (const name of ["date", "time", "datetime", "julianday", "unixepoch", "strftime"]) {
+  for (const name of ["date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff"]) {
     // SQLite calls a deterministic function once for a statement, not for each row.
     sqlite.function(name, { varargs: true, deterministic: true }, (...args: Array<SQLInputValue>) => {
+      // A missing time means now, even before the modifier `subsec`.
+      const index = name === "strftime" ? 1 : 0
+      if (args.length === index || /^subsec(ond)?$/i.test(String(args[index]))) {
+        args.splice(index, 0, "now")
+      }
       const call = plain.prepare(`SELECT ${name}(${args.map(() => "?").join()}) AS value`)
+      // A number would reach SQL as REAL.
+      call.setReadBigInts(true)
       return call.get(...args.map((arg) => (String(arg).toLowerCase() === "now" ? now() : arg)))!.value!
     })
   }

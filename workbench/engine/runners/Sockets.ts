@@ -1,5 +1,5 @@
 /** Effect's sockets on simulated connections, in place of `NodeSocket` and `NodeSocketServer`. */
-import { type Context, Effect, Latch, Layer, type Scope } from "effect"
+import { Effect, FiberSet, Latch, Layer, type Scope } from "effect"
 import { Runners } from "effect/cluster"
 import * as NetAddress from "effect/net/NetAddress"
 import { RpcClient, RpcSerialization } from "effect/rpc"
@@ -44,19 +44,18 @@ export const server = (port: Port): Layer.Layer<SocketServer.SocketServer> =>
   Layer.succeed(SocketServer.SocketServer, {
     address: NetAddress.unixPathAddress("simulated"),
     run: (handler) =>
-      Effect.contextWith((services) => {
-        const fork = Effect.runForkWith(services as Context.Context<any>)
+      Effect.gen(function* () {
+        // The handlers end with the server, and close their connections.
+        const fork = yield* FiberSet.makeRuntime<any>()
         port.listen<string, string>((connection) => {
           const stream = toStream(connection)
           connection.send("accept", [], "")
           fork(Effect.ignoreCause(handler(toSocket(Effect.succeed(stream)))))
           return stream.receive
         })
-        return Effect.ensuring(
-          Effect.never,
-          Effect.sync(() => port.listen())
-        )
-      })
+        yield* Effect.addFinalizer(() => Effect.sync(() => port.listen()))
+        return yield* Effect.never
+      }).pipe(Effect.scoped)
   })
 
 /** Connects to a runner, which takes a round trip. */
