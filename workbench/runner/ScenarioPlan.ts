@@ -1,5 +1,5 @@
 /** Converts a scenario, which pages and links have, into the plans of its runs, and a plan back into its scenario. */
-import { Effect, FileSystem, Record } from "effect"
+import { ConfigProvider, Effect, FileSystem, Record } from "effect"
 import { Flag } from "effect/cli"
 import { defaultStrategy } from "../../src/challenges/Challenge.ts"
 import { find } from "../../src/challenges/registry.ts"
@@ -60,7 +60,8 @@ export const plansOf = Effect.fn("ScenarioPlan.plansOf")(
       nodeNames: yield* NodeFlags.names({ node: [], ...input })
     })
   },
-  Effect.provide(FileSystem.layerNoop({}))
+  // A scenario is complete: no flag falls back on the environment.
+  Effect.provide([FileSystem.layerNoop({}), ConfigProvider.layer(ConfigProvider.fromUnknown({}))])
 )
 
 /** The plan of a scenario with one challenge. */

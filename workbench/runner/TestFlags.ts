@@ -7,7 +7,7 @@
  *
  * What else a new flag needs is in CONTRIBUTING.md.
  */
-import { Duration, Function, Option, Predicate, Record, Result, Struct } from "effect"
+import { Config, Duration, Function, Option, Predicate, Record, Result, Struct } from "effect"
 import { type Command, Flag } from "effect/cli"
 import type { Flags as OfficialFlags } from "../../src/challenges/Official.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
@@ -25,6 +25,7 @@ import type { LayerNodes } from "./TestPlan.ts"
 import * as Script from "../engine/run/Script.ts"
 import { defaults, nodesOf, type TestOptions } from "../engine/run/TestOptions.ts"
 import * as Services from "../engine/services/Services.ts"
+import * as FiberOrder from "../engine/simulation/FiberOrder.ts"
 import { type WorkloadName, workloads } from "../engine/workloads/Workloads.ts"
 import { type Bound, count, describeBound, isWithin, nodeCount, toggle } from "./Flags.ts"
 
@@ -106,6 +107,8 @@ const stalling = <K extends "share" | "distribution">(key: K): Conversion<TestOp
 const range = (min: number, max: number): Bound => ({ min, max, whole: false })
 
 const clients = count(10_000)
+
+const modes = FiberOrder.Mode.literals
 
 const modelNames = (text: string) => text.split(",").map((name) => name.trim())
 
@@ -213,6 +216,10 @@ const runRows = {
   kv: choice(
     Services.staleness,
     "Reads from seq-kv: a random recent state (maelstrom), or the oldest state that is allowed (stale)"
+  ),
+  fibers: row(
+    (name) => Flag.withFallbackConfig(Flag.Literals(name, modes), Config.Literals(modes, FiberOrder.variable)),
+    `Order of the fibers of our nodes: from the seed, or first in, first out (default: $${FiberOrder.variable} or fifo)`
   ),
   topology: choice(Record.keys(topologies), "Topology whose neighbours are sent to the nodes"),
   keyCount: within(count(100_000), "Number of keys in use at the same time"),

@@ -80,6 +80,8 @@ export interface Settings {
   readonly alwaysStrikes?: boolean
   /** How far clocks are set forward or back at most. */
   readonly clockSkew?: Duration.Duration
+  /** Every second partition, on average, lasts this much longer. */
+  readonly longPartition?: Duration.Duration | undefined
   readonly random: Random.Random
 }
 
@@ -140,10 +142,13 @@ export const withFaults = <E>(options: Settings, faults: Faults.Faults<E>): Repe
   const perform = (action: Effect.Effect<Faults.Done, E> | undefined) =>
     turn.withPermit(Effect.map(action ?? Effect.succeed([]), (interventions) => void done.push(...interventions)))
 
-  const flipFlop = Effect.fnUntraced(function* ({ start, stop }: Fault<E>) {
+  const flipFlop = Effect.fnUntraced(function* ({ longer, start, stop }: Fault<E>) {
     const endNanos = (yield* nowNanos) + toNanos(limit)
     for (let on = true; ; on = !on) {
       yield* Effect.all([perform(on ? start : stop), pause(2 * intervalSeconds)], { concurrency: 2, discard: true })
+      if (on && longer !== undefined && Draw.chance(random, 0.5)) {
+        yield* Effect.sleep(longer)
+      }
       if ((yield* nowNanos) >= endNanos) {
         return
       }
@@ -170,6 +175,7 @@ export const withFaults = <E>(options: Settings, faults: Faults.Faults<E>): Repe
 interface Fault<E> {
   readonly start: Effect.Effect<Faults.Done, E>
   readonly stop?: Effect.Effect<Faults.Done, E>
+  readonly longer?: Duration.Duration | undefined
 }
 
 const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray<Fault<E>> => {
@@ -191,7 +197,8 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
       const kind = Draw.pick(random, kinds)
       return faults.cut("partition", kind, () => drawPartition(kind, [...ids, ...(options.others ?? [])], random))
     }),
-    stop: faults.heal("partition")
+    stop: faults.heal("partition"),
+    longer: options.longPartition
   })
 
   /** Makes loss or duplicates likely, unless the network is that unreliable anyway. */

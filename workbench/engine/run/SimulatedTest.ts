@@ -11,6 +11,7 @@ import type { Behaviour } from "../nodes/InProcess.ts"
 import { NodeFailed } from "../nodes/NodeHost.ts"
 import * as DeliveryOrder from "../search/DeliveryOrder.ts"
 import * as Draw from "../simulation/Draw.ts"
+import * as FiberOrder from "../simulation/FiberOrder.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import type { Timeline } from "../simulation/Timeline.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
@@ -57,6 +58,7 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
     skewMillis,
     startupMillis,
     order,
+    fibers: yield* FiberOrder.make(options.fibers, random),
     random,
     model: options.network,
     latency: options.latency,

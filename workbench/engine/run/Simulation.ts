@@ -16,6 +16,8 @@ import type { ProgramFile } from "../nodes/guest/ProgramFile.ts"
 import type * as InProcess from "../nodes/InProcess.ts"
 import type { NodeFailed, RunningNode } from "../nodes/NodeHost.ts"
 import * as Services from "../services/Services.ts"
+import * as FiberOrder from "../simulation/FiberOrder.ts"
+import * as Seeds from "../simulation/Seeds.ts"
 import { nodeIds } from "./TestOptions.ts"
 import { make } from "./World.ts"
 
@@ -65,6 +67,8 @@ export interface Options<Size extends number = number> {
   readonly network?: Network.Model
   /** Decides everything random: the same seed gives the same run, to the byte. `"0"` by default. */
   readonly seed?: string
+  /** Whether the seed decides the order of fibers. By default `GLOMERS_FIBERS`, or else `fifo`. */
+  readonly fibers?: FiberOrder.Mode
   /** How far each node's wall clock is ahead of the others, in milliseconds. */
   readonly skewMillis?: (node: string) => number
 }
@@ -110,10 +114,11 @@ export const run = <const Size extends number, A, E, R>(
   options: Options<Size>,
   program: (cluster: SimulatedCluster<Size>) => Effect.Effect<A, E, R>
 ): Effect.Effect<A, E | NodeFailed, Exclude<R, Scope.Scope>> =>
-  Effect.flatMap(load(nodes), (behaviour) => {
-    const { seed = "0", size, skewMillis } = options
-    const world = make(behaviour, {
+  Effect.gen(function* () {
+    const { fibers = FiberOrder.fromEnvironment(), seed = "0", size, skewMillis } = options
+    const world = make(yield* load(nodes), {
       seed,
+      fibers: yield* FiberOrder.make(fibers, (name) => Seeds.random(seed, name)),
       skewMillis,
       model: options.network ?? "ideal",
       latency: options.latency ?? "10 millis",
@@ -122,7 +127,7 @@ export const run = <const Size extends number, A, E, R>(
     const { host, network, time } = world
     const connect = Client.make(network, time)
     Services.attach(network, world.random)
-    return world.run(
+    return yield* world.run(
       Cluster.run({ ids: nodeIds(size), host, network, connect }, ({ nodes, restart }) =>
         program({
           nodes: nodes.map((node): SimulatedNode => ({

@@ -10,6 +10,7 @@ import * as Services from "../services/Services.ts"
 import { models, reliable } from "../network/Network.ts"
 import { topologies } from "../network/Topologies.ts"
 import { Jitter, noJitter } from "../nodes/NodeHost.ts"
+import * as FiberOrder from "../simulation/FiberOrder.ts"
 import { ScriptedOperation } from "./Script.ts"
 
 /** An optional number that is encoded as `null`, because JSON has no `undefined`. */
@@ -64,6 +65,8 @@ export const TestOptions = Schema.Struct({
   schedule: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The number of change points, if random priorities replace latencies, see `DeliveryOrder.byPriorities`. */
   changePoints: Schema.optionalKey(Schema.Int),
+  /** Whether the seed decides the order of fibers. `fifo` if absent. */
+  fibers: Schema.optionalKey(FiberOrder.Mode),
   /** How old the data may be that `seq-kv` returns. */
   kv: Schema.Literals(Services.staleness).pipe(laterKey("maelstrom")),
   /** The required fraction of successful operations. `"total"` for all, `null` for none. */
@@ -152,7 +155,7 @@ const duration = (name: string, setting: OptionInput<Duration.Duration>): Durati
  * since some of Maelstrom's flags are in seconds and others in milliseconds, and for unknown faults.
  */
 export const make = (settings: Settings): TestOptions => {
-  const { silence, ...options } = { ...defaults, ...settings }
+  const { fibers = FiberOrder.fromEnvironment(), silence, ...options } = { ...defaults, ...settings }
   const unknown = options.nemesis.find((kind) => !Nemesis.kinds.includes(kind))
   if (unknown !== undefined) {
     throw new TypeError(`nemesis is ${unknown}, expected one of ${Nemesis.kinds.join(", ")}`)
@@ -164,6 +167,7 @@ export const make = (settings: Settings): TestOptions => {
     nemesisInterval: duration("nemesisInterval", options.nemesisInterval),
     clockSkew: duration("clockSkew", options.clockSkew),
     recovery: duration("recovery", options.recovery),
+    ...(fibers !== undefined && { fibers }),
     ...(silence !== undefined && { silence: duration("silence", silence) })
   }
 }

@@ -4,6 +4,7 @@ import * as Network from "../network/Network.ts"
 import * as InProcess from "../nodes/InProcess.ts"
 import type { NodeHost } from "../nodes/NodeHost.ts"
 import type { DeliveryOrder } from "../search/DeliveryOrder.ts"
+import type { FiberOrder } from "../simulation/FiberOrder.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import * as VirtualTime from "../simulation/VirtualTime.ts"
 
@@ -11,6 +12,7 @@ export interface Setting extends Network.NetworkOptions {
   readonly seed: string
   readonly skewMillis?: ((node: string) => number) | undefined
   readonly order?: DeliveryOrder | undefined
+  readonly fibers?: FiberOrder | undefined
   /** The random sources by name. By default the seed determines them. */
   readonly random?: Seeds.Sources
   /** The longest time that a node takes to start, 0 by default. */
@@ -33,7 +35,7 @@ export const make = (
   behaviour: InProcess.Options["behaviour"],
   { seed, random = (name) => Seeds.random(seed, name), skewMillis, startupMillis, ...options }: Setting
 ): World => {
-  const time = VirtualTime.make(options.order?.beforeTime)
+  const time = VirtualTime.make(options.order?.beforeTime, options.fibers)
   const network = Network.make(time, random("network"), options)
   const host = InProcess.make({
     behaviour,

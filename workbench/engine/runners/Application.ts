@@ -29,6 +29,7 @@ import type { NodeFailed, RunningNode } from "../nodes/NodeHost.ts"
 import * as Simulation from "../run/Simulation.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import { nodeIds } from "../run/TestOptions.ts"
+import * as FiberOrder from "../simulation/FiberOrder.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import * as Connections from "./Connections.ts"
 import * as Database from "./Database.ts"
@@ -44,12 +45,17 @@ export interface Options<Size extends number = number> {
   readonly latency?: Duration.Input
   /** The simulated time after which a program that has not ended fails, an hour by default. */
   readonly timeLimit?: Duration.Input
+  /** Whether the seed decides the order of fibers. By default `GLOMERS_FIBERS`, or else `random`. */
+  readonly fibers?: FiberOrder.Mode
   /** The cluster's settings, as in production. */
   readonly shardingConfig?: Partial<ShardingConfig.ShardingConfig["Service"]>
 }
 
-/** The kinds of faults that strike runners. A deploy asks one to end, and starts it again later. */
-export const kinds = ["crash", "deploy", "pause", "partition", "partition-one-way", "clock"] as const
+/**
+ * The kinds of faults that strike runners. A deploy asks one to end, and starts it again later. With `partition-long`,
+ * half of the partitions outlast the locks of shards, so runners lose shards whose entities may still run.
+ */
+export const kinds = ["crash", "deploy", "pause", "partition", "partition-one-way", "partition-long", "clock"] as const
 
 export interface ChaosOptions {
   /** All faults end after this time. */
@@ -109,13 +115,20 @@ export interface Outcome<A, E> {
  */
 export const run = <A, E, const Size extends number, A2, E2>(
   application: Layer.Layer<A, E, Platform>,
-  { latency = "2 millis", runners, shardingConfig, timeLimit = "1 hour" }: Options<Size>,
+  {
+    fibers: mode = FiberOrder.fromEnvironment(),
+    latency = "2 millis",
+    runners,
+    shardingConfig,
+    timeLimit = "1 hour"
+  }: Options<Size>,
   { faults: chosen, inputs: some, seed }: Case,
   program: (dataCentre: DataCentre<Size>) => Effect.Effect<A2, E2, A | Platform | Scope.Scope>,
   future: Seeds.Future = { fromNanos: Number.POSITIVE_INFINITY, seed }
 ): Effect.Effect<Outcome<A2, E | E2 | NodeFailed>> =>
-  Effect.suspend(() => {
+  Effect.gen(function* () {
     const random: Seeds.Sources = Seeds.sourcesOf(seed, future, () => time.nowNanos(), false)
+    const fibers = yield* FiberOrder.make(mode ?? "random", random)
     const portOf = Connections.make()
 
     const areUp = Latch.makeUnsafe(false)
@@ -141,7 +154,8 @@ export const run = <A, E, const Size extends number, A2, E2>(
       return yield* supervised
     })
 
-    const world = Simulation.make({ main }, { seed, random, latency, latencyDistribution: "exponential", model: "tcp" })
+    const links = { latency, latencyDistribution: "exponential", model: "tcp" } as const
+    const world = Simulation.make({ main }, { seed, random, fibers, ...links })
     const { host, network, time } = world
     const attach = (name: string) => {
       const id = NodeId.make(name)
@@ -154,6 +168,9 @@ export const run = <A, E, const Size extends number, A2, E2>(
     let recorder = Recorder.make(time)
     const inflicted: Array<ReadonlyArray<Intervention>> = chosen === undefined ? [] : [chosen]
     const given = new Set<number>()
+    const lockExpiration = Duration.fromInputUnsafe(
+      { ...ShardingConfig.defaults, ...shardingConfig }.shardLockExpiration
+    )
 
     const dataCentreOf = (nodes: ReadonlyArray<Runner>): DataCentre<Size> => {
       const cluster = {
@@ -183,12 +200,13 @@ export const run = <A, E, const Size extends number, A2, E2>(
           )
           const nemesis = Nemesis.withFaults(
             {
-              kinds: asked,
+              kinds: asked.map((kind) => (kind === "partition-long" ? "partition" : kind)),
               interval: Duration.fromInputUnsafe(interval),
               network,
               nodes,
               others: [NodeId.make(Database.hostName)],
               clockSkew: Duration.minutes(1),
+              longPartition: asked.includes("partition-long") ? lockExpiration : undefined,
               random: random("nemesis")
             },
             faults
@@ -197,7 +215,7 @@ export const run = <A, E, const Size extends number, A2, E2>(
           const { heal, run } = chosen === undefined ? nemesis : Faults.makeInterventions(now, nodes, faults)
           yield* Effect.raceFirst(Effect.andThen(run, Effect.never), Effect.sleep(Duration.seconds(seconds)))
           yield* heal
-        })
+        }, withoutPreemption)
       }
     }
 
@@ -226,15 +244,16 @@ export const run = <A, E, const Size extends number, A2, E2>(
         )
       )
     })
-    return Effect.map(
-      withRandom(random("Math.random").nextDoubleUnsafe, Effect.exit(world.run(Effect.scoped(test)))),
-      (exit) => ({
-        exit,
-        record: { history: recorder.history, journal: network.journal, originNanos: recorder.originNanos, logs },
-        repeated: { seed, faults: inflicted.flat(), inputs: [...given] }
-      })
-    )
+    return {
+      exit: yield* withRandom(random("Math.random").nextDoubleUnsafe, Effect.exit(world.run(Effect.scoped(test)))),
+      record: { history: recorder.history, journal: network.journal, originNanos: recorder.originNanos, logs },
+      repeated: { seed, faults: inflicted.flat(), inputs: [...given] }
+    }
   })
+
+/** Chaos takes no turns from the order of fibers, so drawn faults and their replay get the same order. */
+const withoutPreemption = <E>(chaos: Effect.Effect<void, E>): Effect.Effect<void, E> =>
+  Effect.provideService(chaos, References.PreventSchedulerYield, true)
 
 /** What production has below an application. Without an address, a member owns no shards. */
 const platform = (port: Connections.Port, config: Partial<ShardingConfig.ShardingConfig["Service"]>) => {

@@ -70,8 +70,6 @@ export const smallest = Effect.fn("smallest")(function* <A, E>(
 const later = (fault: Intervention.Intervention, millis: number): Intervention.Intervention =>
   "seconds" in fault ? { ...fault, seconds: Math.round(fault.seconds * 1e6 + millis * 1e3) / 1e6 } : fault
 
-/** The name of the error that a program failed with. */
-export const nameOf = ({ exit }: Outcome<unknown, unknown>): string | undefined => {
-  const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
-  return error instanceof Error ? error.name : undefined
-}
+/** The name of the error that a program failed with. Undefined if it succeeded. */
+export const nameOf = ({ exit }: { readonly exit: Exit.Exit<unknown, unknown> }): string | undefined =>
+  Exit.isFailure(exit) ? Cause.prettyErrors(exit.cause)[0]?.name : undefined

@@ -9,6 +9,7 @@
  */
 import { Clock, Context, Duration, Effect, Fiber, Function, Layer, Random, Scheduler } from "effect"
 import * as EventQueue from "./EventQueue.ts"
+import type { FiberOrder } from "./FiberOrder.ts"
 import { HostWork } from "./HostWork.ts"
 import type { Timeline } from "./Timeline.ts"
 
@@ -40,7 +41,7 @@ export interface ContextOptions {
  */
 export type BeforeTime = (nowNanos: number, nextNanos: number) => boolean
 
-export const make = (beforeTime?: BeforeTime) => {
+export const make = (beforeTime?: BeforeTime, fibers?: FiberOrder) => {
   const events = EventQueue.make()
   const hostWork = new HostWork()
   let nowNanos = 0
@@ -84,7 +85,9 @@ export const make = (beforeTime?: BeforeTime) => {
     nowNanos = event.atNanos
     hostWork.isNoticing = true
     event.run!()
-    drain()
+    if (fibers === undefined || runnable.length === 0 || events.nextNanos() !== nowNanos || !fibers.isEventFirst()) {
+      drain()
+    }
     return true
   }
 
@@ -143,16 +146,20 @@ export const make = (beforeTime?: BeforeTime) => {
     }
   }
 
+  /** Effect's own scheduler, which gives each fiber a dispatcher, with this queue as its event loop. */
+  const standard = new Scheduler.MixedScheduler("async", (task) => {
+    let isCancelled = false
+    runnable.push(() => isCancelled || task())
+    return () => (isCancelled = true)
+  })
+
   const scheduler: Scheduler.Scheduler = {
     executionMode: "async",
-    shouldYield: (fiber) => budget.shouldYield(fiber),
-    makeDispatcher: () => dispatcher
+    shouldYield: (fiber) => fibers?.shouldYield(fiber) === true || standard.shouldYield(fiber),
+    makeDispatcher: () => (fibers === undefined ? dispatcher : standard.makeDispatcher())
   }
 
-  /**
-   * The services of a program in this time: a scheduler that runs fibers in the order in which they became runnable, a
-   * clock with this time, and a random source.
-   */
+  /** The services of a program in this time: the scheduler, a clock with this time, and a random source. */
   const context = (options: ContextOptions): Context.Context<never> =>
     Context.empty().pipe(
       Context.add(Clock.Clock, clock(options)),
@@ -232,9 +239,6 @@ const instantLimit = 1_000_000
 
 /** The number of finished tasks after which they are removed from the queue of runnable fibers. */
 const compactAfter = 10_000
-
-/** Fibers yield after the same number of operations as with Effect's own scheduler. */
-const budget = new Scheduler.MixedScheduler()
 
 export interface ClockSetting {
   /** How far the wall clock is ahead of the simulation at first, in milliseconds. */

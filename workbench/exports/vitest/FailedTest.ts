@@ -11,6 +11,7 @@ import type { ClientBinding } from "../../engine/history/History.ts"
 import { runner } from "../../runner/PackageManager.ts"
 import * as RunFolder from "../../engine/run/RunFolder.ts"
 import { format } from "../../engine/run/RunResults.ts"
+import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
 import type { TestRecord } from "../../engine/run/TestProgram.ts"
 
 /** The environment variable with the only seed to run. */
@@ -34,16 +35,18 @@ export interface TestContext {
 export const command = (seed: string, { task }: TestContext): string => {
   const file = relative(process.cwd(), task.file.filepath)
   const name = task.name.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`).replaceAll("'", String.raw`'\''`)
-  return `${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${file} -t '${name}'`
+  const fibers = FiberOrder.fromEnvironment() ? `${FiberOrder.variable}=${FiberOrder.fromEnvironment()} ` : ""
+  return `${fibers}${variable}=${/^[\w-]+$/.test(seed) ? seed : `'${seed}'`} ${runner()} vitest run ${file} -t '${name}'`
 }
 
 /** Adds lines to the message of the error that a test failed with. */
 export const explain = (cause: Cause.Cause<unknown>, lines: ReadonlyArray<string>): Effect.Effect<void> =>
-  Effect.sync(() => {
-    const error = Cause.squash(cause)
-    if (error instanceof Error) {
-      error.message += `\n\n${lines.join("\n")}`
-    }
+  Effect.suspend(() => {
+    const squashed = Cause.squash(cause)
+    const error = squashed instanceof Error ? squashed : new Error(Cause.pretty(cause))
+    // The `message` of a tagged error is often a getter.
+    Object.defineProperty(error, "message", { value: `${error.message}\n\n${lines.join("\n")}`, writable: true })
+    return error === squashed ? Effect.void : Effect.die(error)
   })
 
 /** Vitest has no public function that returns its configuration to a test. */

@@ -4,11 +4,14 @@
  */
 import { Effect } from "effect"
 import { it as vitest, type TestContext } from "vitest"
+import type * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
 import * as FailedTest from "./FailedTest.ts"
 
 export interface Options {
   /** The number of seeds to run, from 1 on, or the seeds themselves. One by default. */
   readonly seeds?: number | ReadonlyArray<number | string>
+  /** Whether the seed decides the order of fibers. Overrides `GLOMERS_FIBERS`, and the default of the test. */
+  readonly fibers?: FiberOrder.Mode
   /**
    * The real time that all seeds together may take, in milliseconds. Vitest's `testTimeout` by default, or a minute if
    * that is not set.
@@ -19,7 +22,7 @@ export interface Options {
 /** Vitest's `it`, or a variant of it. */
 export type It = (
   name: string,
-  options: { readonly timeout: number },
+  options: { readonly timeout: number; readonly repeats: number },
   test: (context: TestContext) => Promise<void>
 ) => void
 
@@ -30,7 +33,8 @@ export const define = <E>(
   { seeds = 1, timeout = FailedTest.usualTimeout() }: Options,
   run: (seed: string, context: TestContext) => Effect.Effect<unknown, E>
 ): void =>
-  it(name, { timeout }, (context) =>
+  // Repeating a test would only repeat its seeds.
+  it(name, { timeout, repeats: 0 }, (context) =>
     Effect.runPromise(
       Effect.forEach(FailedTest.seeds(seeds), (seed) => run(seed, context), { discard: true }),
       { signal: context.signal }

@@ -1,9 +1,12 @@
 /** `it.cluster`: a test that controls a cluster in simulated time. */
-import { Cause, Effect, type Scope } from "effect"
+import { Cause, Effect, Exit, type Scope } from "effect"
 import type { TestRecord } from "../../engine/run/TestProgram.ts"
 import * as Simulation from "../../engine/run/Simulation.ts"
+import { nameOf } from "../../engine/runners/smallest.ts"
+import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
+import * as Switches from "./Switches.ts"
 
 /** The cluster, and the seeds of its random choices. */
 export interface Options<Size extends number> extends Omit<Simulation.Options<Size>, "seed">, SeededTest.Options {}
@@ -63,9 +66,15 @@ export const run = <Size extends number, A, E>(
         left = { history: [], journal: cluster.journal, originNanos: 0, logs: Object.fromEntries(logs) }
       })
     )
-  return Effect.tapCause(Simulation.run(nodes, options, watched), (cause) =>
-    left === undefined ? Effect.void : explain(cause, left, options, context)
-  )
+  return Effect.tapCause(Simulation.run(nodes, options, watched), (cause) => {
+    const failsAgain = Effect.map(
+      Effect.exit(Simulation.run(nodes, options, program)),
+      (exit) => nameOf({ exit }) === nameOf({ exit: Exit.failCause(cause) })
+    )
+    return Effect.flatMap(Switches.explain(options.fibers ?? FiberOrder.fromEnvironment(), failsAgain), (found) =>
+      left === undefined ? Effect.void : explain(cause, left, options, context, { found })
+    )
+  })
 }
 
 /** What a search has found: lines for the error, the seed that repeats it, and the moment at which it went wrong. */

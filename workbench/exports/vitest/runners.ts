@@ -2,10 +2,13 @@
 import { Cause, Clock, Effect, Exit, type Layer, Option, type Scope } from "effect"
 import { isStrike, printAll } from "../../engine/nemesis/Intervention.ts"
 import type * as Application from "../../engine/runners/Application.ts"
+import { nameOf, parse, print, smallest } from "../../engine/runners/smallest.ts"
+import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
 import type { Future } from "../../engine/simulation/Seeds.ts"
 import { explain } from "./cluster.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
+import * as Switches from "./Switches.ts"
 
 /** The data centre, and the seeds of its random choices. */
 export interface Options<Size extends number> extends Application.Options<Size>, SeededTest.Options {}
@@ -44,7 +47,6 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   }
   // Other tests load neither Effect's cluster nor SQLite.
   const Application = yield* Effect.promise(() => import("../../engine/runners/Application.ts"))
-  const { nameOf, parse, print, smallest } = yield* Effect.promise(() => import("../../engine/runners/smallest.ts"))
   const repeat = (chosen: Application.Case, future?: Future) =>
     Application.run(application, options, chosen, program, future)
   const beganMillis = yield* Clock.currentTimeMillis
@@ -73,12 +75,21 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
       ),
     { concurrency: 1, onFound: () => Effect.void }
   ).pipe(Effect.timeoutOption(leftMillis), Effect.map(Option.getOrUndefined))
+  // If the recorded faults do not repeat the failure, only the seed does.
+  const again = outcome === first ? given : repeated
+  const failsAgain = Effect.map(repeat(again), (other) => nameOf(other) === nameOf(outcome))
+  // A switch also changes which message gets which latency. It is no cause if other latencies alone fail the test.
+  const byLatencies = yield* Effect.findFirst(["1", "2", "3", "4", "5"], (other) =>
+    Effect.map(repeat(again, { fromNanos: 0, seed: other }), (each) => nameOf(each) === nameOf(outcome))
+  ).pipe(Effect.provideService(FiberOrder.Search, { switches: [] }))
+  const mode = options.fibers ?? FiberOrder.fromEnvironment() ?? "random"
+  const switches = Option.isSome(byLatencies) ? [] : yield* Switches.explain(mode, failsAgain)
   const error = Cause.squash(Exit.isFailure(exit) ? exit.cause : first.exit.cause)
   const faults = printAll(repeated.faults.filter(isStrike)) || "no faults"
   const inputs = repeated.inputs.length > 0 ? `; inputs ${repeated.inputs.join(" ")}` : ""
   yield* explain(Cause.die(error), record, { seed: repeated.seed, size }, context, {
-    found: [`Smallest case: ${faults}${inputs}`, ...(point?.verdict === "stretch" ? point.text : [])],
-    repeated: print(repeated),
+    found: [`Smallest case: ${faults}${inputs}`, ...switches, ...(point?.verdict === "stretch" ? point.text : [])],
+    repeated: outcome === first ? seed : print(repeated),
     ...(point !== undefined && { pinpoint: point })
   })
   return yield* Effect.die(error)

@@ -11,6 +11,7 @@ import * as ReportTable from "../../runner/ReportTable.ts"
 import { problemsOf } from "../../runner/TestReport.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
+import * as Switches from "./Switches.ts"
 
 /** The test, and its seeds. */
 export interface Options extends Omit<JudgedTest.Settings, "seed">, SeededTest.Options {}
@@ -75,8 +76,13 @@ export const run = Effect.fnUntraced(function* (
     results: resultsOf(judged, settings)
   })
   const proofs = problemsOf({ anomalies, warnings, strict: settings.strict }).flatMap(EvidenceText.lines)
+  const failsAgain = Effect.map(JudgedTest.run(nodes, settings), (other) => !other.result.valid)
+  const switches = yield* Switches.explain(
+    judged.options.fibers,
+    Effect.orElseSucceed(failsAgain, () => false)
+  )
   return yield* Effect.fail(
-    failure([`${title} is not valid`, ...proofs, "", `To run it again: ${again}`, `All of it: ${stored}`])
+    failure([`${title} is not valid`, ...proofs, "", ...switches, `To run it again: ${again}`, `All of it: ${stored}`])
   )
 })
 

@@ -1,19 +1,22 @@
 /** `it.simulated`: a test of any Effect program in simulated time. */
-import { Effect, type Scope } from "effect"
+import { Effect, Exit, type Scope } from "effect"
+import { nameOf } from "../../engine/runners/smallest.ts"
+import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
 import * as Seeds from "../../engine/simulation/Seeds.ts"
 import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
+import * as Switches from "./Switches.ts"
 
 const definedBy =
   (it: SeededTest.It) =>
   <A, E>(name: string, effect: Effect.Effect<A, E, Scope.Scope>, options: SeededTest.Options = {}): void =>
-    SeededTest.define(it, name, options, (seed, context) => run(effect, seed, context))
+    SeededTest.define(it, name, options, (seed, context) => run(effect, seed, context, options.fibers))
 
 /**
  * Defines a test whose clock advances by itself: when all fibers wait, it jumps to the time at which the first one goes
  * on. So sleeps, timeouts and schedules take no real time, and nothing has to adjust a `TestClock`. The seed decides
- * everything random; `Date.now` and `Math.random` are not simulated.
+ * everything random, including the order of fibers; `Date.now` and `Math.random` are not simulated.
  *
  * ```ts
  * it.simulated("waits for the slower of two", Effect.gen(function* () {
@@ -35,15 +38,22 @@ export const simulated = Object.assign(SeededTest.withVariants(definedBy), {
 })
 
 /** The test with one seed. */
-export const run = <A, E>(
+export const run = Effect.fnUntraced(function* <A, E>(
   effect: Effect.Effect<A, E, Scope.Scope>,
   seed: string,
-  context: FailedTest.TestContext
-): Effect.Effect<A, E> =>
-  Effect.suspend(() => {
-    const time = VirtualTime.make()
-    const random = Seeds.random(seed, "test")
-    return time.run(Effect.provide(Effect.scoped(effect), time.layer({ random })))
-  }).pipe(
-    Effect.tapCause((cause) => FailedTest.explain(cause, [`To run it again: ${FailedTest.command(seed, context)}`]))
-  )
+  context: FailedTest.TestContext,
+  fibers: FiberOrder.Mode = FiberOrder.fromEnvironment() ?? "random"
+) {
+  const random = (name: string) => Seeds.random(seed, name)
+  const attempt = Effect.flatMap(FiberOrder.make(fibers, random), (order) => {
+    const time = VirtualTime.make(undefined, order)
+    return Effect.exit(time.run(Effect.provide(Effect.scoped(effect), time.layer({ random: random("test") }))))
+  })
+  const exit = yield* attempt
+  if (Exit.isFailure(exit)) {
+    const failsAgain = Effect.map(attempt, (other) => nameOf({ exit: other }) === nameOf({ exit }))
+    const switches = yield* Switches.explain(fibers, failsAgain)
+    yield* FailedTest.explain(exit.cause, [...switches, `To run it again: ${FailedTest.command(seed, context)}`])
+  }
+  return yield* exit
+})

@@ -9,7 +9,7 @@ const examples = readdirSync(join(root, "examples")).map((name) => read(`example
 
 describe("the code that pages show", () => {
   it("is that of the examples, which are run as tests, on the pages about the package", () => {
-    const shown = [...codeOf("docs/package.md"), ...codeOf("docs/runners.md")]
+    const shown = [...codeOf("docs/package.md"), ...codeOf("docs/runners.md"), ...codeOf("docs/fibers.md")]
     assert.isAtLeast(shown.length, 4)
     assert.deepStrictEqual(
       shown.filter((code) => !examples.some((example) => example.includes(code))),

@@ -113,7 +113,7 @@ describe("the package", () => {
     it.effect("runs their tests", () =>
       Effect.gen(function* () {
         const { folder } = yield* Project
-        assert.match(yield* run(folder, "node_modules/.bin/vitest", "run"), /Tests .*7 passed/)
+        assert.match(yield* run(folder, "node_modules/.bin/vitest", "run"), /Tests .*8 passed/)
       })
     )
 

@@ -55,7 +55,9 @@ describe("the arguments of a stored run", () => {
         ...words(
           "--durability synced --rate 7 --time-limit 7 --latency 7 --recovery 7 --latency-dist uniform --network ideal"
         ),
-        ...words("--nemesis clock --nemesis-interval 7 --nemesis-targets one --clock-skew 7 --kv stale"),
+        ...words(
+          "--nemesis clock --nemesis-interval 7 --nemesis-targets one --clock-skew 7 --kv stale --fibers random"
+        ),
         ...words("--topology line --key-count 7 --max-txn-length 7 --max-writes-per-key 7 --loss 0.7"),
         ...words("--duplicate 0.7 --reorder 0.7 --jitter 7 --jitter-dist constant --jitter-share 0.7"),
         ...chosen
