@@ -1,4 +1,4 @@
-/** Converts a scenario, which pages and links have, into the plans of its runs, and a plan back into its scenario. */
+/** Converts a scenario, as pages and links use it, into the plans of its runs, and a plan back into its scenario. */
 import { ConfigProvider, Effect, FileSystem, Record } from "effect"
 import { Flag } from "effect/cli"
 import { defaultStrategy } from "../../src/challenges/Challenge.ts"

@@ -1,9 +1,9 @@
 /**
  * The flags of a test: Maelstrom's, under its own names, and ours.
  *
- * {@link testFlags} has them all, from tables with a {@link Row} for each: its values and its description, for the
- * parser, `--help` and completions, and how they convert to an option of the run and back. {@link excluded} says which
- * flags cannot be combined with what.
+ * {@link testFlags} contains all flags, from tables with a {@link Row} for each: its values and its description, for
+ * the parser, `--help` and completions, and how they convert to an option of the run and back. {@link excluded} says
+ * which flags cannot be combined with which feature.
  *
  * What else a new flag needs is in CONTRIBUTING.md.
  */
@@ -265,7 +265,7 @@ export const { abortRate, durability } = flagsOf({
   abortRate: probability("Share of writing transactions that built-in nodes abort, such as 0.01")
 })
 
-/** All flags that determine how a test runs, but for `--abort-rate`. */
+/** All flags that determine how a test runs, except `--abort-rate`. */
 export const testFlags = { ...checkFlags, durability, ...flagsOf(runRows) }
 
 export type TestFlags = Command.Command.Config.Infer<typeof testFlags>
@@ -291,7 +291,7 @@ const ofFaults = ["nemesis", "nemesisTargets", "loss", "duplicate"] as const
 const ofOwnNodes = ["durability", "abortRate"] as const
 
 /**
- * The flags that cannot be combined with something:
+ * The flags that cannot be combined with each feature:
  *
  * - `limits`: the official limits, which are set for the official load and network.
  * - `pct`: a random order of messages, as messages then have no latencies.
@@ -307,21 +307,21 @@ const excluded: {
   program: ofOwnNodes
 }
 
-/** The first given flag that cannot be combined with something, such as `--latency`. */
+/** The first given flag that cannot be combined with a feature, such as `--latency`. */
 export const excluding = (what: keyof typeof excluded, flags: Partial<AllFlags>): string | undefined => {
   const found = excluded[what].find((key) => Option.isSome<unknown>(flags[key] ?? Option.none()))
   return found && `--${nameOf(found)}`
 }
 
-/** Values that flags have unless they are given: the official ones of a challenge, or those of a stored run. */
+/** Default values of flags: the official values of a challenge, or the values of a stored run. */
 export interface UsualFlags extends Partial<Omit<OfficialFlags, "availability" | "consistencyModels">> {
   readonly availability?: TestOptions["availability"]
   readonly consistencyModels?: ConsistencyModelName | ReadonlyArray<ConsistencyModelName>
 }
 
 /**
- * All options of a test: from its flags, else from the usual ones, else Maelstrom's defaults. `nodeNames` are the names
- * of the nodes if they were given, see `NodeFlags`.
+ * All options of a test: from its flags, else from the usual values, else Maelstrom's defaults. `nodeNames` are the
+ * names of the nodes if they were given, see `NodeFlags`.
  */
 export const testOptions = (
   { strict = false, ...flags }: Partial<TestFlags>,

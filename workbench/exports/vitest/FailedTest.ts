@@ -1,6 +1,4 @@
-/**
- * What a failed test tells its author: the command that repeats its seed, and the folder in which the run is stored.
- */
+/** The output of a failed test: the command that repeats its seed, and the folder in which the run is stored. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Context, Effect, Option, Path, Schema } from "effect"
 import { createRequire } from "node:module"
@@ -17,7 +15,7 @@ import type { TestRecord } from "../../engine/run/TestProgram.ts"
 /** The environment variable with the only seed to run. */
 const variable = "GLOMERS_SEED"
 
-/** The seeds to run: the one in the environment, or else the test's own. */
+/** The seeds to run: the seed in the environment, or else the test's own seeds. */
 export const seeds = (own: number | ReadonlyArray<number | string>): ReadonlyArray<string> => {
   const only = process.env[variable]
   if (only !== undefined) {
@@ -66,7 +64,7 @@ export const usualTimeout = (): number => {
   )
 }
 
-/** What is stored of a test besides its record. */
+/** The data that is stored with a test, besides its record. */
 export interface Summary extends Omit<PageData.Summary, "files" | "settings"> {
   /** The folder in `store` that contains this kind of test. */
   readonly kind: string
@@ -79,7 +77,7 @@ export interface Summary extends Omit<PageData.Summary, "files" | "settings"> {
 /** The package's version. Node 20.0 cannot import JSON. */
 const { version }: { readonly version: string } = createRequire(import.meta.url)("glomers/package.json")
 
-/** The folder in which tests are stored: `glomers open` looks there for the last one. */
+/** The folder in which tests are stored: `glomers open` looks there for the last run. */
 export const Directory = Context.Reference<string>("glomers/vitest/FailedTest/Directory", {
   defaultValue: () => "store"
 })

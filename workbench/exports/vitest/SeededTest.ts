@@ -1,6 +1,6 @@
 /**
- * Defines tests that run with one seed after another, and their variants: `.skip`, `.only` and `.each`, as `it.effect`
- * has them.
+ * Defines tests that run with one seed after another, and their variants: `.skip`, `.only` and `.each`, like those of
+ * `it.effect`.
  */
 import { Effect } from "effect"
 import { it as vitest, type TestContext } from "vitest"

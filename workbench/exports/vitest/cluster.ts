@@ -77,7 +77,7 @@ export const run = <Size extends number, A, E>(
   })
 }
 
-/** What a search has found: lines for the error, the seed that repeats it, and the moment at which it went wrong. */
+/** The result of a search: lines for the error, the seed that repeats it, and the moment at which it went wrong. */
 interface Found extends Pick<FailedTest.Summary, "pinpoint"> {
   readonly found?: ReadonlyArray<string>
   readonly repeated?: string

@@ -48,7 +48,7 @@ describe.each(challenges)("a small test of $id", (challenge) => {
 
 describe.each(challenges)("the strategies of $id", (challenge) => {
   it.effect.each(withSamples(challenge))(
-    "keep what is to be synced on their disk if they heed --durability: %s",
+    "use their disk for synced data if they support --durability: %s",
     ([, strategy]) =>
       Effect.gen(function* () {
         let isUsed = false
@@ -68,7 +68,7 @@ describe.each(challenges)("the strategies of $id", (challenge) => {
 })
 
 describe.each(challenges.filter(({ flags }) => flags.nodeCount > 1))("the nodes of $id", (challenge) => {
-  it.effect("may be called like the members of every object", () =>
+  it.effect("may be named like members of Object", () =>
     Effect.gen(function* () {
       const { layer } = Object.values(challenge.strategies)[0]!
       const { history, problems } = yield* run(layer, challenge.workload, {

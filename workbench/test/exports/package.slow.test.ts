@@ -70,7 +70,7 @@ for (const [name, { layer, program }] of Object.entries(faults)) {
 
 describe("the package", () => {
   layer(Project.layer, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
-    it.effect("has no fault that publint or are-the-types-wrong know", () =>
+    it.effect("passes publint and are-the-types-wrong", () =>
       Effect.gen(function* () {
         const { tarball } = yield* Project
         yield* run("tools", "npm", "ci", "--no-audit", "--no-fund")
@@ -80,14 +80,14 @@ describe("the package", () => {
       })
     )
 
-    it.effect("has pages of its API", () =>
+    it.effect("includes API documentation", () =>
       Effect.gen(function* () {
         const { folder } = yield* Project
         yield* run(".", "tools/node_modules/.bin/typedoc", "--options", "tools/typedoc.json", "--out", `${folder}/api`)
       })
     )
 
-    it.effect("has all files to which its pages link", () =>
+    it.effect("includes all files that its pages link to", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const path = yield* Path.Path
@@ -162,7 +162,7 @@ describe("the package", () => {
       })
     )
 
-    it.effect("offers its command in a clone, as soon as that is installed", () =>
+    it.effect("offers its command in a clone right after installation", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const clone = yield* fileSystem.makeTempDirectoryScoped()

@@ -32,7 +32,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
   )
 
   it.live.each([
-    { when: "while they were made", away: 4, hasRecord: false },
+    { when: "while they were being created", away: 4, hasRecord: false },
     { when: "while the cluster's record was read", away: 1, hasRecord: true }
   ])("are served again after the server went down $when", ({ away, hasRecord }) =>
     Effect.gen(function* () {

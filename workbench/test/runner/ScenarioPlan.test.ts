@@ -70,7 +70,7 @@ describe("the arguments of a stored run", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("leave out what the challenge has anyway, so that its limits hold", () =>
+  it.effect("omit the challenge's defaults, so its limits still apply", () =>
     Effect.gen(function* () {
       const official = yield* planOf(["3d"])
       assert.isNotNull(official.limits)
@@ -97,7 +97,7 @@ describe("a strict test", () => {
     ["6c --strict --strategy no-replication", ["read-committed"]],
     ["6c --strict --consistency-models read-atomic", ["read-atomic"]],
     ["6a --strict", ["strict-serializable"]]
-  ] as const)("judges nodes by what they promise: %s", ([text, models]) =>
+  ] as const)("judges nodes by their own guarantees: %s", ([text, models]) =>
     Effect.gen(function* () {
       assert.deepStrictEqual((yield* planOf(words(text))).options.consistencyModels, models)
     }).pipe(Effect.provide(NodeServices.layer))
@@ -135,14 +135,14 @@ describe("a test that a page asks for", () => {
     ["3b --bin /bin/sh", "--bin is for the command line, and not for a page"],
     ["3b --nodes-file /etc/passwd", "--nodes-file is for the command line, and not for a page"],
     ["3b --seeds 1..100", "--seeds is for the command line, and not for a page"]
-  ] as const)("is refused in the words of the command: %s", ([text, problem]) =>
+  ] as const)("is refused with the same message as on the command line: %s", ([text, problem]) =>
     Effect.gen(function* () {
       const { text: found } = yield* Effect.flip(plans(words(text)))
       assert.isTrue(typeof problem === "string" ? found === problem : problem.test(found), found)
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("may be of the program of a stored run", () =>
+  it.effect("may use the program of a stored run", () =>
     Effect.gen(function* () {
       const program = { kind: "process", bin: "./echo", args: ["--verbose"] } as const
       const [plan] = yield* plans(["1", "--seed", "3", "--recovery", "10"], program)

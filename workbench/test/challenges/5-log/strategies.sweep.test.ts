@@ -169,11 +169,11 @@ describe("the log's strategies", () => {
 
   for (const [name, { layer }] of Object.entries(overStore)) {
     it.effect.each([
-      { what: "one node crashes after the other", setting: {} },
+      { what: "nodes crash one after another", setting: {} },
       { what: "all nodes crash at once", setting: { nemesisTargets: ["all"] } as const },
-      { what: "a node stays away for good", setting: { nemesis: ["crash-for-good"] } as const },
+      { what: "a node crashes permanently", setting: { nemesis: ["crash-for-good"] } as const },
       {
-        what: "all faults come together",
+        what: "all faults are combined",
         setting: {
           nemesis: ["partition", "pause", "crash", "clock"],
           faults: unreliable,

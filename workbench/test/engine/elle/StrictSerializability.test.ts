@@ -65,16 +65,16 @@ describe("strict serializability", () => {
     { what: "writes skew", history: concurrent("r x _, w y 1", "r y _, w x 1", "r x 1, r y 1") },
     { what: "a transaction contradicts itself", history: serial("w x 1", "r x 1, r x _") },
     { what: "a failed write was read", history: registerHistory("0 begins w x 1", "0 aborts w x 1", "1 runs r x 1") },
-    { what: "nobody wrote what was read", history: serial("w x 1", "r x 1", "r y 1") },
-    { what: "nobody read what others wrote", history: serial("w x 1", "r y _") },
+    { what: "a read value was never written", history: serial("w x 1", "r x 1", "r y 1") },
+    { what: "no transaction read another's writes", history: serial("w x 1", "r y _") },
     { what: "a value was written twice", history: serial("w x 1", "r x 1", "w y 1", "w y 1") },
     { what: "null was written", history: serial("w x 1", "r x 1", "w x _") },
     {
-      what: "a reply is of another transaction",
+      what: "a reply belongs to another transaction",
       history: registerHistory("0 runs w x 1", "0 begins r x _", "0 commits r x 1, r y _")
     },
     {
-      what: "a client goes on though it does not know how it went",
+      what: "a client continues after an unknown outcome",
       history: registerHistory("0 begins w x 1", "0 crashes w x 1", "0 runs r x _", "1 runs r x 1")
     }
   ])("is not proved if $what", ({ history }) => {

@@ -275,9 +275,9 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
   )
 
   it.effect.each([
-    { wrong: "is no list", content: "[1, 2", problem: "expected a list of entries in JSON, got [1, 2" },
+    { wrong: "is not a list", content: "[1, 2", problem: "expected a list of entries in JSON, got [1, 2" },
     {
-      wrong: "has an entry that is none",
+      wrong: "has an invalid entry",
       content: `[${first}, 5]`,
       problem: "entry 2: expected an entry of a history: "
     }
@@ -327,9 +327,13 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
       problem: `expected an entry of a history, as a JSON object on one line, got {"index":1,`
     },
     { wrong: "is cut off in EDN", line: "{:type :ok, :value [1 2", problem: "as EDN of Jepsen, got {:type :ok, :va" },
-    { wrong: "is of a binary file", line: "\u0000\u0001JEPSEN", problem: "as a JSON object on one line, got ??JEPSEN" },
     {
-      wrong: "is nested so deep that nobody could print it",
+      wrong: "comes from a binary file",
+      line: "\u0000\u0001JEPSEN",
+      problem: "as a JSON object on one line, got ??JEPSEN"
+    },
+    {
+      wrong: "is nested too deeply to be printed",
       line: second.replace(/}$/, `,"deep":${"[".repeat(1e5)}${"]".repeat(1e5)}}`),
       problem: "as a JSON object on one line, got one that is nested more than 1000 levels deep"
     },

@@ -65,6 +65,6 @@ const short = (): Receive => {
 }
 
 export const bugs = [
-  { bug: "takes for a repetition what three later values have overtaken", layer: layer(forgetful) },
+  { bug: "mistakes a value for a duplicate if three later values have overtaken it", layer: layer(forgetful) },
   { bug: "has room for two values that come early, and drops the third", layer: layer(short) }
 ]

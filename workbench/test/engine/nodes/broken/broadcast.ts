@@ -33,7 +33,7 @@ const brokenNodes = (make: Correct.Make): Scenario["broken"] => [
     layer: make({ repeat: () => Effect.void })
   },
   {
-    bug: "swaps values no more once a swap has failed",
+    bug: "stops exchanging values after one failed exchange",
     finds: "lost",
     besides: ["final-reads-disagree"],
     layer: make({
@@ -87,7 +87,7 @@ const brokenNodes = (make: Correct.Make): Scenario["broken"] => [
     })
   },
   {
-    bug: "shows a value as often as it was told it",
+    bug: "returns a value as often as it received it",
     finds: "duplicated",
     strict: true,
     layer: make({

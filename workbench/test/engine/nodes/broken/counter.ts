@@ -39,7 +39,7 @@ export const counter: Scenario = {
       })
     },
     {
-      bug: "takes a total for news, and adds it to what it knows",
+      bug: "mistakes a total for a delta, and adds it to its sum",
       finds: "final-read-unacceptable",
       besides: ["impossible-read"],
       layer: Correct.make({
@@ -48,14 +48,14 @@ export const counter: Scenario = {
       })
     },
     {
-      bug: "skips what n2 has added",
+      bug: "skips the additions of n2",
       finds: "final-read-unacceptable",
       layer: Correct.make({
         accept: (owner, current, told) => (owner === "n2" ? current : Correct.newer(current, told))
       })
     },
     {
-      bug: "reads what it has cached since its last addition",
+      bug: "reads a total that it cached at its last addition",
       finds: "final-read-unacceptable",
       layer: Correct.make({
         alter: (replica) => {
@@ -74,7 +74,7 @@ export const counter: Scenario = {
       })
     },
     {
-      bug: "takes the total that it was told last for the newest",
+      bug: "treats the last total that it received as the newest",
       finds: "went-back",
       strict: true,
       layer: Correct.make({ accept: (owner, current, told, id) => (owner === id ? current : told) })
@@ -140,7 +140,7 @@ export const staleCounter: Scenario = {
   control: perNode.layer("grow-only"),
   broken: [
     {
-      bug: "reads the others' totals without a write before",
+      bug: "reads the other nodes' totals without writing first",
       finds: "final-read-unacceptable",
       layer: readingRounds
     }
@@ -154,14 +154,14 @@ export const subtractingCounter: Scenario = {
   control: Correct.layer,
   broken: [
     {
-      bug: "drops what is subtracted from it",
+      bug: "drops negative additions",
       finds: "final-read-unacceptable",
       layer: Correct.make({
         alter: (replica) => ({ ...replica, add: (delta) => (delta < 0 ? Effect.void : replica.add(delta)) })
       })
     },
     {
-      bug: "takes the greater total for the newer",
+      bug: "treats the greater total as the newer",
       finds: "final-read-unacceptable",
       layer: Correct.make({ accept: (_owner, current, told) => (told.sum > current.sum ? told : current) })
     }

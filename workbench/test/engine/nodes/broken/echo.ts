@@ -19,7 +19,7 @@ export const echo: Scenario = {
   control: Correct.layer,
   broken: [
     {
-      bug: "now and then echoes the request before",
+      bug: "now and then echoes the previous request",
       finds: "wrong-echo",
       layer: Layer.suspend(() => {
         let last: Schema.Json = null
@@ -43,7 +43,7 @@ export const echo: Scenario = {
       layer: Node.serve(CarelessEcho, ({ echo }) => sometimes(0.1, Effect.succeed({}), Effect.succeed({ echo })))
     },
     {
-      bug: "now and then crashes over a request",
+      bug: "now and then crashes on a request",
       finds: "error-reply",
       strict: true,
       layer: Node.serve(Echo.echo, ({ echo }) =>

@@ -127,7 +127,7 @@ export const kafka: Scenario = {
       }))
     },
     {
-      bug: "finds the next offset first and writes the record later, wherever others have written by then",
+      bug: "picks the next offset first and writes the record later, even if that offset is taken by then",
       finds: "inconsistent-offsets",
       besides: ["lost-write", "unseen"],
       layer: Correct.make((broker, logs) => ({
@@ -168,7 +168,7 @@ export const kafka: Scenario = {
       }))
     },
     {
-      bug: "takes the last record of a log for committed",
+      bug: "treats the last record of a log as committed",
       finds: "phantom-commit",
       besides: ["commit-skip"],
       strict: true,
@@ -189,7 +189,7 @@ export const kafka: Scenario = {
       }))
     },
     {
-      bug: "takes the offset that was committed last, though it was lower than another",
+      bug: "keeps the latest committed offset, even if an earlier commit was higher",
       finds: "nonmonotonic-commit",
       besides: ["lost-commit"],
       strict: true,
@@ -216,7 +216,7 @@ export const kafka: Scenario = {
       )
     },
     {
-      bug: "remembers only those commits that it was told itself",
+      bug: "remembers only the commits of its own clients",
       finds: "lost-commit",
       strict: true,
       layer: Correct.make(commits(raise), commits(raise))

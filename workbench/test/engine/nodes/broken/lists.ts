@@ -28,7 +28,7 @@ export const listsAtReadCommitted: Scenario = {
   control: layer,
   broken: [
     {
-      bug: "does not undo what an aborted transaction has appended",
+      bug: "does not undo the appends of an aborted transaction",
       finds: "G1a",
       besides: ["dirty-update"],
       layer: make(
@@ -43,7 +43,7 @@ export const listsAtReadCommitted: Scenario = {
       )
     },
     {
-      bug: "lets transactions append in the midst of each other",
+      bug: "interleaves the appends of transactions",
       finds: "G0",
       besides: ["G1b", "G1c"],
       layer: make(
@@ -135,7 +135,7 @@ export const lists: Scenario = {
       })
     },
     {
-      bug: "appends twice what it is told once, now and then",
+      bug: "now and then appends an element twice",
       finds: "duplicate-elements",
       besides: ["G-single-item", "G1b", "internal"],
       layer: make(

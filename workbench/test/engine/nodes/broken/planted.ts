@@ -227,7 +227,7 @@ export const bugs: ReadonlyArray<Bug> = [
     })
   },
   {
-    bug: "never asks for what it forgot in a crash",
+    bug: "never requests the values that it lost in a crash",
     test: `3c ${afterCrash} --durability synced`,
     finds: "lost",
     plant: () => simpleBroadcast.layer
@@ -257,7 +257,7 @@ export const bugs: ReadonlyArray<Bug> = [
       })
   },
   {
-    bug: "takes an addition for a repetition of the one that it is writing",
+    bug: "mistakes an addition for a duplicate of the addition that it is writing",
     test: "4 --strict",
     finds: "final-read-unacceptable",
     plant: alter(Counter.add, (answer) => onlyOne(answer, Effect.succeed({})))
@@ -330,13 +330,13 @@ export const bugs: ReadonlyArray<Bug> = [
     plant: sendingBeforeSync
   },
   {
-    bug: "shows no record, if it is the second",
+    bug: "shows no record, if it is the second node",
     test: "5c --strict --time-limit 5",
     finds: "hidden-records",
     plant: secondShows(() => ({}))
   },
   {
-    bug: "hides the newest record of each log, if it is the second",
+    bug: "hides the newest record of each log, if it is the second node",
     test: "5c --strict --time-limit 5",
     finds: "hidden-records",
     plant: secondShows((msgs) =>
@@ -344,13 +344,13 @@ export const bugs: ReadonlyArray<Bug> = [
     )
   },
   {
-    bug: "lacks every second log, if it is the second",
+    bug: "lacks every second log, if it is the second node",
     test: "5c --strict --time-limit 5",
     finds: "hidden-records",
     plant: secondShows((msgs) => Object.fromEntries(Object.entries(msgs).filter(([key]) => Number(key) % 2 === 0)))
   },
   {
-    bug: "has no committed offsets, if it is the second",
+    bug: "has no committed offsets, if it is the second node",
     test: "5c --strict --time-limit 5",
     finds: "lost-commit",
     plant: alter(Kafka.list_committed_offsets, (answer, node) =>
@@ -358,7 +358,7 @@ export const bugs: ReadonlyArray<Bug> = [
     )
   },
   {
-    bug: "runs the operations of a transaction one after another, others in between",
+    bug: "interleaves the operations of transactions",
     test: "6a --strict --time-limit 5",
     finds: "G-single-item",
     plant: () =>
@@ -445,7 +445,7 @@ export const bugs: ReadonlyArray<Bug> = [
       })
   },
   {
-    bug: "tells nobody of one writing transaction in 100, nor keeps what it appends",
+    bug: "neither replicates nor keeps the appends of one writing transaction in 100",
     test: "append-available --strict --time-limit 10",
     finds: "lost-write",
     plant: alter(ListAppend.txn, (answer) => {
@@ -471,7 +471,7 @@ export const bugs: ReadonlyArray<Bug> = [
     plant: showingLists((list) => list.slice(1))
   },
   {
-    bug: "hides the newest element, if it is the second",
+    bug: "hides the newest element, if it is the second node",
     test: "g-set --strict",
     finds: "final-reads-disagree",
     plant: alter(
@@ -489,13 +489,13 @@ export const bugs: ReadonlyArray<Bug> = [
     plant: alter(GrowOnlySet.add, refuseEvery(2))
   },
   {
-    bug: "says of a write that it could not confirm that it has not taken place",
+    bug: "reports an unconfirmed write as definitely failed",
     test: "lin-kv --strict --availability 0 --nemesis partition --nemesis-interval 3 --time-limit 60",
     finds: "nonlinearizable",
     plant: (right) => alter(KeyValue.cas, unconfirmedAsFailed)(alter(KeyValue.write, unconfirmedAsFailed)(right))
   },
   {
-    bug: "answers reads with what it wrote last itself",
+    bug: "answers reads with its own last write",
     test: "lin-kv --strict --time-limit 10 --nemesis-interval 3",
     finds: "nonlinearizable",
     isQuick: true,

@@ -40,7 +40,7 @@ export const readCommitted: Scenario = {
   control: locked,
   broken: [
     {
-      bug: "does not undo what an aborted transaction has written",
+      bug: "does not undo the writes of an aborted transaction",
       finds: "G1a",
       layer: make(
         (registers) => (transaction) =>
@@ -108,7 +108,7 @@ export const snapshotIsolation: Scenario = {
   control: locked,
   broken: [
     {
-      bug: "lets a transaction overwrite what was written since it has read",
+      bug: "lets a transaction overwrite a value that changed after its read",
       finds: "lost-update",
       layer: make((registers) => (transaction) => {
         const snapshot: Registers = new Map(registers)
@@ -123,7 +123,7 @@ export const snapshotIsolation: Scenario = {
       })
     },
     {
-      bug: "reads a key anew each time, whoever has written it since",
+      bug: "rereads a key each time, even if another transaction has written it since",
       finds: "internal",
       besides: ["G-single-item", "lost-update"],
       layer: make((registers) => (transaction) => {
@@ -145,7 +145,7 @@ export const snapshotIsolation: Scenario = {
       })
     },
     {
-      bug: "lets reads see a part of what a transaction has written",
+      bug: "lets reads see only some of a transaction's writes",
       finds: "G-single-item",
       besides: ["PL-SI-cycle-exists"],
       layer: make((registers) => {

@@ -38,7 +38,7 @@ export const copies: Scenario = {
       })
     },
     {
-      bug: "forgets one key when it takes back what an aborted transaction has written",
+      bug: "forgets one key when it undoes the writes of an aborted transaction",
       finds: "G1a",
       layer: make({
         transactOn: (replica) => (transaction) =>
@@ -79,7 +79,7 @@ export const primary: Scenario = {
       })
     },
     {
-      bug: "takes writes for the later ones that arrive later",
+      bug: "orders writes by their arrival",
       finds: "G-single-item",
       // Copies that take two writes in different orders show a client the later one, and then the earlier.
       besides: ["G-nonadjacent-item", "PL-SI-cycle-exists", "causal-cerone-violation"],

@@ -68,7 +68,7 @@ export const store: Scenario = {
       }))
     },
     {
-      bug: "says of a write that it is carrying out that it cannot now",
+      bug: "refuses a write as temporarily unavailable, but applies it",
       finds: "nonlinearizable",
       besides: ["refused", "wrong-refusal"],
       layer: make((store) => ({
@@ -90,7 +90,7 @@ export const store: Scenario = {
       }))
     },
     {
-      bug: "now and then refuses to replace a value that is there",
+      bug: "now and then refuses to replace a matching value",
       finds: "wrong-refusal",
       strict: true,
       layer: make((store) => ({
@@ -100,7 +100,7 @@ export const store: Scenario = {
       }))
     },
     {
-      bug: "now and then does not find a key that is there",
+      bug: "now and then does not find an existing key",
       finds: "wrong-refusal",
       strict: true,
       layer: make((store) => ({

@@ -18,7 +18,7 @@ export const storedBroadcast: Scenario = {
   control: Correct.layer,
   broken: [
     {
-      bug: "acknowledges what its disk does not have yet",
+      bug: "acknowledges values before they are on its disk",
       finds: "lost",
       besides: ["forgotten"],
       layer: Correct.make({
@@ -30,13 +30,13 @@ export const storedBroadcast: Scenario = {
       })
     },
     {
-      bug: "takes a value for stored when its disk has failed",
+      bug: "treats a value as stored when its disk has failed",
       finds: "lost",
       besides: ["forgotten"],
       layer: Correct.make({ alter: (log) => ({ ...log, append: log.append, sync: Effect.ignore(log.sync) }) })
     },
     {
-      bug: "leaves out of a checkpoint what is still being synced",
+      bug: "omits values that are still being synced from a checkpoint",
       finds: "lost",
       besides: ["forgotten"],
       layer: Correct.make({ checkpointsAll: false })

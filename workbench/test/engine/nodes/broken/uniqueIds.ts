@@ -29,14 +29,14 @@ export const uniqueIds: Scenario = {
       })
     },
     {
-      bug: "takes its name and the time for an id, however many are asked for in a millisecond",
+      bug: "uses its name and the time as an id, even for several requests in a millisecond",
       finds: "duplicated",
       layer: Node.serve(UniqueIds.generate, (_request, { dest }) =>
         Effect.map(Clock.currentTimeMillis, (now) => ({ id: `${dest}-${now}` }))
       )
     },
     {
-      bug: "draws ids from too few",
+      bug: "draws ids from too small a range",
       finds: "duplicated",
       layer: Node.serve(UniqueIds.generate, () => Effect.map(Random.nextIntBetween(0, 20_000), (id) => ({ id })))
     },
@@ -87,7 +87,7 @@ export const steppingClocks: Scenario = {
   control: snowflake.layer,
   broken: [
     {
-      bug: "numbers the ids of a millisecond anew when its clock shows it again",
+      bug: "restarts the sequence of a millisecond when its clock repeats that millisecond",
       finds: "duplicated",
       layer: Layer.suspend(() => {
         let newest = 0

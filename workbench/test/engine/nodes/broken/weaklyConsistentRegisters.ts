@@ -34,7 +34,7 @@ export const converging: Scenario = {
   ...correct,
   broken: [
     {
-      bug: "takes writes for the later ones that arrive later",
+      bug: "orders writes by their arrival",
       finds: "final-reads-disagree",
       besides: ["lost-write"],
       strict: true,
@@ -50,7 +50,7 @@ export const converging: Scenario = {
       })
     },
     {
-      bug: "keeps its own of two writes that have the same place in the order",
+      bug: "prefers its own write if two writes have the same version",
       finds: "final-reads-disagree",
       strict: true,
       layer: make({ isLater: (a, b) => a.count > b.count })
@@ -62,7 +62,7 @@ export const converging: Scenario = {
       layer: make({ transactOn: (replica) => (transaction) => Effect.sync(() => replica.execute(transaction).done) })
     },
     {
-      bug: "tells nobody what it writes",
+      bug: "never replicates its writes",
       finds: "unheard-writes",
       besides: ["final-reads-disagree"],
       strict: true,
@@ -106,7 +106,7 @@ export const causal: Scenario = {
   ...correct,
   broken: [
     {
-      bug: "shows what was written before what its writer had seen and written",
+      bug: "shows a write before its causal dependencies",
       finds: "missing-read-write-dependency",
       besides: ["non-monotonic-writes", "PRAM-violation", "causal-violation"],
       layer

@@ -80,7 +80,7 @@ describe("nodes that run a program in WebAssembly", () => {
   )
 
   it.effect.each([
-    { what: "is not there", file: "nowhere.wasm", problem: /nowhere\.wasm: there is no such file$/ },
+    { what: "does not exist", file: "nowhere.wasm", problem: /nowhere\.wasm: there is no such file$/ },
     { what: "is a folder", file: "", problem: /: is a folder, expected the program in it$/ }
   ])("fail to start if the program $what", ({ file, problem }) =>
     Effect.gen(function* () {
