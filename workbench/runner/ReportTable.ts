@@ -1,19 +1,11 @@
 /** Prints reports: a table with one row for each run, and below it why runs are not valid. */
 import { Duration } from "effect"
+import type { Evidence } from "../engine/evidence/Evidence.ts"
 import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
 import * as Finding from "../engine/findings/Finding.ts"
 import * as RunResults from "../engine/run/RunResults.ts"
 import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
-import {
-  failureRate,
-  idle,
-  RunFailed,
-  sizeInWords,
-  smallestFolder,
-  type SmallestRun,
-  type TestReport,
-  verdict
-} from "./TestReport.ts"
+import { failureRate, idle, RunFailed, sizeInWords, smallestFolder, type TestReport, verdict } from "./TestReport.ts"
 import * as Text from "./Text.ts"
 
 /** A table with one row for each run. */
@@ -104,13 +96,15 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
   const { anomalies, warnings, limits, stored, strict, traffic, valid } = report
   const missed = limits.filter(({ ok }) => !ok)
   const faults = untouched(report)
-  const proofs = valid ? [] : anomalies.flatMap(EvidenceText.lines)
+  // If the smallest run proves the problem, the findings of the whole run get a line each.
+  const told = report.smallest?.evidence === undefined ? EvidenceText.lines : (each: Evidence) => [`  ${oneLine(each)}`]
+  const proofs = [...smallest(report, program), ...(valid ? [] : anomalies.flatMap(told))]
   const warned =
     strict || warnings.length === 0
-      ? warnings.flatMap(EvidenceText.lines)
+      ? warnings.flatMap(told)
       : [
           "  Warnings (Maelstrom accepts these; --strict fails on them):",
-          ...warnings.map((warning) => `    warning: ${EvidenceText.headline(warning)}${EvidenceText.more(warning)}`)
+          ...warnings.map((warning) => `    warning: ${oneLine(warning)}`)
         ]
   const sections = [
     ...quiet(report),
@@ -129,11 +123,13 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
     : [
         `${title(report)}: ${verdict(report)}`,
         ...sections,
-        ...(report.smallest === undefined ? toShrink(report, program) : smallest(report.smallest, stored, program)),
+        ...(report.smallest === undefined ? toShrink(report, program) : []),
         ...toPinpoint(report, program),
         ...(stored === undefined ? [] : [`  Files of this run: ${stored}`])
       ].join("\n")
 }
+
+const oneLine = (evidence: Evidence): string => `${EvidenceText.headline(evidence)}${EvidenceText.more(evidence)}`
 
 /** Whether {@link details} would print nothing but faults that had no effect. */
 export const isOnlyIdle = (report: TestReport): boolean =>
@@ -162,18 +158,21 @@ const quiet = ({ options, recoveryMillis = Number.POSITIVE_INFINITY }: TestRepor
           `(--recovery ${Duration.toSeconds(options.recovery)} waits as long as Maelstrom does).`
       ]
 
-/** The smallest run that fails in the same way: its size, its steps, and the command that repeats it. */
-const smallest = (
-  run: SmallestRun,
-  stored: string | undefined,
-  program: ReadonlyArray<string>
-): ReadonlyArray<string> => {
+/** The smallest run that fails in the same way: its size, its steps, the command that repeats it, and its proof. */
+const smallest = ({ smallest: run, stored }: TestReport, program: ReadonlyArray<string>): ReadonlyArray<string> => {
+  if (run === undefined) {
+    return []
+  }
   const rate = failureRate(run)
+  const replay = (folder: string) => Text.quoted([...program, "replay", folder])
+  const whole = stored === undefined ? "" : ` (for its proofs: ${replay(stored)})`
   return [
     `  The ${run.isMinimal ? "smallest run" : "smallest run so far"} with ${run.name} has ${sizeInWords(run)} ` +
-      `(${run.tried} tried)${rate === undefined ? "" : `; ${rate}`}:`,
+      `(${run.tried} tried${run.isMinimal ? "" : ", then the search was cut off"})${rate ? `; ${rate}` : ""}:`,
     ...run.steps.map((step) => `    ${step}`),
-    ...(stored === undefined ? [] : [`    ${Text.quoted([...program, "replay", `${stored}/${smallestFolder}`])}`])
+    ...(stored === undefined ? [] : [`    ${replay(`${stored}/${smallestFolder}`)}`]),
+    ...(run.evidence === undefined ? [] : EvidenceText.lines(run.evidence)),
+    `  In the whole run${run.evidence === undefined ? "" : whole}:`
   ]
 }
 

@@ -22,6 +22,7 @@ import { Build } from "./Version.ts"
  * - `isMinimal`: whether nothing more can be left out; false if the search ran out of time.
  * - `fails`: how often it failed when repeated; present where the same test does not always run the same way.
  * - `steps`: what was done to the cluster, in words and in order.
+ * - `evidence`: its proof of the anomaly; absent if its report has another headline than that of the whole run.
  */
 export const SmallestRun = Schema.Struct({
   name: Schema.String,
@@ -29,7 +30,8 @@ export const SmallestRun = Schema.Struct({
   tried: Schema.Int,
   isMinimal: Schema.Boolean,
   fails: Schema.optionalKey(Schema.Struct({ times: Schema.Int, of: Schema.Int })),
-  steps: Schema.Array(Schema.String)
+  steps: Schema.Array(Schema.String),
+  evidence: Schema.optionalKey(Evidence)
 })
 export interface SmallestRun extends Schema.Schema.Type<typeof SmallestRun> {}
 

@@ -2,6 +2,8 @@
 import { Effect, FileSystem, Option } from "effect"
 import * as HistoryFile from "../../engine/history/HistoryFile.ts"
 import { CannotRun, cannotRun, orMissing } from "../../runner/CannotRun.ts"
+import { smallestFolder } from "../../runner/TestReport.ts"
+import * as TurningPoint from "../../runner/TurningPoint.ts"
 import * as Drawings from "../../pages/report/Drawings.ts"
 import { fileName } from "../../pages/report/PageData.ts"
 import * as StoredRuns from "../serve/StoredRuns.ts"
@@ -14,7 +16,8 @@ export const openReport = Effect.fn("openReport")(function* ({ run }: Input<type
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.realPath(run).pipe(Effect.mapError(orMissing(`${run}: there is no such run`)))
   const page = `${folder}/${fileName}`
-  if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
+  const exists = (file: string) => Effect.orElseSucceed(fileSystem.exists(file), () => false)
+  if (!(yield* exists(page))) {
     const made = yield* Effect.mapError(StoredRuns.page(folder, run), CannotRun.because)
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
@@ -22,7 +25,11 @@ export const openReport = Effect.fn("openReport")(function* ({ run }: Input<type
     yield* Effect.mapError(fileSystem.writeFileString(page, made.value), CannotRun.because)
   }
   yield* drawn(folder)
-  yield* showPage(page)
+  // The page of the smallest run links to the whole run, whose page has the result of `glomers pinpoint`.
+  const smallest = `${folder}/${smallestFolder}/${fileName}`
+  const isProof = Option.exists(yield* StoredRuns.load(folder), (report) => report.smallest?.evidence !== undefined)
+  const isFirst = isProof && (yield* exists(smallest)) && !(yield* exists(`${folder}/${TurningPoint.fileName}`))
+  yield* showPage(isFirst ? smallest : page)
 })
 
 /**

@@ -1,5 +1,5 @@
 /** Carries out a plan: runs the test, judges it, and stores the results. */
-import { Clock, Console, Effect, Path, SubscriptionRef } from "effect"
+import { Array, Clock, Console, Effect, Order, Path, SubscriptionRef } from "effect"
 import * as Drawings from "../../pages/report/Drawings.ts"
 import * as PageFile from "../../pages/report/PageFile.ts"
 import * as ReportPage from "../../pages/report/ReportPage.ts"
@@ -10,6 +10,7 @@ import * as ReportTable from "../../runner/ReportTable.ts"
 import type { TestPlan } from "../../runner/TestPlan.ts"
 import * as TestReport from "../../runner/TestReport.ts"
 import { RunFailed } from "../../runner/TestReport.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { NodeFailed } from "../../engine/nodes/NodeHost.ts"
 import * as RunFolder from "../../engine/run/RunFolder.ts"
 import type { Progress, TestRecord } from "../../engine/run/TestProgram.ts"
@@ -62,7 +63,7 @@ export const run = Effect.fn("TestRun.run")(
       yield* ProgressLine.clear
       yield* storeWhole(plan, stored, report, record, soFar)
       yield* Console.error(
-        `${ReportTable.title(report)}: ${TestReport.verdict(report)}, and not shrunk to its end: ${stored}` +
+        `${ReportTable.title(report)}: ${TestReport.verdict(report)}, and shrinking was interrupted: ${stored}` +
           (soFar === undefined
             ? ""
             : `; the smallest so far, with ${TestReport.sizeInWords(soFar.said)}, is in its folder ${TestReport.smallestFolder}`)
@@ -97,14 +98,20 @@ const storeWhole = Effect.fnUntraced(function* (
   record: TestRecord,
   smallest: Smallest | undefined
 ) {
+  let whole = report
   if (smallest !== undefined) {
-    const { options } = smallest
+    const { options, said } = smallest
     const record = yield* watched({ ...plan, options }, smallest.record).pipe(withPrograms({}))
-    const folder = (yield* Path.Path).join(stored, TestReport.smallestFolder)
     const judged = yield* Computation.run(() => reportOf({ ...plan, options, limits: null }, record))
-    yield* store(folder, judged, record, RunFolder.writeFiles)
+    // The smallest run may have further anomalies. Its headline is the one that it was shrunk for.
+    const sorted = (all: typeof judged.anomalies) =>
+      Array.sortWith(all, ({ name }) => name !== said.name, Order.Boolean)
+    const small = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
+    yield* store((yield* Path.Path).join(stored, TestReport.smallestFolder), small, record, RunFolder.writeFiles)
+    const evidence = TestReport.mainProblem(small)
+    const isAlike = evidence?.name === said.name && Finding.first(small)?.name === Finding.first(report)?.name
+    whole = { ...report, smallest: { ...said, ...(isAlike && { evidence }) } }
   }
-  const whole: TestReport.TestReport = { ...report, ...(smallest && { smallest: smallest.said }) }
   yield* store(stored, whole, record, RunFolder.write)
   return whole
 })

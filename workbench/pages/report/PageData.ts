@@ -36,6 +36,8 @@ export interface Summary {
   /** Published results to compare the run with. */
   readonly plane?: Plane
   readonly smallest?: Smallest
+  /** The page of the run that this one was shrunk from. */
+  readonly whole?: string
   /** When the run went wrong, if that was searched for. */
   readonly pinpoint?: TurningPoint
 }

@@ -16,11 +16,16 @@ import { Turn } from "./Turn.tsx"
 
 export const Report = ({ data, scene }: { readonly data: PageData; readonly scene: Scene }) => {
   const outcome = useMemo(() => Outcome.make(data), [data])
-  const { again, clocks, files, smallest } = data.summary
+  const { again, clocks, files, smallest, whole } = data.summary
   return (
     <>
       <Proof data={data} outcome={outcome} />
       <div class="wide">
+        {whole !== undefined && (
+          <p>
+            This is the smallest run that was found to fail like <a href={whole}>the whole run</a>.
+          </p>
+        )}
         <Figures data={data} />
         <div class="then">
           <Hints summary={data.summary} />

@@ -31,6 +31,7 @@ export const summary = (
   ...(plane !== undefined && { plane }),
   ...(report.smallest !== undefined &&
     surroundings.again !== undefined && { smallest: smallest(report.smallest, surroundings.again) }),
+  ...(surroundings.again?.endsWith(`/${TestReport.smallestFolder}`) && { whole: `../${PageData.fileName}` }),
   ...surroundings
 })
 

@@ -40,6 +40,22 @@ describe("the outcome of a run", () => {
     )
   })
 
+  it("tells the smallest run first, and the findings of the whole run in a line each", () => {
+    const whole = lost(1)
+    const read = { index: 4, time: 0, process: 0, type: "ok", f: "read", value: [] } as const
+    const evidence = { ...whole.anomalies[0]!, count: 1, messagesLeftOut: 0, operations: [read] }
+    const smallest = { ...whole.smallest!, isMinimal: false, evidence: { ...evidence, message: "0 is gone." } }
+    const report = { ...whole, anomalies: [evidence], smallest, stored: "run" } as unknown as TestReport
+    assert.deepStrictEqual(Outcome.details(report, ["glomers"]).split("\n").slice(1, -2), [
+      "  The smallest run so far with lost has 2 nodes, 1 operation and 1 fault (9 tried, then the search was cut off):",
+      "    glomers replay run/smallest",
+      "  lost: 0 is gone.",
+      "    [4]   0.000 s    0 ok     read []",
+      "  In the whole run (for its proofs: glomers replay run):",
+      "  lost: The value 1 is gone."
+    ])
+  })
+
   it("offers to find the moment at which it went wrong, unless one operation without faults goes wrong", () => {
     assert.include(Outcome.details(lost(1)), "When it went wrong: ")
     assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")

@@ -1,8 +1,12 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, FileSystem } from "effect"
+import { gunzipSync } from "node:zlib"
+import { readPage } from "../../../pages/report/PageData.ts"
+import { Bundle } from "../Bundle.ts"
 import { invoke, invokeSearch } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
+import { run } from "../Process.ts"
 
 const bin = `${import.meta.dirname}/../../fixtures/nodes/counts-alone.mjs`
 
@@ -16,6 +20,21 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
       assert.match(stdout, /The smallest run with \S+ has [23] nodes, 1 operation and 1 fault/)
       assert.match(stdout, /\d of 100 tests were run, the last of which is not valid/)
     })
+  )
+
+  it.effect("leaves a report that opens with the smallest run, which links to the whole run", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const flags = ["--strategy", "flood", "--nemesis", "partition", "--time-limit", "2", "--json"]
+      const { stdout } = yield* invokeSearch(["shrink", "3b", ...flags, "--out", yield* temporaryDirectory])
+      const { anomalies, smallest, stored } = JSON.parse(stdout)
+      assert.strictEqual(smallest.evidence.name, anomalies[0].name)
+      // Without a PATH there is no browser to start.
+      const { stdout: page } = yield* run(["open", stored], { PATH: "" })
+      assert.strictEqual(page, `${yield* fileSystem.realPath(stored)}/smallest/report.html`)
+      const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(yield* fileSystem.readFileString(page))!
+      assert.strictEqual(readPage(gunzipSync(Buffer.from(data, "base64")).toString()).summary.whole, "../report.html")
+    }).pipe(Effect.provide(Bundle.layer))
   )
 
   it.effect("is named where a run of processes is not valid, which is not shrunk by itself", () =>
