@@ -46,7 +46,7 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
     const { body, dest, id, src } = message
     const { in_reply_to: answered, msg_id: asked } = body
     if (event === "send" && answered !== undefined) {
-      const ends = requests.get(`${dest} ${src} ${answered}`)
+      const ends = requests.get(`${dest} ${src} ${JSON.stringify(answered)}`)
       if (ends?.server !== undefined) {
         spans[ends.server]!.to = now
         spans[ends.server]!.problem = errorOf(message)
@@ -58,7 +58,7 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
       const parent = isClient(src) ? undefined : causeOf(src, now)
       sendings.set(id, spans.length)
       if (asked !== undefined) {
-        requests.set(`${src} ${dest} ${asked}`, { client: spans.length, server: undefined })
+        requests.set(`${src} ${dest} ${JSON.stringify(asked)}`, { client: spans.length, server: undefined })
       }
       spans.push({ place: src, kind, parent, from: now, to: now, message, problem: "did not arrive" })
     } else if (answered !== undefined) {
@@ -77,7 +77,7 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
         sending.problem = isClient(src) ? "was never answered" : undefined
       }
       latest.set(dest, { at: now, cause: spans.length })
-      const ends = requests.get(`${src} ${dest} ${asked}`)
+      const ends = requests.get(`${src} ${dest} ${JSON.stringify(asked)}`)
       if (ends !== undefined) {
         ends.server = spans.length
         open.set(dest, (open.get(dest) ?? new Set()).add(spans.length))

@@ -89,11 +89,11 @@ const accesses = (transfers: ReadonlyArray<RawTransfer>): ReadonlyArray<Access> 
   return transfers.filter(isBetweenServers).flatMap((transfer) => {
     const { dest, src } = transfer.message
     if (dest.endsWith("-kv")) {
-      append(requests, `${src} ${dest} ${transfer.message.body.msg_id}`, transfer)
+      append(requests, `${src} ${dest} ${JSON.stringify(transfer.message.body.msg_id)}`, transfer)
     }
     const body = src.endsWith("-kv") ? transfer.message.body : undefined
     const asked = requests
-      .get(`${dest} ${src} ${body?.in_reply_to}`)
+      .get(`${dest} ${src} ${JSON.stringify(body?.in_reply_to)}`)
       ?.find(({ received }) => received === transfer.sent)
     if (asked === undefined || body === undefined || body.type === "error") {
       return []

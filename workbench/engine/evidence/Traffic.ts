@@ -58,7 +58,7 @@ const lastReturned = (alike: ReadonlyArray<RawTransfer>, all: ReadonlyArray<RawT
         message.dest === src &&
         received !== undefined &&
         sent >= (asked.received ?? Number.POSITIVE_INFINITY) &&
-        (body.msg_id === undefined || message.body.in_reply_to === body.msg_id)
+        (body.msg_id === undefined || JSON.stringify(message.body.in_reply_to) === JSON.stringify(body.msg_id))
     )
     const again =
       answer &&
@@ -98,14 +98,14 @@ export const waste = ({ calls, transfers, workload }: Run): Reason | undefined =
           : isOld
             ? "known"
             : "new"
-    const request = open.get(`${dest} ${src} ${body.in_reply_to}`)?.shift()
+    const request = open.get(`${dest} ${src} ${JSON.stringify(body.in_reply_to)}`)?.shift()
     const use = own === "new" ? own : (request?.use ?? own)
     note(known, dest, values)
     if (request !== undefined) {
       replies++
       note(acknowledged, `${dest} ${src}`, body.type === "error" ? [] : request.values)
     } else if (body.msg_id !== undefined && transfer.received !== undefined) {
-      append(open, `${src} ${dest} ${body.msg_id}`, { values, use })
+      append(open, `${src} ${dest} ${JSON.stringify(body.msg_id)}`, { values, use })
     }
     if (!isClient(src)) {
       append(byUse, use, transfer)

@@ -45,7 +45,9 @@ export interface RawTransfer {
 export const isBetweenServers = ({ message: { dest, src } }: RawTransfer): boolean => !isClient(src) && !isClient(dest)
 
 export const isAnsweredBy = ({ message: asked }: RawTransfer, reply: RawTransfer | undefined): boolean =>
-  reply !== undefined && reply.message.dest === asked.src && reply.message.body.in_reply_to === asked.body.msg_id
+  reply !== undefined &&
+  reply.message.dest === asked.src &&
+  JSON.stringify(reply.message.body.in_reply_to) === JSON.stringify(asked.body.msg_id)
 
 export const sentOf = ({ message: { body, dest, src } }: RawTransfer) => ({ src, dest, body })
 
@@ -154,8 +156,8 @@ export const exchanges = ({
       firstWhere(calls, ({ invocation }) => invocation.time > first.sent)
     )
     const own = during.length === touching.length ? [during[touching.indexOf(call)]!] : during
-    const ids = new Set(own.map(({ message }) => message.body.msg_id))
-    return [...own, ...meanwhile.filter(({ message }) => ids.has(message.body.in_reply_to))]
+    const ids = new Set(own.map(({ message }) => JSON.stringify(message.body.msg_id)))
+    return [...own, ...meanwhile.filter(({ message }) => ids.has(JSON.stringify(message.body.in_reply_to)))]
   }
 
   return (call) => {
@@ -183,10 +185,10 @@ export const requestsToPeers = (
     if (src === node && peers.has(dest)) {
       const { in_reply_to, msg_id } = transfer.message.body
       if (in_reply_to === undefined && msg_id !== undefined && isDuring(call, transfer.sent)) {
-        open.set(`${dest} ${msg_id}`, [transfer])
+        open.set(`${dest} ${JSON.stringify(msg_id)}`, [transfer])
       }
     } else if (dest === node && peers.has(src)) {
-      const name = `${src} ${transfer.message.body.in_reply_to}`
+      const name = `${src} ${JSON.stringify(transfer.message.body.in_reply_to)}`
       const requested = open.get(name) ?? []
       if (transfer.received === undefined) {
         requested.push(transfer)

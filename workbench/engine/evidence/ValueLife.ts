@@ -158,9 +158,9 @@ const holding = (
   const asked = new Map<string, unknown>()
   for (const transfer of values.length === 0 ? [] : transfers.filter(isExamined)) {
     const { body, dest, src } = transfer.message
-    const key = body["key"] ?? asked.get(`${dest} ${src} ${body.in_reply_to}`)
+    const key = body["key"] ?? asked.get(`${dest} ${src} ${JSON.stringify(body.in_reply_to)}`)
     if (key !== undefined && body.msg_id !== undefined) {
-      asked.set(`${src} ${dest} ${body.msg_id}`, key)
+      asked.set(`${src} ${dest} ${JSON.stringify(body.msg_id)}`, key)
     }
     for (const index of transfer.sent < from || body.type === "error" ? [] : valuesIn(body, key)) {
       if (transfer.sent >= values[index]!.request.sent) {
