@@ -1,5 +1,5 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
-import { Clock, Console, Effect, Option, Path, Predicate, Result, Struct } from "effect"
+import { Clock, Console, Effect, Option, Path, Predicate, Record, Result, Struct } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { truncate } from "../../../src/protocol/Text.ts"
 import type { Validity } from "../../engine/checkers/Verdict.ts"
@@ -62,7 +62,12 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
 ) {
   const beganMillis = yield* Clock.currentTimeMillis
   const run = yield* StoredRun.find(folder)
-  const { strict: isStrict = Option.none(), workload: named = Option.none(), ...flags } = given
+  const {
+    initialValue = Option.none(),
+    strict: isStrict = Option.none(),
+    workload: named = Option.none(),
+    ...flags
+  } = given
   const workload = yield* known(
     folder,
     Option.getOrElse(named, () => run.workload),
@@ -82,7 +87,9 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
   const hasCount = flags.nodeCount !== undefined && Option.isSome(flags.nodeCount)
   const names = hasCount ? nodeNames : Option.orElse(nodeNames, () => run.nodeNames)
   const options = Struct.pick(testOptions(flags, run.flags, 0, names), ["nodeNames", ...StoredRun.historyOptions])
-  const verdict = yield* Computation.run(() => check(workload, history, options))
+  const verdict = yield* Computation.run(() =>
+    check(workload, history, { ...options, ...Record.getSomes({ initialValue }) })
+  )
   // Messages are many times larger than the history, and only needed to explain problems.
   const isClean = verdict.anomalies.length === 0 && verdict.warnings.length === 0
   const path = yield* Path.Path

@@ -10,6 +10,10 @@ export const parameters = {
   workload: CommonFlags.workload("The history's workload, if the run does not name it").pipe(Flag.optional),
   ...checkFlags,
   strict: strict.pipe(Flag.optional),
+  initialValue: Flag.Int("initial-value").pipe(
+    Flag.withDescription("Value of every lin-kv register before its first write (default: none)"),
+    Flag.optional
+  ),
   ...nodeFlags,
   json: CommonFlags.json()
 }

@@ -114,7 +114,9 @@ export const checkStats = (
   const invocationOf = pairs(history)
   const isDisturbed = (operation: ClientOperation) =>
     wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
+  const refused = byFunction.get("cas")?.every(isRefusedCas) === true ? byFunction.get("cas") : undefined
   const futile = functions
+    .filter(([, operations]) => operations !== refused)
     .filter(([f, operations]) => !neverSucceed.includes(f) && operations.every(({ type }) => type !== "ok"))
     .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations, isDisturbed) }))
   return Verdict.make(
@@ -128,10 +130,16 @@ export const checkStats = (
         const problem = operations.every(isMalformed) ? problemIn(operations[0]!) : undefined
         return found({ kind: "never-succeeded", f, count: operations.length, excuse, problem }, operations)
       }),
-      warnings: ended.length > 0 ? [] : [found({ kind: "no-operations" })]
+      warnings: [
+        ...(ended.length > 0 ? [] : [found({ kind: "no-operations" })]),
+        ...(refused ? [found({ kind: "never-succeeded", f: "cas", count: refused.length }, refused)] : [])
+      ]
     }
   )
 }
+
+/** Other tools record no error for a cas that found another value. A correct register may refuse every cas. */
+const isRefusedCas = ({ error, type }: ClientOperation): boolean => type === "fail" && error === undefined
 
 /** Why it says nothing of the nodes that all these operations failed, if so. */
 const excuseFor = (

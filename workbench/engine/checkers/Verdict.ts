@@ -17,6 +17,8 @@ export interface CheckOptions extends ClientBinding {
   readonly availability: "total" | number | null
   /** The consistency models that a transactional workload promises. */
   readonly consistencyModels: ReadonlyArray<ConsistencyModelName>
+  /** The value of every register of `lin-kv` before its first write. By default registers are empty. */
+  readonly initialValue?: number
 }
 
 /** Maelstrom's defaults: one client for each of five nodes, strict serializability, and no required availability. */

@@ -18,6 +18,8 @@ type Misfit = {
   held: ReadonlyArray<ReadonlyArray<unknown>>
   before: number
   isShort: boolean
+  /** Whether it found 0, which no operation wrote. */
+  isUnwrittenZero?: true
 }
 
 const operation = ({ f, isRefused, value }: Misfit): string => {
@@ -35,9 +37,12 @@ const misfit = (facts: Misfit, { at }: Citations): string => {
   return (
     `On key ${canonical(key)}, ${operation(facts)} fits nowhere${at(entry)}: ` +
     (before === 0
-      ? "the key held nothing yet"
+      ? `the key held ${held[0] === "nothing" ? "nothing yet" : held[0]}`
       : `${before === 1 ? "after the operation" : `in whatever order the ${before} operations`} ` +
-        `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${list(held, "or")}`)
+        `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${list(held, "or")}`) +
+    (facts.isUnwrittenZero
+      ? ". No operation wrote 0: if registers begin with 0, use glomers check --initial-value 0"
+      : "")
   )
 }
 

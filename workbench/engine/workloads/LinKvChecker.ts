@@ -46,7 +46,7 @@ export const check = (history: History, options: CheckOptions): Verdict.Verdict<
   const values = new ValueIndex()
   const judged = registerOperations(history, values, { refusals: false }).map(({ key, operations }) => ({
     key,
-    outcome: judge(operations)
+    outcome: judge(operations, initialOf(options, values))
   }))
   const results = judged.map(({ key, outcome }) => {
     const validity = validities[outcome.verdict]
@@ -87,17 +87,24 @@ export const check = (history: History, options: CheckOptions): Verdict.Verdict<
 const validities = { linearizable: true, "not-linearizable": false, unknown: "unknown" } as const
 
 /** Searches for an order. If that takes long, it first tries to find a few operations that decide without a search. */
-const judge = (operations: ReadonlyArray<RegisterOperation>): Judgement => {
-  const outcome = linearize(register, operations, { maxBytes: quickBytes })
-  if (outcome.verdict !== "unknown") {
-    return outcome
-  }
-  const few = decisive(operations)
-  return { ...linearize(register, few), isShort: few.length < operations.length }
+const judge = (operations: ReadonlyArray<RegisterOperation>, initial: Content): Judgement => {
+  const model = { ...register, initial }
+  const quick = linearize(model, operations, { maxBytes: quickBytes })
+  // `decisive` assumes an empty register.
+  const few = quick.verdict === "unknown" && initial === "nothing" ? decisive(operations) : operations
+  const outcome = quick.verdict === "unknown" ? linearize(model, few) : quick
+  return { ...outcome, initial, operations, isShort: few.length < operations.length }
 }
 
+const initialOf = ({ initialValue }: CheckOptions, values: ValueIndex): Content =>
+  initialValue === undefined ? "nothing" : values.add(initialValue)
+
 /** The outcome for a key. If it `isShort`, it was found from a few operations that contradict each other. */
-type Judgement = Outcome<Content, RegisterOperation> & { readonly isShort?: boolean }
+type Judgement = Outcome<Content, RegisterOperation> & {
+  readonly initial: Content
+  readonly operations: ReadonlyArray<RegisterOperation>
+  readonly isShort: boolean
+}
 
 /** 1 MiB: some thousand configurations, and less than a tenth of a second. */
 const quickBytes = 2 ** 20
@@ -191,15 +198,31 @@ const explain = (
   outcome: Misfit,
   values: ValueIndex
 ): Anomaly => {
-  const { isShort = false, misfit, possible } = outcome
+  const { isShort, misfit, possible } = outcome
   const held = possible.map(({ state }) => (state === "nothing" ? [] : [values.values[state]]))
   const before = Math.max(...possible.map(({ order }) => order.length))
   const proof = isShort ? possible.flatMap(({ order }) => order) : possible.slice(0, shownStates).flatMap(writer)
   const operations = [...proof, misfit].flatMap(({ call }) => entries(call))
   const { call, ended, input, value } = misfit
   const isRefused = call.completion?.type === "fail"
+  const zero = values.get(0)
+  const isUnwrittenZero =
+    (input.f === "cas" ? input.from : ended!.output) === zero &&
+    outcome.initial === "nothing" &&
+    !outcome.operations.some((operation) => writtenBy(operation) === zero)
   return Finding.found(
-    { kind, key, f: input.f, value, isRefused, entry: ended!.at, held, before, isShort },
+    {
+      kind,
+      key,
+      f: input.f,
+      value,
+      isRefused,
+      entry: ended!.at,
+      held,
+      before,
+      isShort,
+      ...(isUnwrittenZero && { isUnwrittenZero })
+    },
     [...new Set(operations)].toSorted((left, right) => left.index - right.index),
     { picture: picture(outcome, values) }
   )
@@ -210,9 +233,10 @@ const shownStates = 3
 
 /** The last operation of an order that changed the value of the key. */
 const writer = ({ order, state }: Possibility<Content, RegisterOperation>): ReadonlyArray<RegisterOperation> =>
-  order
-    .filter(({ input }) => (input.f === "write" ? input.value : input.f === "cas" ? input.to : undefined) === state)
-    .slice(-1)
+  order.filter((operation) => writtenBy(operation) === state).slice(-1)
+
+const writtenBy = ({ input }: RegisterOperation): Content | undefined =>
+  input.f === "write" ? input.value : input.f === "cas" ? input.to : undefined
 
 /** The outcome of a search that found no place for an operation. */
 export type Misfit = Extract<Judgement, { readonly verdict: "not-linearizable" }>
@@ -224,13 +248,13 @@ const maxShown = 10
  * The picture of an operation that fits nowhere, after Porcupine's: the last operations of the longest order, and the
  * operation itself. `values` has the values of the registers by number.
  */
-const picture = ({ misfit, possible }: Misfit, values: ValueIndex): PictureOf<"linearization"> => {
+const picture = ({ initial, misfit, possible }: Misfit, values: ValueIndex): PictureOf<"linearization"> => {
   const order = possible.reduce<ReadonlyArray<RegisterOperation>>(
     (longest, { order }) => (order.length > longest.length ? order : longest),
     []
   )
   const nameOf = (content: Content) => (content === "nothing" ? "nothing" : canonical(values.values[content]))
-  let content = register.initial
+  let content = initial
   const held = order.map(({ ended, input }) => {
     content = register.step(content, input, ended?.output) ?? content
     return nameOf(content)
@@ -272,7 +296,7 @@ const warnings = (
   const looked = new ValueIndex(linearizable)
   return [
     ...registerOperations(history, values, { refusals: true }).flatMap(({ key, operations }) => {
-      const outcome = looked.get(key) === undefined ? undefined : judge(operations)
+      const outcome = looked.get(key) === undefined ? undefined : judge(operations, initialOf(options, values))
       return outcome?.verdict === "not-linearizable" ? [explain("wrong-refusal", key, outcome, values)] : []
     }),
     // If the key does not exist, an error is the right answer.

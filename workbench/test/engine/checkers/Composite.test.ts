@@ -78,7 +78,7 @@ describe("Stats", () => {
   })
 
   it("does not accept a function that never succeeds", () => {
-    const verdict = checkStats([0, "ok", "read"], [0, "fail", "cas"])
+    const verdict = checkStats([0, "ok", "read"], [0, "fail", "cas", null, { error: ["not-supported", "no cas"] }])
     assert.deepStrictEqual([verdict.validity, verdict.results.validity], [false, false])
     assert.deepStrictEqual(
       verdict.anomalies.map(({ message, operations }) => [message, operations.length]),
