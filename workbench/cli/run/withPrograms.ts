@@ -22,7 +22,7 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   }
   if (nodes.kind === "process") {
     const record = yield* ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)
-    return logs.logDirectory === undefined ? record : { ...record, logs: {} }
+    return logs.logDirectory === undefined ? record : { ...record, logs: {}, storedLogs: record.logs }
   }
   const nats = yield* Effect.serviceOption(Nats)
   if (nodes.kind !== "cluster" || Option.isNone(nats)) {

@@ -37,6 +37,8 @@ export interface TestRecord {
   /** The journal's time at the beginning of the history. */
   readonly originNanos: number
   readonly logs: { readonly [node: string]: ReadonlyArray<string> }
+  /** Replaces `logs` if the host has already written them to files. */
+  readonly storedLogs?: TestRecord["logs"]
   /** Odd output of nodes, as the end of a sentence about the node. */
   readonly complaints?: { readonly [node: string]: string }
   /** Everything that the nemesis did to nodes and links, as interventions that repeat it. */
@@ -136,7 +138,7 @@ export const make = ({
     begun = recorder
     const interpreter = Interpreter.make({
       workload,
-      options: settings,
+      options: { ...settings, nextIndex: () => history.length },
       connect: (node) => connect(node, workload.replyTimeout?.(options.latency)),
       recorder,
       random: random("clients"),

@@ -69,6 +69,8 @@ export interface WorkloadOptions {
   readonly rate: number
   /** Whether clients also check, at the end, what Maelstrom's clients do not check. */
   readonly finalReads?: boolean
+  /** The index of the next entry of the history. With it, a client can record when a step of its operation began. */
+  readonly nextIndex?: () => number
 }
 
 /** A client of a workload. A new one is made whenever its process is replaced. */

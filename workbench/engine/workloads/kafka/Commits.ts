@@ -24,9 +24,9 @@ export type Commits = (log: Log, index: number) => Commit
 /**
  * Collects the offsets that clients may have committed.
  *
- * A client commits the highest offset of every poll that returned records, before the poll completes. The commit itself
- * is not in the history: it happened at some time between the poll's begin and end. A poll of unknown outcome may have
- * committed any offset of the keys that its client was assigned.
+ * A client commits the highest offset of every poll that returned records, before the poll completes. Our clients
+ * record under `commit-index` the first entry after they sent it. In Maelstrom's histories it may have been sent at any
+ * time during the poll. A poll of unknown outcome may have committed any offset of the keys assigned to its client.
  */
 export const possibleCommits = (observations: Observations): Commits => {
   const commits = new Map<Log, Array<OffsetSince>>()
@@ -38,7 +38,8 @@ export const possibleCommits = (observations: Observations): Commits => {
   }
 
   for (const { assigned, invocation, operation, polls } of observations.completions) {
-    const begin = invocation.index
+    const sent = operation["commit-index"]
+    const begin = Predicate.isNumber(sent) ? sent - 1 : invocation.index
     if (operation.f === "assign" && operation.type === "ok") {
       held.set(operation.process, new Set(assigned))
     } else if (operation.f === "poll" || operation.f === "txn") {

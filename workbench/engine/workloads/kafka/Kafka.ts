@@ -104,13 +104,13 @@ export const workload: Workload<KafkaInvocation, KafkaGenerator, Results> = {
   // Otherwise a node that has lost records would be polled forever.
   finalTimeLimit: Duration.seconds(10),
 
-  client: (connection) => makeClient(connection),
+  client: (connection, options) => makeClient(connection, options),
 
   onError: withErrors(new Set(["assign"]))
 }
 
 /** A producer and a consumer in one, which keeps its positions itself. It starts without assigned keys. */
-const makeClient = (connection: Connection): WorkloadClient<KafkaInvocation> => {
+const makeClient = (connection: Connection, { nextIndex }: WorkloadOptions): WorkloadClient<KafkaInvocation> => {
   /** The assigned keys, with the offset at which the next poll begins. */
   let positions = new Map<string, Integer.Integer>()
 
@@ -128,6 +128,7 @@ const makeClient = (connection: Connection): WorkloadClient<KafkaInvocation> => 
         [key, highestOffset(records.map(([offset]) => ({ offset: Integer.fromJson(offset) })))] as const
     )
     const processed = polled.filter(([key]) => msgs[key]!.length > 0)
+    const commitIndex = processed.length > 0 ? nextIndex?.() : undefined
     if (processed.length > 0) {
       yield* connection.call(calls.commitOffsets, {
         offsets: toJson(processed.map(([key, offset]) => [key, Integer.max(offset, 0)]))
@@ -139,7 +140,7 @@ const makeClient = (connection: Connection): WorkloadClient<KafkaInvocation> => 
       const next = Integer.plus(offset, 1)
       positions.set(key, Integer.max(positions.get(key) ?? next, next))
     }
-    return { type: "ok", value: [["poll", msgs]] }
+    return { type: "ok", value: [["poll", msgs]], ...(commitIndex !== undefined && { "commit-index": commitIndex }) }
   })
 
   // Maelstrom looks for the committed offsets in the reply's body instead of in its `offsets`, finds none, and begins

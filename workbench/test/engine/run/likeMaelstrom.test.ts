@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as JudgedTest from "../../../engine/run/JudgedTest.ts"
 
-const test = (name: string, settings: JudgedTest.Settings) =>
-  JudgedTest.run({ program: `${import.meta.dirname}/../../fixtures/differences/${name}.mjs` }, settings)
+const test = (name: string, settings: JudgedTest.Settings, ...args: ReadonlyArray<string>) =>
+  JudgedTest.run({ program: `${import.meta.dirname}/../../fixtures/differences/${name}.mjs`, args }, settings)
 
 /** The seeds from 1 to `count` with which a program is not valid. */
 const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings) =>
@@ -66,6 +66,43 @@ describe("a program in simulated time, as under Maelstrom", () => {
       const settings = { workload: "echo", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
       const { result } = yield* test(name, { ...settings, availability: "total", strict: true })
       assert.isTrue(result.valid)
+    })
+  )
+
+  it.effect.each(["4611686018427387905", "1.0"])("gets its evidence if its requests have the msg_id %s", (id) =>
+    Effect.gen(function* () {
+      const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+      const { anomalies } = yield* test("wide-ids", settings, id)
+      assert.strictEqual(anomalies[0]!.name, "lost")
+      assert.include(JSON.stringify(anomalies[0]!.messages), `"msg_id":${id}`)
+    })
+  )
+
+  it.effect("has the error on its stderr shown with a request that it never answered", () =>
+    Effect.gen(function* () {
+      const { anomalies } = yield* test("logs-its-error", { workload: "echo", nodeCount: 1, timeLimit: "1 second" })
+      const text = anomalies.map(({ message }) => `${message}`).join("\n")
+      assert.match(text, /\n {4}n0 wrote to stderr:\n {6}TypeError: Cannot read properties of undefined/)
+      assert.lengthOf(text.match(/stderr/g)!, 1)
+      assert.notInclude(text, "Received")
+    })
+  )
+
+  it.effect("is caught listing an offset that a client has polled and not yet committed", () =>
+    Effect.gen(function* () {
+      const operations = [
+        ...[1, 2, 3].map((message) => ({ time: 0, client: 0, f: "send", value: [["send", "0", message]] })),
+        { time: 0, client: 1, f: "assign", value: ["0"] },
+        // The poll is at n0 after 1.1 s, and its reply at n1 after 1.2 s.
+        { time: 1e9, client: 1, f: "poll", value: [["poll"]] },
+        { time: 1.15e9, client: 0, f: "assign", value: ["0"] }
+      ]
+      const settings = { workload: "kafka", nodeCount: 2, latency: "100 millis", timeLimit: "2 seconds" } as const
+      const { anomalies, warnings } = yield* test("commits-when-polled", { ...settings, operations })
+      assert.deepStrictEqual(
+        [...anomalies, ...warnings].map(({ name }) => name),
+        ["phantom-commit"]
+      )
     })
   )
 })
