@@ -10,6 +10,7 @@ import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { catalogue } from "../../../src/protocol/RpcError.ts"
 import { services } from "../../../src/protocol/Services.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import * as Text from "../../runner/Text.ts"
 import type { AnyWorkload } from "../../engine/workloads/Workload.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
@@ -190,11 +191,17 @@ const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
   })
 ]
 
-/** The topics with a name, or the challenge with this id; empty if the name is unknown. */
+/** The topics with a name, the challenge with this id, or the anomalies with this name; empty if the name is unknown. */
 const named = (name: string): ReadonlyArray<Topic> => {
   const challenge = find(name)
   const own = topics.filter(([each]) => each === name).map(([, topic]) => topic)
-  return own.length > 0 || challenge === undefined ? own : [ofChallenge(challenge)]
+  const anomalies = Finding.named(name).map(({ meaning, questions = [] }) => ({
+    title: `Anomaly ${name}`,
+    summary: meaning,
+    text: questions,
+    calls: []
+  }))
+  return own.length > 0 ? own : challenge === undefined ? anomalies : [ofChallenge(challenge)]
 }
 
 /** The names of all topics, each with its first sentence. */

@@ -5,6 +5,8 @@
 import { Cache, Duration, Effect, Exit, FileSystem, Option, Order, Path, Schema, Struct } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { challenges } from "../../../src/challenges/registry.ts"
+import type { TestRecord } from "../../engine/run/TestProgram.ts"
+import { reportOf } from "../../runner/execute.ts"
 import { entryOf, toArguments } from "../../runner/Scenario.ts"
 import * as PageData from "../../pages/report/PageData.ts"
 import * as PageFile from "../../pages/report/PageFile.ts"
@@ -218,8 +220,9 @@ export const page = Effect.fn("StoredReport.page")(function* (folder: string, na
     const history = yield* HistoryFile.load(path.join(folder, "history.jsonl"))
     const run = { history, journal: yield* messages(history), originNanos: 0 }
     const point = Option.flatMap(yield* textOf(`${folder}/${TurningPoint.fileName}`), TurningPoint.decode)
-    const summary = ReportPage.summary(own.value, {
-      ...ReportPage.example(own.value, run),
+    const report = withFacts(own.value, { ...run, logs: {} })
+    const summary = ReportPage.summary(report, {
+      ...ReportPage.example(report, run),
       ...(Option.isSome(point) && { pinpoint: point.value }),
       files,
       again: `${runner()} glomers replay ${name}`
@@ -267,3 +270,17 @@ export const api = HttpRouter.use(
 )
 
 const choices: Choices = { challenges: challenges.map(entryOf), faults: Nemesis.kinds }
+
+/**
+ * A report whose anomalies have facts. Those of earlier releases are judged again. If that finds other anomalies, as for
+ * a run that was stopped, they keep their messages.
+ */
+const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
+  const plan = TestReport.planOf(report)
+  const isOld = [...report.anomalies, ...report.warnings].some(({ finding }) => finding === undefined)
+  const { anomalies, warnings } = plan !== undefined && isOld ? reportOf(plan, record) : report
+  const namesOf = (all: typeof anomalies) => [...new Set(all.map(({ name }) => name))].toSorted().join()
+  return namesOf([...anomalies, ...warnings]) === namesOf([...report.anomalies, ...report.warnings])
+    ? { ...report, anomalies, warnings }
+    : report
+}

@@ -75,15 +75,13 @@ const dispute = (lives: ReadonlyArray<Told>, key: unknown, values: ReadonlyArray
 /** The last reply that had a value, if its client rejected it as malformed. */
 const rejectedReply = (run: Run, { replies }: Told): Reason | undefined => {
   const reply = replies.at(-1)
-  const call = run.calls.find(
-    (each) =>
-      reply !== undefined &&
-      each.completion &&
-      isMalformed(each.completion) &&
-      each.completion.time >= reply.sent &&
-      each.invocation.time <= reply.sent &&
-      run.exchange(each).includes(reply)
-  )
+  const isRejected = ({ completion, invocation }: Call) =>
+    completion !== undefined &&
+    isMalformed(completion) &&
+    invocation.time <= reply!.sent &&
+    reply!.sent <= completion.time &&
+    reply!.message.body.type === `${invocation.f}_ok`
+  const call = reply && run.calls.find((each) => isRejected(each) && run.nodeOf(each) === reply.message.src)
   const problem = call && problemIn(call.completion!)
   return problem === undefined
     ? undefined

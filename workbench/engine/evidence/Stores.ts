@@ -4,13 +4,14 @@
  * A store answers when a request arrives, so its replies are in the order of its changes. Only a simulated store can
  * report that it acknowledged a write without applying it to its newest state.
  */
+import type { Body } from "../../../src/protocol/Message.ts"
 import { append } from "../collections/MultiMap.ts"
 import type { Call } from "../history/History.ts"
 import { canonical } from "../json/JsonValue.ts"
 import type { Reason, Run } from "./Run.ts"
 import { isBetweenServers, type RawTransfer } from "./Transfers.ts"
 
-/** A request for a key that succeeded, with the value that it read or wrote. */
+/** A read of a key or a write that succeeded, with its value. The value is undefined if the key did not exist. */
 interface Access {
   readonly asked: RawTransfer
   readonly answer: RawTransfer
@@ -58,10 +59,17 @@ export const follow = ({ transfers, unapplied }: Run) => {
       const { since } = content
       stale.push({
         ...access,
-        cause: { kind: "stale-read", store, key, node, value: canonical(value), newer: writeOf(since) },
+        cause: {
+          kind: "stale-read",
+          store,
+          key,
+          node,
+          value: value === undefined ? "none" : canonical(value),
+          newer: writeOf(since)
+        },
         messages: [since.asked, asked, answer],
         explainsAll: true,
-        lost: Number(since.value) - Number(value)
+        lost: Number(since.value) - Number(value ?? 0)
       })
     } else if (content?.overwrite !== undefined) {
       content.overwrite.isSeen = true
@@ -95,7 +103,7 @@ const accesses = (transfers: ReadonlyArray<RawTransfer>): ReadonlyArray<Access> 
     const asked = requests
       .get(`${dest} ${src} ${JSON.stringify(body?.in_reply_to)}`)
       ?.find(({ received }) => received === transfer.sent)
-    if (asked === undefined || body === undefined || body.type === "error") {
+    if (asked === undefined || body === undefined || (body.type === "error" && !isMissingKey(asked, body))) {
       return []
     }
     const request = asked.message.body
@@ -103,6 +111,9 @@ const accesses = (transfers: ReadonlyArray<RawTransfer>): ReadonlyArray<Access> 
     return { asked, answer: transfer, key: canonical(request["key"]), value }
   })
 }
+
+const isMissingKey = (asked: RawTransfer, answer: Body): boolean =>
+  asked.message.body.type === "read" && answer["code"] === 20
 
 /** What a write undid, given the last access from which its sender knew the key. */
 const undo = (last: Access, write: Access, known: Access | undefined): Loss | undefined => {

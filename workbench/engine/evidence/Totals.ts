@@ -85,9 +85,12 @@ const countedTwice = (
   return undefined
 }
 
-/** An addition whose node crashed before it sent anything to a server, if that node has nothing on a disk. */
+/** An addition whose node crashed before any later message of it reached a server, if that node uses no disk. */
 const crashed = ({ crashes, disks, transfers }: Run, { acknowledged }: Counter, lack: number): Reason | undefined => {
-  const sent = Map.groupBy(transfers.filter(isBetweenServers), ({ message }): string => message.src)
+  const sent = Map.groupBy(
+    transfers.filter((each) => isBetweenServers(each) && each.received !== undefined),
+    ({ message }): string => message.src
+  )
   for (const addition of acknowledged.filter(
     ({ amount, node }) => amount > 0 && amount <= lack && disks?.[node]?.length === 0
   )) {

@@ -124,8 +124,8 @@ const causes = {
   },
   traffic: {
     sentence: ({ body, dest, replies, share, src, use }: Sent & { use: Use; share: number; replies: number }) =>
-      `${share} % ${uses[use][0]}${replies > 0 ? ", or answer such a message" : ""}, as ${quote(body)} from ${src} to ` +
-      `${dest}${replies > 0 ? `. ${replies} % of all are replies` : ""}`,
+      `${share} % ${uses[use][0]}${replies > 0 ? ", or answer such a message" : ""}. ` +
+      `One of them is ${quote(body)} from ${src} to ${dest}`,
     questions: ({ use }: { use: Use }) => [uses[use][1]]
   },
   "damaged-file": {
@@ -191,7 +191,7 @@ const causes = {
   },
   "crashed-with-addition": {
     sentence: (facts: Addition & { crashed: number }) =>
-      `${facts.node} crashed at ${seconds(facts.crashed)}, before it had sent ${additions([facts])} to any server`,
+      `${facts.node} crashed at ${seconds(facts.crashed)}, and no message that it sent after ${additions([facts])} had reached a server`,
     questions: [
       `${onlyMemory} Which other node could have had the addition by then?`,
       "Acknowledge an addition only once it is on the disk, in a store, or at another node."
@@ -199,8 +199,8 @@ const causes = {
   },
   "uncounted-additions": {
     sentence: (facts: { node: string; before: number; after: number; additions: ReadonlyArray<Addition> }) =>
-      `The total of ${facts.node} went from ${facts.before} to ${facts.after} across ${additions(facts.additions)}, ` +
-      "and no server sent it a message meanwhile",
+      `${facts.node} returned ${facts.before} before ${additions(facts.additions)} and ${facts.after} afterwards, ` +
+      "and received no message of a server in between",
     questions: ["The node itself does not count an addition that it acknowledged. Can one addition replace another?"]
   },
   "missing-additions": {

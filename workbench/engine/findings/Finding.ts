@@ -114,3 +114,20 @@ export const subject = ({ finding, life }: Proof): { key?: string; value?: strin
     ...(node !== undefined && { node })
   }
 }
+
+/** What a valid run has shown, by an operation that its clients had. `shown` is part of a sentence. */
+export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {
+  const [, headline = "Every answer was right.", shown = "every answer was right"] =
+    proofs.find(([f]) => operations.has(f)) ?? []
+  return { headline, shown }
+}
+
+const proofs = [
+  ["echo", "Every word came back.", "each client got back what it had sent"],
+  ["generate", "No id twice.", "no id was given out twice"],
+  ["broadcast", "All know.", "every number reached every node"],
+  ["add", "The total is right.", "in the end every node had all additions"],
+  ["poll", "Nothing was lost.", "every message kept its offset, and no reader passed one over"],
+  ["cas", "As if there were one.", "the answers fit one order of all requests"],
+  ["txn", "Every transaction holds.", "no transaction saw what it must not see"]
+] as const

@@ -61,10 +61,7 @@ export const make = (data: PageData): Outcome => {
             .join(" ")
         }
   }
-  const { headline, shown } = proofOf(data) ?? {
-    headline: "Every answer was right.",
-    shown: "every answer was right"
-  }
+  const { headline, shown } = Finding.passed(new Set(data.operations.f))
   const took = spread.length === 0 ? 0 : spreadMillis(example!)
   return {
     ...rest,
@@ -102,22 +99,6 @@ const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string>
 const losses = ({ messages: { took } }: PageData): string => {
   const lost = took.filter((each) => each < 0).length
   return lost === 0 ? "" : `, though ${lost} of ${took.length} messages did not arrive`
-}
-
-/** What a valid run has shown, by an operation that its clients had. `shown` is part of a sentence. */
-const proofs: { readonly [operation: string]: { readonly headline: string; readonly shown: string } } = {
-  echo: { headline: "Every word came back.", shown: "each client got back what it had sent" },
-  generate: { headline: "No id twice.", shown: "no id was given out twice" },
-  broadcast: { headline: "All know.", shown: "every number reached every node" },
-  add: { headline: "The total is right.", shown: "in the end every node had all additions" },
-  poll: { headline: "Nothing was lost.", shown: "every message kept its offset, and no reader passed one over" },
-  cas: { headline: "As if there were one.", shown: "the answers fit one order of all requests" },
-  txn: { headline: "Every transaction holds.", shown: "no transaction saw what it must not see" }
-}
-
-const proofOf = ({ operations }: PageData) => {
-  const had = new Set(operations.f)
-  return proofs[Object.keys(proofs).find((operation) => had.has(operation)) ?? ""]
 }
 
 const lostInWords = (value: string, count: number): string =>
