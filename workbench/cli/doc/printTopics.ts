@@ -191,7 +191,7 @@ const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
   })
 ]
 
-/** The topics with a name, the challenge with this id, or the anomalies with this name; empty if the name is unknown. */
+/** The topics with a name, the challenge with this id, or the anomalies with this name; else empty. */
 const named = (name: string): ReadonlyArray<Topic> => {
   const challenge = find(name)
   const own = topics.filter(([each]) => each === name).map(([, topic]) => topic)

@@ -46,6 +46,8 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         )!
         const { summary } = readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString())
         assert.strictEqual(summary.again, commit === "638ccb9" ? `npx glomers replay ${folder}` : undefined)
+        // The stored report has no facts, so the run was judged again.
+        assert.strictEqual(summary.anomalies[0]?.finding?.kind, "lost")
       })
     )
 

@@ -54,6 +54,13 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     })
   )
 
+  it.effect("describes an anomaly, with its hints", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* invoke(["doc", "G-single-item-realtime"])
+      assert.match(stdout, /^Anomaly G-single-item-realtime: Read skew: [^]+\n\nNeither transaction saw/)
+    })
+  )
+
   it.effect("lists its topics if the requested topic is unknown", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* invoke(["doc", "tcp"])

@@ -1,0 +1,256 @@
+import { assert, describe, it } from "@effect/vitest"
+import type { Body } from "../../../../src/protocol/Message.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as SimulatedDisk from "../../../engine/disk/SimulatedDisk.ts"
+import * as Evidence from "../../../engine/evidence/Evidence.ts"
+import * as Finding from "../../../engine/findings/Finding.ts"
+import type { Operation } from "../../../engine/history/History.ts"
+import type { JournalEntry } from "../../../engine/network/Journal.ts"
+import * as Seeds from "../../../engine/simulation/Seeds.ts"
+import { type WorkloadName, workloads } from "../../../engine/workloads/Workloads.ts"
+
+/** Writes a run of two nodes by hand. A message takes a second, and client `i` talks to node `i`. */
+const script = (workload: WorkloadName) => {
+  const history: Array<Operation> = []
+  const journal: Array<JournalEntry> = []
+  let [time, id] = [0, 0]
+  const record = (entry: Omit<Operation, "index" | "time">): Operation => {
+    history.push({ index: history.length, time, ...entry } as Operation)
+    return history.at(-1)!
+  }
+  const send = (src: string, dest: string, body: object, arrives = true): void => {
+    const message = { id: id++, src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }
+    const sent = { timeNanos: time, event: "send", message, size: 1 } as const
+    journal.push(sent, ...(arrives ? [{ ...sent, event: "recv" } as const] : []))
+    time += 1e9
+  }
+  const nemesis = (f: string, value: unknown) => record({ type: "info", process: "nemesis", f, value })
+
+  const fault = (name: string, value: unknown, during = () => {}): number => {
+    const from = (time += 1e10)
+    nemesis(`start-${name}`, null)
+    nemesis(`start-${name}`, value)
+    during()
+    nemesis(`stop-${name}`, null)
+    nemesis(`stop-${name}`, "healed")
+    return from
+  }
+  const call = (
+    node: number,
+    request: Body,
+    value: unknown,
+    reply: object,
+    result = value,
+    more: object = {}
+  ): Operation => {
+    time += 1e10
+    const [f, msg_id] = [request.type, id]
+    record({ type: "invoke", process: node, f, value, ...("final" in more && { final: true }) })
+    send(`c${node}`, `n${node}`, { ...request, msg_id })
+    send(`n${node}`, `c${node}`, { type: `${f}_ok`, ...reply, in_reply_to: msg_id })
+    return record({ type: "ok", process: node, f, value: result, ...more })
+  }
+  const explain = (
+    finding: Finding.Finding,
+    operations: ReadonlyArray<Operation> = [],
+    more: Partial<Evidence.Setting> = {}
+  ) =>
+    Evidence.select([Finding.found(finding, operations)], {
+      workload: workloads[workload],
+      history,
+      journal,
+      concurrency: 2,
+      nodeCount: 2,
+      ...more
+    })[0]!
+  return { call, explain, fault, send }
+}
+
+const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
+
+const counter = () => {
+  const run = script("g-counter")
+  const read = (node: number, value: number, more = {}) =>
+    run.call(node, { type: "read" }, null, { value }, value, more)
+  return {
+    ...run,
+    read,
+    add: (node: number, delta: number) => run.call(node, { type: "add", delta }, delta, {}),
+    end: (returned: number, more = {}) =>
+      run.explain(
+        { kind: "final-read-unacceptable", node: "n0", returned, expected: [] },
+        [read(0, returned, { final: true })],
+        more
+      )
+  }
+}
+
+describe("the cause of a wrong total", () => {
+  it("is the addition that its own node did not count, and no partition that took other messages", () => {
+    const { add, end, fault, read, send } = counter()
+    fault("partition", cut, () => send("n0", "n1", { type: "hello" }, false))
+    for (const [delta, total] of [
+      [1, 1],
+      [2, 3],
+      [2, 3],
+      [1, 4]
+    ] as const) {
+      add(0, delta)
+      read(0, total)
+    }
+    const { cause, faults, messages } = end(4)
+    assert.deepInclude(cause, { kind: "uncounted-additions", before: 3, after: 3 })
+    assert.deepStrictEqual(
+      messages
+        .filter(({ message }) => message.body.type === "add")
+        .map(({ message, role }) => [message.body["delta"], role]),
+      [[2, "request"]]
+    )
+    assert.isUndefined(faults)
+  })
+
+  it("is unknown if several additions could be the missing one", () => {
+    const { add, end } = counter()
+    add(0, 2)
+    add(0, 2)
+    assert.isUndefined(end(2).cause)
+  })
+
+  it("is an addition whose node crashed before one of its messages arrived", () => {
+    const { add, end, fault, send } = counter()
+    add(1, 2)
+    add(0, 2)
+    send("n1", "n0", { type: "sync" })
+    send("n0", "n1", { type: "sync" }, false)
+    fault("crash", ["crashed", ["n0", "n1"]])
+    assert.deepInclude(end(2, { disks: { n0: [], n1: [] } }).cause, {
+      kind: "crashed-with-addition",
+      node: "n0",
+      amount: 2
+    })
+  })
+
+  it("lists the additions of other nodes if exactly these are missing", () => {
+    const { add, end } = counter()
+    add(0, 1)
+    add(1, 3)
+    assert.strictEqual(Finding.explanation(end(1)), "That total lacks exactly the addition of 3 at n1 (22.000 s).")
+  })
+})
+
+const lose = (files: SimulatedDisk.Crash["files"]) => {
+  const { call, explain, fault } = script("broadcast")
+  const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
+  const harmless = {
+    timeNanos: fault("crash", ["crashed", ["n0"]]),
+    files: [{ file: "other", lost: "synced" } as const]
+  }
+  call(0, { type: "read" }, null, { messages: [7] }, [7])
+  const timeNanos = fault("crash", ["crashed", ["n0"]])
+  const read = call(0, { type: "read" }, null, { messages: [] }, [])
+  const lost = { kind: "forgotten", node: "n0", value: 7, seen: sent.index, entry: read.index } as const
+  return { timeNanos, evidence: explain(lost, [sent, read], { disks: { n0: [harmless, { timeNanos, files }] } }) }
+}
+
+const losses = (change: (file: SimulatedDisk.SimulatedFile) => void) =>
+  new Set(
+    Array.from({ length: 20 }, (_, seed) => {
+      const file = new SimulatedDisk.SimulatedFile()
+      file.append(Uint8Array.of(1, 2))
+      file.sync(SimulatedDisk.latestChange)
+      change(file)
+      file.append(Uint8Array.of(1, 2, 3))
+      return file.lose(Seeds.random(String(seed), "disk"))
+    })
+  )
+
+describe("the cause of a lost value", () => {
+  it("is the crash that destroyed its file, and no earlier one after which it was still read", () => {
+    const { evidence, timeNanos } = lose([{ file: "values", lost: "synced" }])
+    assert.deepStrictEqual(evidence.cause, {
+      kind: "damaged-file",
+      node: "n0",
+      at: timeNanos,
+      file: "values",
+      lost: "synced"
+    })
+    assert.match(Finding.questions(evidence).at(-1)!, /rename it/)
+  })
+
+  it("is not the disk if that lost nothing", () => {
+    assert.strictEqual(lose([]).evidence.cause?.kind, "intact-disk")
+  })
+
+  it("is known to a file, which tells synced data from other data", () => {
+    assert.deepStrictEqual(
+      losses(() => {}),
+      new Set([undefined, "unsynced"])
+    )
+    assert.include([...losses((file) => file.truncate(0))], "synced")
+  })
+})
+
+const log = () => {
+  const run = script("kafka")
+  const sent = run.call(0, { type: "send", key: "1", msg: 2 }, [["send", "1", 2]], { offset: 0 }, [
+    ["send", "1", [0, 2]]
+  ])
+  return { ...run, sent }
+}
+
+describe("the cause of a record that no poll returned", () => {
+  const unseen = { kind: "unseen", key: "1", value: 2 } as const
+  it.each([
+    { key: "1", fate: "everywhere" },
+    { key: "3", fate: "kept" }
+  ])("counts the reply to a request for log $key only for that log", ({ fate, key }) => {
+    const { explain, send, sent } = log()
+    send("n1", "n0", { type: "page", key, msg_id: 1 })
+    send("n0", "n1", { type: "page_ok", records: [1, 2, 3], in_reply_to: 1 })
+    send("n0", "n1", { type: "commit", offsets: { "1": 2 } })
+    assert.strictEqual(explain(unseen, [sent]).life?.fate, fate)
+  })
+
+  it("is a reply with the record that its client rejected, and not the crash before it", () => {
+    const { call, explain, fault, sent } = log()
+    fault("crash", ["crashed", ["n0"]])
+    const error = ["malformed-rpc-response", "the offset is a string"]
+    call(0, { type: "poll" }, [["poll"]], { msgs: { "1": [["0", 2]] } }, [["poll"]], {
+      type: "info",
+      exception: true,
+      error
+    })
+    const evidence = explain(unseen, [sent])
+    assert.match(
+      Finding.lead(evidence),
+      /n0 did return it at .*, but the client rejected that reply: the offset is a string\.$/
+    )
+    assert.notInclude(evidence.life!.lacked, "n0")
+  })
+})
+
+describe("the cause of too many messages", () => {
+  it("is the share that repeats acknowledged values, with their replies", () => {
+    const { call, explain, send } = script("broadcast")
+    call(0, { type: "broadcast", message: 7 }, 7, {})
+    for (let round = 0; round < 50; round++) {
+      send("n0", "n1", { type: "news", value: 7, msg_id: round })
+      send("n1", "n0", { type: "news_ok", in_reply_to: round })
+    }
+    assert.strictEqual(
+      Finding.explanation(explain({ kind: "too-many-messages", measured: 100, limit: 30 })),
+      '98 % repeat values that were acknowledged, or answer such a message. One of them is {"type":"news","value":7} from n0 to n1.'
+    )
+  })
+
+  it("is the message that a node repeats to a node that it cannot reach", () => {
+    const { explain, fault, send } = script("broadcast")
+    fault("partition", cut, () =>
+      [1, 2, 3, 4].forEach((msg_id) => send("n0", "n1", { type: "news", value: 7, msg_id }, false))
+    )
+    assert.match(
+      Finding.explanation(explain({ kind: "endless-messages", count: 4 }))!,
+      /^n0 sent n1 \{"type":"news","value":7\} at least 4 times, and none of these arrived: n0 was cut off from n1\.$/
+    )
+  })
+})
