@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import * as GroupCommit from "../../src/services/GroupCommit.ts"
+import { settle } from "./settle.ts"
 
 /** A resource that takes a second per batch, fails for `"bad"`, dies for `"deadly"`, and records its batches. */
 const makeSlow = () => {
@@ -129,9 +130,9 @@ describe("GroupCommit.makeOnDemand", () => {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.makeOnDemand(run)
       void group.submitUnsafe("a")
-      yield* fork(group.commit)
+      yield* Effect.andThen(fork(group.commit), settle)
       const second = yield* fork(group.commit)
-      const late = yield* fork(group.submit("b"))
+      const late = yield* Effect.tap(fork(group.submit("b")), settle)
       yield* TestClock.adjust("1 second")
       assert.deepStrictEqual(batches, [["a"], ["b"]])
       assert.isUndefined(late.pollUnsafe())

@@ -114,6 +114,7 @@ describe("a node whose stdout is not read", () => {
       assert.isUndefined(node.pollUnsafe())
       if (when === "it is told to stop") {
         node.interruptUnsafe()
+        yield* settle
       }
       yield* TestClock.adjust("10 seconds")
       assert.isDefined(node.pollUnsafe())

@@ -5,6 +5,7 @@ import { MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../src/services/Node.ts"
 import * as Policy from "../../src/services/Policy.ts"
+import { settle } from "./settle.ts"
 
 const Call = Schema.Struct({
   startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
@@ -77,6 +78,7 @@ describe("a call", () => {
         calls.call("echo from n1", (given) => Effect.sync(() => void (id = given))),
         { startImmediately: true }
       )
+      yield* settle
       const body = { type: "error", code: JSON.parse("1e999") as number, in_reply_to: id }
       yield* calls.complete(id, { src: NodeId.make("n1"), dest: NodeId.make("n0"), body })
       assert.propertyVal(yield* Effect.flip(Fiber.join(call)), "_tag", "Crash")

@@ -124,9 +124,8 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       const { done, layer } = yield* makeWatched
       const { log } = yield* Effect.provide(open(folder), layer)
       done.length = 0
-      yield* Effect.forEach([1, 2, 3, 4], (record) => Effect.suspend(() => (log.append(record), log.sync)), {
-        concurrency: "unbounded"
-      })
+      const syncs = [1, 2, 3, 4].map((record) => (log.append(record), log.sync))
+      yield* Effect.all(syncs, { concurrency: "unbounded" })
       yield* log.sync
       // Records, and their seal.
       assert.deepStrictEqual(done, ["write file", "sync file", "write file"])

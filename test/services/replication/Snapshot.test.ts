@@ -36,7 +36,9 @@ describe("a snapshot", () => {
         [["n0", 0]]
       )
       yield* reply(0, part(logs, { parts: 3 }))
-      assert.deepStrictEqual(
+      // The remaining parts are requested concurrently, in any order.
+      const requestFor = (index: number) => requests().findIndex(({ body }) => body["part"] === index)
+      assert.sameDeepMembers(
         requests().map(({ body }) => [body["number"], body["part"]]),
         [
           [undefined, 0],
@@ -44,9 +46,9 @@ describe("a snapshot", () => {
           [1, 2]
         ]
       )
-      yield* reply(2, part(logs, { parts: 3, elements: [3] }))
+      yield* reply(requestFor(2), part(logs, { parts: 3, elements: [3] }))
       assert.deepStrictEqual(merged, [])
-      yield* reply(1, part(logs, { parts: 3, elements: [2] }))
+      yield* reply(requestFor(1), part(logs, { parts: 3, elements: [2] }))
       assert.deepStrictEqual(merged, [1, 2, 3])
       assert.deepStrictEqual(replication.version, [2, 0, 0])
       yield* send("n0", { have: [3, 0, 0], runs: [[0, 0, [7, 8, 9]]] })
