@@ -49,7 +49,9 @@ export const reasonFor = (
   const holders = life === undefined || life.lacked.length === 0 ? [] : life.had
   return (
     holders.map(([node]) => silence(run, node)).find((reason) => reason !== undefined) ??
-    (life && isMissing.has(finding?.kind) ? (rejectedReply(run, life) ?? diskLoss(run, life)) : undefined) ??
+    (life && isMissing.has(finding?.kind)
+      ? (rejectedReply(run, life) ?? diskLoss(run, life) ?? Stores.erased(run, life.carriers))
+      : undefined) ??
     (finding?.kind === "inconsistent-offsets" ? Stores.race(run, finding.key, concerned) : undefined)
   )
 }

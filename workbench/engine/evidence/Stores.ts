@@ -92,6 +92,15 @@ export const race = (run: Run, log: string, calls: ReadonlyArray<Call>): Reason 
   )
 }
 
+/** A write without a value that replaced the last write with it. `carriers` are the messages that have the value. */
+export const erased = (run: Run, carriers: ReadonlyArray<RawTransfer>): Reason | undefined => {
+  const last = carriers.findLast(({ message, received }) => message.dest.endsWith("-kv") && received !== undefined)
+  return (
+    last &&
+    follow(run).overwrites.find(({ messages }) => messages.at(-2) === last && !carriers.includes(messages.at(-1)!))
+  )
+}
+
 const accesses = (transfers: ReadonlyArray<RawTransfer>): ReadonlyArray<Access> => {
   const requests = new Map<string, Array<RawTransfer>>()
   return transfers.filter(isBetweenServers).flatMap((transfer) => {

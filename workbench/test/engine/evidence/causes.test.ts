@@ -9,7 +9,7 @@ import type { JournalEntry } from "../../../engine/network/Journal.ts"
 import * as Seeds from "../../../engine/simulation/Seeds.ts"
 import { type WorkloadName, workloads } from "../../../engine/workloads/Workloads.ts"
 
-/** Writes a run of two nodes by hand. A message takes a second, and client `i` talks to node `i`. */
+/** Writes a run of two nodes by hand. A second passes after each message, and client `i` talks to node `i`. */
 const script = (workload: WorkloadName) => {
   const history: Array<Operation> = []
   const journal: Array<JournalEntry> = []
@@ -18,11 +18,11 @@ const script = (workload: WorkloadName) => {
     history.push({ index: history.length, time, ...entry } as Operation)
     return history.at(-1)!
   }
-  const send = (src: string, dest: string, body: object, arrives = true): void => {
+  const send = (src: string, dest: string, body: object, arrives = true, pause = 1e9): void => {
     const message = { id: id++, src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }
     const sent = { timeNanos: time, event: "send", message, size: 1 } as const
     journal.push(sent, ...(arrives ? [{ ...sent, event: "recv" } as const] : []))
-    time += 1e9
+    time += pause
   }
   const nemesis = (f: string, value: unknown) => record({ type: "info", process: "nemesis", f, value })
 
@@ -107,6 +107,18 @@ describe("the cause of a wrong total", () => {
       [[2, "request"]]
     )
     assert.isUndefined(faults)
+  })
+
+  it("is a store that answered that a key does not exist after a write to it", () => {
+    const { add, call, explain, send } = counter()
+    add(1, 2)
+    send("n1", "seq-kv", { type: "write", key: "sum", value: 2, msg_id: 1 }, true, 0)
+    send("seq-kv", "n1", { type: "write_ok", in_reply_to: 1 })
+    const read = call(0, { type: "read" }, null, { value: 0 }, 0)
+    send("n0", "seq-kv", { type: "read", key: "sum", msg_id: 1 }, true, 0)
+    send("seq-kv", "n0", { type: "error", code: 20, in_reply_to: 1 })
+    const wrong = { kind: "final-read-unacceptable", node: "n0", returned: 0, expected: [] } as const
+    assert.deepInclude(explain(wrong, [read]).cause, { kind: "stale-read", node: "n0", value: "none" })
   })
 
   it("is unknown if several additions could be the missing one", () => {
@@ -209,6 +221,21 @@ describe("the cause of a record that no poll returned", () => {
     send("n0", "n1", { type: "page_ok", records: [1, 2, 3], in_reply_to: 1 })
     send("n0", "n1", { type: "commit", offsets: { "1": 2 } })
     assert.strictEqual(explain(unseen, [sent]).life?.fate, fate)
+  })
+
+  it("is the write to a store that replaced the record without having read it", () => {
+    const { explain, send, sent } = log()
+    for (const [node, value] of [
+      ["n0", [2]],
+      ["n1", [5]]
+    ] as const) {
+      send(node, "lin-kv", { type: "write", key: "1", value, msg_id: 1 }, true, 0)
+      send("lin-kv", node, { type: "write_ok", in_reply_to: 1 })
+    }
+    assert.match(
+      Finding.explanation(explain(unseen, [sent]))!,
+      /^n1 undid a change of n0: it wrote "1" = \[5\] to lin-kv/
+    )
   })
 
   it("is a reply with the record that its client rejected, and not the crash before it", () => {
