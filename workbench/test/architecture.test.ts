@@ -115,7 +115,7 @@ describe("the sources", () => {
   it("name a workload only in its own files, the map of workloads, and the challenge definitions", () => {
     const shared =
       /^engine\/workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
-    const own = /^(engine\/workloads|challenges|protocol|cli\/init\/templates)\//
+    const own = /^(engine\/(workloads|findings)|challenges|protocol|cli\/init\/templates)\//
     // `lin-kv` is also the name of a service.
     const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))

@@ -46,7 +46,10 @@ describe("it.simulate", () => {
     Effect.gen(function* () {
       const test = simulate.run(lonely, { workload: "g-counter", nodeCount: 2, seed: "3" }, context)
       const { message, messages, results } = yield* failureOf(test)
-      assert.match(message, /^g-counter, seed 3 is not valid\n {2}final-read-unacceptable: The final read of n\d is/)
+      assert.match(
+        message,
+        /^g-counter, seed 3 is not valid\n {2}final-read-unacceptable: The final read of n\d returned/
+      )
       assert.include(message, `\nTo run it again: ${again}\n`)
       assert.deepInclude(JSON.parse(results), {
         format: { name: "run", version: 1, since: "0.2.0" },
