@@ -10,7 +10,9 @@ import { valueFinder } from "./ValueLife.ts"
 export const repetition = ({ culpritOf, transfers }: Run): Reason | undefined => {
   const last = transfers.slice(-10_000).filter(isBetweenServers)
   const arrived = last.filter(({ received }) => received !== undefined)
-  const alike = largest(Map.groupBy(last, ({ message }) => payload(message.body)).values())
+  // If most messages were lost, the others are not what repeats without end.
+  const suspects = 2 * arrived.length < last.length ? last.filter(({ received }) => received === undefined) : last
+  const alike = largest(Map.groupBy(suspects, ({ message }) => payload(message.body)).values())
   const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
   const [first] = onLink
   const fault = first && culpritOf(first)?.description

@@ -272,8 +272,10 @@ describe("the cause of too many messages", () => {
 
   it("is the message that a node repeats to a node that it cannot reach", () => {
     const { explain, fault, send } = script("broadcast")
+    // The most frequent message arrives, but most messages do not.
+    Array.from({ length: 5 }, () => send("n1", "n0", { type: "hello" }))
     fault("partition", cut, () =>
-      [1, 2, 3, 4].forEach((msg_id) => send("n0", "n1", { type: "news", value: 7, msg_id }, false))
+      [7, 7, 7, 7, 8, 8].forEach((value, msg_id) => send("n0", "n1", { type: "news", value, msg_id }, false))
     )
     assert.match(
       Finding.explanation(explain({ kind: "endless-messages", count: 4 }))!,
