@@ -9,6 +9,8 @@ import * as Digraph from "./Digraph.ts"
 /** At least one of these must hold. */
 export type Constraint = ReadonlyArray<number>
 
+type Constrained = { readonly constraint: Constraint }
+
 /**
  * Makes choices that satisfy all constraints. The result is `"impossible"` if there are none, and `"unknown"` if the
  * search would take too long.
@@ -66,9 +68,7 @@ const tightest = (constraints: ReadonlyArray<Constraint>, chosen: ReadonlySet<nu
 }
 
 /** Leaves out constraints as long as the others remain impossible. */
-export const contradiction = <C extends { readonly constraint: Constraint }>(
-  all: ReadonlyArray<C>
-): ReadonlyArray<C> => {
+export const contradiction = <C extends Constrained>(all: ReadonlyArray<C>): ReadonlyArray<C> => {
   let left = all
   for (const candidate of all.length > maxMinimized ? [] : all) {
     const others = left.filter((other) => other !== candidate)
@@ -83,16 +83,14 @@ export const contradiction = <C extends { readonly constraint: Constraint }>(
 const maxMinimized = 200
 
 /** Divides constraints into groups that have no choice in common. */
-export const independent = <C extends { readonly constraint: Constraint }>(
-  all: ReadonlyArray<C>
-): ReadonlyArray<ReadonlyArray<C>> => {
+export const independent = <C extends Constrained>(all: ReadonlyArray<C>): ReadonlyArray<ReadonlyArray<C>> => {
   const links = new Digraph.EdgeList()
   let highest = 0
   for (const { constraint } of all) {
     for (const choice of constraint) {
       highest = Math.max(highest, Math.abs(choice))
-      links.add(Math.abs(choice), Math.abs(constraint[0]!), 1)
-      links.add(Math.abs(constraint[0]!), Math.abs(choice), 1)
+      links.add(Math.abs(choice), Math.abs(constraint[0]!))
+      links.add(Math.abs(constraint[0]!), Math.abs(choice))
     }
   }
   const { componentOf } = Digraph.strongComponents(Digraph.make(highest + 1, links))

@@ -53,7 +53,7 @@ const isAlias = (name: string): name is keyof typeof aliases => Object.hasOwn(al
 
 /** The given models and all that imply one of them, by canonical names. */
 export const strongerModels = (names: Iterable<CanonicalModelName>): ReadonlySet<CanonicalModelName> =>
-  closure(names, (model) => strongerThan.get(model) ?? [])
+  closure(names, (model) => strongerThan.get(model))
 
 /** The given models and all that they imply, by canonical names. */
 export const weakerModels = (names: Iterable<ConsistencyModelName>): ReadonlySet<CanonicalModelName> =>
@@ -70,8 +70,10 @@ export const friendlyName = (model: CanonicalModelName): ConsistencyModelName =>
  * Names can come from a file. An unknown one is a `RangeError`, since a model that forbids nothing would hide every
  * bug.
  */
-export const forbiddenAnomalies = (models: Iterable<ConsistencyModelName>): ReadonlySet<AnomalyName> =>
-  specialCases([...weakerModels(Array.from(models, knownModel))].flatMap((model) => relations[model].forbids))
+export const forbiddenAnomalies = (models: Iterable<ConsistencyModelName>): ReadonlySet<AnomalyName> => {
+  const forbidden = [...weakerModels(Array.from(models, knownModel))].flatMap((model) => relations[model].forbids)
+  return closure(forbidden, (anomaly) => specialCasesOf.get(anomaly))
+}
 
 const knownModel = (model: ConsistencyModelName): ConsistencyModelName => {
   if (!isConsistencyModel(model)) {
@@ -105,14 +107,10 @@ const judgedByCycles = (model: ConsistencyModelName): boolean => forbiddenAnomal
 export const impossibleModels = (anomalies: Iterable<AnomalyName>): ReadonlySet<CanonicalModelName> =>
   strongerModels(Array.from(generalizations(anomalies)).flatMap((anomaly) => modelsForbidding.get(anomaly) ?? []))
 
-/** The weakest models that a history does not satisfy, and the stronger ones that follow from them. */
-export interface Boundary {
-  readonly not: ReadonlyArray<ConsistencyModelName>
-  readonly alsoNot: ReadonlyArray<ConsistencyModelName>
-}
-
-/** The boundary for the given anomalies, by friendly names. */
-export const boundary = (anomalies: Iterable<AnomalyName>): Boundary => {
+/** The weakest models that the anomalies rule out, and the stronger ones that follow from them, by friendly names. */
+export const boundary = (
+  anomalies: Iterable<AnomalyName>
+): Record<"not" | "alsoNot", ReadonlyArray<ConsistencyModelName>> => {
   const impossible = impossibleModels(anomalies)
   const isWeakest = (model: CanonicalModelName) =>
     [...weakerModels([model])].every((weaker) => weaker === model || !impossible.has(weaker))
@@ -126,13 +124,9 @@ type CycleName = `${keyof typeof cycles}${"" | "-process" | "-realtime"}`
 /** The names of anomalies. The last ones stand for some cycle that the model does not allow, see `Cycles.ts`. */
 export type AnomalyName = CycleName | keyof typeof otherAnomalies | `${CanonicalModelName}-cycle-exists`
 
-/** The given anomalies and all their special cases. */
-const specialCases = (anomalies: Iterable<AnomalyName>): ReadonlySet<AnomalyName> =>
-  closure(anomalies, (anomaly) => specialCasesOf.get(anomaly) ?? [])
-
 /** The given anomalies and all more general ones. */
 export const generalizations = (anomalies: Iterable<AnomalyName>): ReadonlySet<AnomalyName> =>
-  closure(anomalies, (anomaly) => generalCases.get(anomaly) ?? [])
+  closure(anomalies, (anomaly) => generalCases.get(anomaly))
 
 /**
  * Cycles of data dependencies, from the worst to the most subtle, each with those of which it is a special case. Rows
@@ -340,29 +334,20 @@ export const consistencyModels: ReadonlySet<ConsistencyModelName> = new Set([
 ])
 
 /** All names that can be reached from `starts`, including these. */
-const closure = <Name extends string>(
-  starts: Iterable<Name>,
-  next: (name: Name) => Iterable<Name>
-): ReadonlySet<Name> => {
+const closure = <Name>(starts: Iterable<Name>, next: (name: Name) => ReadonlyArray<Name> | undefined): Set<Name> => {
   const reached = new Set(starts)
   // Iterating over a set also visits the elements added meanwhile.
   for (const name of reached) {
-    for (const successor of next(name)) {
-      reached.add(successor)
-    }
+    next(name)?.forEach((successor) => reached.add(successor))
   }
   return reached
 }
 
 /** The inverse of a relation: for each name, all names that lead to it. */
-const converse = <Source extends string, Target extends string>(
-  relation: Iterable<readonly [Source, ReadonlyArray<Target>]>
-): ReadonlyMap<Target, ReadonlyArray<Source>> => {
-  const sources = new Map<Target, Array<Source>>()
+const converse = <From, To>(relation: Iterable<readonly [From, ReadonlyArray<To>]>): Map<To, Array<From>> => {
+  const sources = new Map<To, Array<From>>()
   for (const [source, targets] of relation) {
-    for (const target of targets) {
-      append(sources, target, source)
-    }
+    targets.forEach((target) => append(sources, target, source))
   }
   return sources
 }

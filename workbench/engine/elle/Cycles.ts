@@ -16,15 +16,7 @@ import {
   generalizations,
   strongerModels
 } from "./ConsistencyModel.ts"
-import {
-  type AdditionalOrder,
-  type Dependencies,
-  type Dependency,
-  dependency,
-  picture,
-  principal,
-  Relation
-} from "./DependencyGraph.ts"
+import { type Dependencies, type Dependency, dependency, picture, principal, Relation } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
 import { among, type AnomalyCase, entries, operation, valueOf, versionOf, versionRecord } from "./Explanation.ts"
 import { entryOf, type Transaction, type TransactionHistory } from "./Transaction.ts"
@@ -32,82 +24,61 @@ import { entryOf, type Transaction, type TransactionHistory } from "./Transactio
 /** The cycles of each component, and the models that some cycle in it rules out. */
 export const cyclesOf = (graph: Digraph.Digraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> =>
   Digraph.cyclicComponents(graph).flatMap((vertices) => {
-    const component = Digraph.induced(graph, vertices)
-    const existing = existingCycles(component).map(([part, cycle]) => {
-      const transactions = cycle.map((vertex) => vertices[vertex]!)
-      return existingCycleCase(graph, part, transactions, dependencies)
-    })
-    return namedCycles(component, vertices, dependencies).concat(existing)
+    const transactions = vertices.map((vertex) => dependencies.history.transactions[vertex]!)
+    const component = { graph: Digraph.induced(graph, vertices), transactions }
+    return [...namedCycles(component, dependencies), ...existingCycles(component, dependencies)]
   })
+
+/** A part of the dependency graph. Its vertex i is `transactions[i]`. */
+interface Subgraph {
+  readonly graph: Digraph.Digraph
+  readonly transactions: ReadonlyArray<Transaction>
+}
 
 /**
  * One cycle of each anomaly in a component, from the worst anomaly to the most subtle. As in Elle, anomalies that
  * follow from one already found are skipped.
  */
-const namedCycles = (
-  component: Digraph.Digraph,
-  vertices: ReadonlyArray<number>,
-  dependencies: Dependencies
-): ReadonlyArray<AnomalyCase> => {
-  const explained = Digraph.mapRelations(component, principal(dependencies.history.over))
+const namedCycles = ({ graph, transactions }: Subgraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> => {
+  const { history, order } = dependencies
+  const explained = Digraph.mapRelations(graph, principal(history.over))
   const cycles: Array<AnomalyCase> = []
   const implied = new Set<AnomalyName>()
-  for (const { additional, suffix } of additionalOrders(dependencies.order)) {
+  // The search runs without the additional order first.
+  for (const additional of new Set(["none", order] as const)) {
     for (const shape of shapes) {
-      const anomaly: CycleName = `${shape}${suffix}`
-      const cycle = implied.has(anomaly) ? undefined : findCycle(explained, shape, additional)
-      if (cycle === undefined) {
-        continue
-      }
-      cycles.push(cycleCase(dependencies.history, stepsOf(cycle, explained, vertices, dependencies)))
-      for (const general of generalizations([anomaly])) {
-        implied.add(general)
+      const anomaly: AnomalyName = additional === "none" ? shape : `${shape}-${additional}`
+      const relation = additional === "none" ? 0 : Relation[additional]
+      const cycle = implied.has(anomaly) ? undefined : findCycle(explained, shape, relation)
+      if (cycle !== undefined) {
+        cycles.push(cycleCase(history, stepsOf(cycle, { graph: explained, transactions }, dependencies)))
+        generalizations([anomaly]).forEach((general) => implied.add(general))
       }
     }
   }
   return cycles
 }
 
-/** The name of a cycle: its shape, and the order of transactions that it needs besides data dependencies. */
-type CycleName = `${Shape}${"" | "-process" | "-realtime"}`
-
-// The search runs without the additional order first.
-const additionalOrders = (order: AdditionalOrder) => [
-  { additional: 0, suffix: "" } as const,
-  ...(order === "none" ? [] : [{ additional: Relation[order], suffix: `-${order}` } as const])
-]
-
-/** The dependencies along a cycle. Vertex i of the graph `explained` is transaction `vertices[i]`. */
-const stepsOf = (
-  cycle: ReadonlyArray<number>,
-  explained: Digraph.Digraph,
-  vertices: ReadonlyArray<number>,
-  dependencies: Dependencies
-): ReadonlyArray<Dependency> => {
-  const { transactions } = dependencies.history
-  return Digraph.fromLowest(cycle).map((from, index, ordered) => {
+/** The dependencies along a cycle. Each edge of the graph has the one relation that explains it. */
+const stepsOf = (cycle: ReadonlyArray<number>, { graph, transactions }: Subgraph, dependencies: Dependencies) =>
+  Digraph.fromLowest(cycle).map((from, index, ordered): Dependency => {
     const to = ordered[(index + 1) % ordered.length]!
-    const relation = Digraph.relationsBetween(explained, from, to)
-    return dependency(dependencies, transactions[vertices[from]!]!, transactions[vertices[to]!]!, relation)
+    return dependency(dependencies, transactions[from]!, transactions[to]!, Digraph.relationsBetween(graph, from, to))
   })
-}
 
-const cycleCase = (history: TransactionHistory, steps: ReadonlyArray<Dependency>): AnomalyCase => {
-  const anomaly = anomalyOf(steps)
-  return {
-    anomaly,
-    size: steps.length,
-    record: {
-      cycle: [...steps, ...steps.slice(0, 1)].map(({ from }) => operation(from)),
-      steps: steps.map((step) => stepRecord(history, step)),
-      type: anomaly
-    },
-    explain: () => explainCycle(history, anomaly, steps)
-  }
-}
+const cycleCase = (history: TransactionHistory, steps: ReadonlyArray<Dependency>): AnomalyCase => ({
+  anomaly: anomalyOf(steps),
+  size: steps.length,
+  record: {
+    cycle: [...steps, ...steps.slice(0, 1)].map(({ from }) => operation(from)),
+    steps: steps.map((step) => stepRecord(history, step)),
+    type: anomalyOf(steps)
+  },
+  explain: () => explainCycle(history, steps)
+})
 
 /** Adya's name for the data dependencies of a cycle, with the additional order that it needs. */
-export const anomalyOf = (steps: ReadonlyArray<Dependency>): CycleName => {
+const anomalyOf = (steps: ReadonlyArray<Dependency>): AnomalyName => {
   const has = (order: string): boolean => steps.some(({ relation }) => relation === order)
   return `${shapeOf(steps)}${has("realtime") ? "-realtime" : has("process") ? "-process" : ""}`
 }
@@ -128,22 +99,19 @@ const stepRecord = (history: TransactionHistory, { relation, from, to, version, 
       ? { type: relation, "a'": operation(from), b: jepsenOperation(to.invocation) }
       : { type: relation, process: entryOf(from).process }
   }
-  return {
-    type: relation,
-    ...versionRecord(history, version),
-    ...(next === undefined ? {} : { "value'": versionRecord(history, next).value })
-  }
+  const record = { type: relation, ...versionRecord(history, version) }
+  return next === undefined ? record : { ...record, "value'": valueOf(history, next) }
 }
 
 export const explainCycle = (
   history: TransactionHistory,
-  anomaly: AnomalyName,
-  steps: ReadonlyArray<Dependency>
+  steps: ReadonlyArray<Dependency>,
+  name = anomalyOf(steps)
 ): Anomaly => {
   const transactions = steps.map(({ from }) => from)
   return among(
     transactions,
-    { kind: shapeOf(steps), name: anomaly, steps: steps.map((step) => factsOf(history, step, transactions)) },
+    { kind: shapeOf(steps), name, steps: steps.map((step) => factsOf(history, step, transactions)) },
     entries(transactions, beginnings(steps)),
     { picture: picture(history, steps) }
   )
@@ -177,7 +145,7 @@ export const factsOf = (
  * - `G-nonadjacent-item`: at least one rw, and no two in a row.
  * - `G2-item`: at least one rw.
  */
-export const shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"] as const
+const shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"] as const
 export type Shape = (typeof shapes)[number]
 
 /**
@@ -231,11 +199,11 @@ export const nonadjacentProduct = (
 ): Digraph.Digraph => {
   const edges = new Digraph.EdgeList()
   for (const { source, target } of Digraph.edgesOf(forward)) {
-    edges.add(2 * source, 2 * target, 1)
-    edges.add(2 * source + 1, 2 * target, 1)
+    edges.add(2 * source, 2 * target)
+    edges.add(2 * source + 1, 2 * target)
   }
   for (const { source, target } of antiDependencyHops) {
-    edges.add(2 * source, 2 * target + 1, 1)
+    edges.add(2 * source, 2 * target + 1)
   }
   return Digraph.make(2 * forward.size, edges)
 }
@@ -253,25 +221,22 @@ const restricted = (graph: Digraph.Digraph, mask: number): Digraph.Digraph =>
   Digraph.mapRelations(graph, (relations) => relations & mask)
 
 /**
- * The weakest models that the cycles of a strongly connected component rule out, each with the vertices of such cycles.
+ * The weakest models that the cycles of a strongly connected component rule out, each with a case of such a cycle.
  *
  * Each model requires some part of the dependency graph to be acyclic, which takes linear time to check. This considers
  * all relations of an edge, whereas the name of a cycle depends on a single one. So it also finds cycles that have no
  * name.
  */
-const existingCycles = (component: Digraph.Digraph): ReadonlyArray<readonly [AcyclicPart, ReadonlyArray<number>]> => {
-  const existing: Array<readonly [AcyclicPart, ReadonlyArray<number>]> = []
+const existingCycles = (component: Subgraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> => {
   const ruledOut = new Set<CanonicalModelName>()
-  for (const part of acyclicParts) {
-    const cycle = ruledOut.has(part.model) ? undefined : smallestCyclic(component, part)
-    if (cycle !== undefined) {
-      existing.push([part, cycle])
-      for (const stronger of strongerModels([part.model])) {
-        ruledOut.add(stronger)
-      }
+  return acyclicParts.flatMap((part) => {
+    const vertices = ruledOut.has(part.model) ? undefined : smallestCyclic(component.graph, part)
+    if (vertices === undefined) {
+      return []
     }
-  }
-  return existing
+    strongerModels([part.model]).forEach((stronger) => ruledOut.add(stronger))
+    return existingCycleCase(component, part, vertices, dependencies)
+  })
 }
 
 /**
@@ -319,34 +284,29 @@ const smallestCyclic = (
 }
 
 const existingCycleCase = (
-  graph: Digraph.Digraph,
+  component: Subgraph,
   { antiDependencyHops, model, relations }: AcyclicPart,
   vertices: ReadonlyArray<number>,
   dependencies: Dependencies
 ): AnomalyCase => {
   const { history } = dependencies
   const anomaly = nameOf(model)
-  const transactions = vertices.map((vertex) => history.transactions[vertex]!)
+  const transactions = vertices.map((vertex) => component.transactions[vertex]!)
+  const proof = entries(transactions)
   return {
     anomaly,
     size: vertices.length,
-    record: {
-      type: anomaly,
-      not: model,
-      "scc-size": vertices.length,
-      scc: entries(transactions).map(({ index }) => index)
-    },
+    record: { type: anomaly, not: model, "scc-size": vertices.length, scc: proof.map(({ index }) => index) },
     explain: () => {
       const explainedBy = principal(history.over)
-      const part = Digraph.mapRelations(Digraph.induced(graph, vertices), (all) => explainedBy(all & relations))
+      const graph = Digraph.mapRelations(Digraph.induced(component.graph, vertices), (all) =>
+        explainedBy(all & relations)
+      )
       // For snapshot isolation there is no example, since this does not consider which anti-dependencies are adjacent.
-      const example = antiDependencyHops ? undefined : Digraph.plainCycle(part)
+      const example = antiDependencyHops ? undefined : Digraph.plainCycle(graph)
       return example === undefined
-        ? found(
-            { kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) },
-            entries(transactions)
-          )
-        : explainCycle(history, anomaly, stepsOf(example, part, vertices, dependencies))
+        ? found({ kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) }, proof)
+        : explainCycle(history, stepsOf(example, { graph, transactions }, dependencies), anomaly)
     }
   }
 }

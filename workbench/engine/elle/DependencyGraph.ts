@@ -13,8 +13,7 @@ import {
   type Accesses,
   entryOf,
   type Objects,
-  processOrder,
-  realtimeOrder,
+  precedence,
   type Transaction,
   type TransactionHistory
 } from "./Transaction.ts"
@@ -39,14 +38,8 @@ export interface Dependencies {
 /** The order of transactions that a consistency model requires in addition to data dependencies. */
 export type AdditionalOrder = "process" | "realtime" | "none"
 
-/** The graph, and whether it is empty because no two transactions are related. */
-export interface DependencyGraph {
-  readonly graph: Digraph.Digraph
-  readonly isEmpty: boolean
-}
-
 /**
- * Builds the dependency graph. Its vertices are the indexes of the transactions.
+ * Builds the dependency graph. Its vertices are the indexes of the transactions. It `isEmpty` if none are related.
  *
  * - `wr`: the target read a version that the source wrote.
  * - `ww`: the target wrote a version after one that the source wrote.
@@ -55,7 +48,7 @@ export interface DependencyGraph {
  * Every reader of null has an `rw` edge to every writer of the key, so for each key the number of edges is bounded by
  * the number of reads times the number of writes.
  */
-export const dependencyGraph = ({ accesses, history, versions, writers, order }: Dependencies): DependencyGraph => {
+export const dependencyGraph = ({ accesses, history, versions, writers, order }: Dependencies) => {
   const edges = new Digraph.EdgeList()
   let ownSuccessors = 0
   const readers = readersOf(history, accesses)
@@ -83,8 +76,7 @@ export const dependencyGraph = ({ accesses, history, versions, writers, order }:
     }
   }
   if (order !== "none") {
-    const pairs = order === "realtime" ? realtimeOrder(history.transactions) : processOrder(history.transactions)
-    for (const [first, second] of pairs) {
+    for (const [first, second] of precedence[order](history.transactions)) {
       edges.add(first.index, second.index, Relation[order])
     }
   }
@@ -102,9 +94,6 @@ export const dependencyGraph = ({ accesses, history, versions, writers, order }:
 export const Relation = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16 } as const
 
 export type RelationName = keyof typeof Relation
-
-const relationName = (relation: number): RelationName =>
-  Record.keys(Relation).find((name) => Relation[name] === relation) ?? "realtime"
 
 /**
  * Selects the relation by which an edge is explained: the first of `ww`, `wr`, `rw`, `process`, `realtime`. For
@@ -138,7 +127,7 @@ export const dependency = (
   to: Transaction,
   relation: number
 ): Dependency => {
-  const step = { relation: relationName(relation), from, to }
+  const step = { relation: Record.keys(Relation).find((name) => Relation[name] === relation) ?? "realtime", from, to }
   if (relation === Relation.wr) {
     const reads = new Set(accesses.reads(to).map(({ version }) => version))
     const read = accesses.writes(from).find(({ version }) => reads.has(version))

@@ -8,7 +8,6 @@
  * ms together.
  */
 import { Groups, IntList } from "../collections/IntList.ts"
-import { append } from "../collections/MultiMap.ts"
 
 /** A graph in compressed sparse row form: the edges of vertex v are at `offsets[v]` to `offsets[v + 1] - 1`. */
 export interface Digraph {
@@ -24,7 +23,7 @@ export class EdgeList {
   readonly targets = new IntList()
   readonly relations = new IntList()
 
-  add(source: number, target: number, relations: number): void {
+  add(source: number, target: number, relations = 1): void {
     this.sources.push(source)
     this.targets.push(target)
     this.relations.push(relations)
@@ -59,10 +58,7 @@ export const make = (size: number, edges: EdgeList): Digraph => {
 
 /** The subgraph of the given vertices. Its vertex i is `vertices[i]` of the original graph. */
 export const induced = (graph: Digraph, vertices: ReadonlyArray<number>): Digraph => {
-  const indexes = new Map<number, number>()
-  for (const [index, vertex] of vertices.entries()) {
-    indexes.set(vertex, index)
-  }
+  const indexes = new Map(vertices.map((vertex, index) => [vertex, index]))
   const edges = new EdgeList()
   for (const [index, vertex] of vertices.entries()) {
     for (let i = graph.offsets[vertex]!; i < graph.offsets[vertex + 1]!; i++) {
@@ -109,19 +105,14 @@ export const relationsBetween = (graph: Digraph, source: number, target: number)
 }
 
 /**
- * The strongly connected component of each vertex: the set of vertices that can all reach each other.
+ * Finds the strongly connected component of each vertex: the set of vertices that can all reach each other. This takes
+ * linear time (Tarjan, "Depth-First Search and Linear Graph Algorithms", 1972).
  *
  * Components are numbered from 0 such that edges between them lead to lower numbers. If edges lead to higher vertices,
  * as they do in time, the numbers decrease by one from each vertex to the next. A search through a short time then
  * visits few components.
  */
-export interface StrongComponents {
-  readonly count: number
-  readonly componentOf: Int32Array
-}
-
-/** Finds the components in linear time (Tarjan, "Depth-First Search and Linear Graph Algorithms", 1972). */
-export const strongComponents = ({ size, offsets, targets }: Digraph): StrongComponents => {
+export const strongComponents = ({ size, offsets, targets }: Digraph): { count: number; componentOf: Int32Array } => {
   const componentOf = new Int32Array(size).fill(-1)
   const order = new Int32Array(size).fill(-1)
   const low = new Int32Array(size)
@@ -158,11 +149,9 @@ export const strongComponents = ({ size, offsets, targets }: Digraph): StrongCom
     }
     path.pop()
     if (low[vertex] === order[vertex]) {
-      let member: number
-      do {
-        member = pending.pop()!
-        componentOf[member] = count
-      } while (member !== vertex)
+      while (componentOf[vertex] === -1) {
+        componentOf[pending.pop()!] = count
+      }
       count++
     }
     const parent = path.at(-1)
@@ -176,18 +165,14 @@ export const strongComponents = ({ size, offsets, targets }: Digraph): StrongCom
 /** The components with at least two vertices, ordered by their lowest vertex. */
 export const cyclicComponents = (graph: Digraph): ReadonlyArray<ReadonlyArray<number>> => {
   const { count, componentOf } = strongComponents(graph)
-  const sizes = new Int32Array(count)
-  for (const component of componentOf) {
-    sizes[component]!++
-  }
-  const members = new Map<number, Array<number>>()
-  for (let vertex = 0; vertex < graph.size; vertex++) {
-    const component = componentOf[vertex]!
-    if (sizes[component]! > 1) {
-      append(members, component, vertex)
+  const { members, offsets } = new Groups(count, componentOf)
+  const cyclic: Array<ReadonlyArray<number>> = []
+  for (let component = 0; component < count; component++) {
+    if (offsets[component + 1]! - offsets[component]! > 1) {
+      cyclic.push([...members.subarray(offsets[component], offsets[component + 1])])
     }
   }
-  return [...members.values()]
+  return cyclic.toSorted((left, right) => left[0]! - right[0]!)
 }
 
 /** An edge by its vertices, of whatever relation. */
@@ -270,10 +255,10 @@ export const shortestClosure = (
   closers: ReadonlyArray<Edge>,
   isAcceptable: (path: ReadonlyArray<number>) => boolean = () => true
 ): ReadonlyArray<number> | undefined => {
-  const search = new PathSearch(graph)
+  const search = pathSearch(graph)
   let best: ReadonlyArray<number> | undefined
   for (const { source, target } of closers) {
-    if (best?.length === 2 || search.effort > effort) {
+    if (best?.length === 2 || search.effort() > maxEffort) {
       break
     }
     const path = search.shortest(target, source, best === undefined ? graph.size : best.length - 1)
@@ -285,7 +270,7 @@ export const shortestClosure = (
 }
 
 // The number of edges to visit in search of shorter cycles. This takes some tenths of a second.
-const effort = 10_000_000
+const maxEffort = 10_000_000
 
 /** Rotates a cycle so that it starts at its lowest vertex. */
 export const fromLowest = (cycle: ReadonlyArray<number>): ReadonlyArray<number> => {
@@ -305,64 +290,42 @@ export const edgesOf = ({ size, offsets, targets }: Digraph): ReadonlyArray<Edge
 
 /** The vertices of a shortest path from `start` to `goal`, or none if there is no path. */
 export const shortestPath = (graph: Digraph, start: number, goal: number): ReadonlyArray<number> =>
-  new PathSearch(graph).shortest(start, goal, graph.size) ?? []
+  pathSearch(graph).shortest(start, goal, graph.size) ?? []
 
 /** Breadth-first search that reuses its tables. `effort` counts the edges visited so far. */
-class PathSearch {
-  readonly #graph: Digraph
-  readonly #previous: Int32Array
-  readonly #seenIn: Int32Array
-  readonly #queue: Int32Array
-  #round = 0
-  effort = 0
-
-  constructor(graph: Digraph) {
-    this.#graph = graph
-    this.#previous = new Int32Array(graph.size)
-    this.#seenIn = new Int32Array(graph.size)
-    this.#queue = new Int32Array(graph.size)
-  }
+const pathSearch = ({ size, offsets, targets }: Digraph) => {
+  const previous = new Int32Array(size)
+  const seenIn = new Int32Array(size)
+  let round = 0
+  let effort = 0
 
   /** The vertices of a shortest path from `start` to `goal` if there are at most `limit`. */
-  shortest(start: number, goal: number, limit: number): ReadonlyArray<number> | undefined {
-    const { offsets, targets } = this.#graph
-    const round = ++this.#round
-    this.#seenIn[start] = round
-    this.#queue[0] = start
-    let head = 0
-    let tail = 1
-    let levelEnd = 1
-    let length = 1
-    while (head < tail && length <= limit) {
-      const vertex = this.#queue[head++]!
-      if (vertex === goal) {
-        return this.#pathBack(start, goal)
-      }
-      for (let i = offsets[vertex]!; i < offsets[vertex + 1]!; i++) {
-        const target = targets[i]!
-        this.effort++
-        if (this.#seenIn[target] !== round) {
-          this.#seenIn[target] = round
-          this.#previous[target] = vertex
-          this.#queue[tail++] = target
+  const shortest = (start: number, goal: number, limit: number): ReadonlyArray<number> | undefined => {
+    seenIn[start] = ++round
+    for (let length = 1, level = [start]; length <= limit && level.length > 0; length++) {
+      const next: Array<number> = []
+      for (const vertex of level) {
+        if (vertex === goal) {
+          const path = [goal]
+          while (path.length < length) {
+            path.push(previous[path.at(-1)!]!)
+          }
+          return path.toReversed()
+        }
+        for (let i = offsets[vertex]!; i < offsets[vertex + 1]!; i++, effort++) {
+          const target = targets[i]!
+          if (seenIn[target] !== round) {
+            seenIn[target] = round
+            previous[target] = vertex
+            next.push(target)
+          }
         }
       }
-      if (head === levelEnd) {
-        levelEnd = tail
-        length++
-      }
+      level = next
     }
     return undefined
   }
-
-  #pathBack(start: number, goal: number): ReadonlyArray<number> {
-    const path = [goal]
-    for (let vertex = goal; vertex !== start;) {
-      vertex = this.#previous[vertex]!
-      path.push(vertex)
-    }
-    return path.toReversed()
-  }
+  return { shortest, effort: () => effort }
 }
 
 /**
@@ -376,7 +339,7 @@ export const stepCycles = <Step extends Edge>(
   const edges = new EdgeList()
   const byEnds = new Map<number, Step>()
   for (const step of steps) {
-    edges.add(step.source, step.target, 1)
+    edges.add(step.source, step.target)
     byEnds.set(step.source * size + step.target, step)
   }
   return shortCycles(make(size, edges))
@@ -385,38 +348,23 @@ export const stepCycles = <Step extends Edge>(
 }
 
 /**
- * Divides an ordered range of places into stretches that no cycle leaves. To find cycles, only steps within a stretch
- * must be examined.
+ * Divides the places from 0 to `size - 1` into stretches, and returns the number of each place's stretch. A cycle of
+ * the given steps, and of any steps forward, stays in one stretch. So only steps within a stretch must be examined.
  */
-export class Stretches {
-  /** The difference between the number of steps back over the gap before each place and over the previous gap. */
-  readonly #more: Int32Array
-
-  constructor(size: number) {
-    this.#more = new Int32Array(size + 1)
-  }
-
-  /** Adds a step. Only steps back count, since every cycle has one over each gap between its places. */
-  add(source: number, target: number): void {
+export const stretches = (size: number, steps: Iterable<Edge>): Int32Array => {
+  // Only steps back count, since every cycle has one over each gap between its places. This array holds the change in
+  // their number from each gap to the next.
+  const changes = new Int32Array(size + 1)
+  for (const { source, target } of steps) {
     if (target < source) {
-      this.#more[target + 1]!++
-      this.#more[source + 1]!--
+      changes[target + 1]!++
+      changes[source + 1]!--
     }
   }
-
-  /**
-   * The number of the stretch that each place is in. A cycle of the added steps, and of any steps forward, stays in one
-   * stretch.
-   */
-  numbers(): Int32Array {
-    const numbers = new Int32Array(this.#more.length - 1)
-    let back = 0
-    let stretch = 0
-    for (let place = 0; place < numbers.length; place++) {
-      back += this.#more[place]!
-      stretch += back === 0 ? 1 : 0
-      numbers[place] = stretch
-    }
-    return numbers
-  }
+  let back = 0
+  let stretch = 0
+  return changes.subarray(0, size).map((change) => {
+    back += change
+    return back === 0 ? ++stretch : stretch
+  })
 }

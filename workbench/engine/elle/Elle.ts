@@ -43,12 +43,11 @@ import * as JepsenKeys from "../json/JepsenKeys.ts"
 import {
   type AnomalyName,
   boundary,
-  type CanonicalModelName,
   type ConsistencyModelName,
   forbiddenAnomalies,
   impossibleModels
 } from "./ConsistencyModel.ts"
-import { acyclicParts, cyclesOf, nameOf } from "./Cycles.ts"
+import { cyclesOf, nameOf } from "./Cycles.ts"
 import { type AdditionalOrder, type Dependencies, dependencyGraph } from "./DependencyGraph.ts"
 import { type AnomalyCase, among, versionOf } from "./Explanation.ts"
 import { abortedReads, inconsistentReads, intermediateReads, lostUpdates } from "./ReadAnomalies.ts"
@@ -89,11 +88,8 @@ export const forbiddenBy = (models: ReadonlyArray<ConsistencyModelName>): Readon
 
 /** The order of transactions that the dependency graph must include to find the given anomalies. */
 export const additionalOrder = (forbidden: ReadonlySet<AnomalyName>): AdditionalOrder => {
-  const names = [...forbidden]
-  if (names.some((anomaly) => anomaly.endsWith("-realtime"))) {
-    return "realtime"
-  }
-  return names.some((anomaly) => anomaly.endsWith("-process")) ? "process" : "none"
+  const isNeeded = (order: AdditionalOrder) => [...forbidden].some((anomaly) => anomaly.endsWith(`-${order}`))
+  return (["realtime", "process"] as const).find(isNeeded) ?? "none"
 }
 
 /** All cases by anomaly, and the forbidden ones in alphabetical order of their names. */
@@ -111,12 +107,9 @@ export const judge = (cases: ReadonlyArray<AnomalyCase>, forbidden: ReadonlySet<
 
 // An unnamed cycle adds nothing if a named anomaly rules out the same model.
 const withoutRedundant = (types: ReadonlyArray<AnomalyName>): ReadonlyArray<AnomalyName> => {
-  const unnamed = new Map<AnomalyName, CanonicalModelName>(acyclicParts.map(({ model }) => [nameOf(model), model]))
-  const impossible = impossibleModels(types.filter((type) => !unnamed.has(type)))
-  return types.filter((type) => {
-    const model = unnamed.get(type)
-    return model === undefined || !impossible.has(model)
-  })
+  const named = types.filter((type) => !type.endsWith("-cycle-exists"))
+  const redundant = new Set<AnomalyName>(Array.from(impossibleModels(named), nameOf))
+  return types.filter((type) => !redundant.has(type))
 }
 
 /**

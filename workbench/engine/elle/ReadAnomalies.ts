@@ -101,6 +101,11 @@ const dirtyReads = (
   return found
 }
 
+const readRecord = (history: TransactionHistory, reader: Transaction, read: MicroOperation) => ({
+  op: operation(reader),
+  mop: plain(history, read)
+})
+
 const dirtyReadCase = (
   history: TransactionHistory,
   { reader, read, version, writer }: DirtyRead,
@@ -109,8 +114,7 @@ const dirtyReadCase = (
   anomaly: finding.kind,
   size: 2,
   record: {
-    op: operation(reader),
-    mop: plain(history, read),
+    ...readRecord(history, reader, read),
     writer: operation(writer),
     ...(history.over === "lists" && { element: versionRecord(history, version).value })
   },
@@ -131,11 +135,7 @@ export const inconsistentReads = (history: TransactionHistory): ReadonlyArray<An
   ).map((found) => ({
     anomaly: "internal",
     size: 1,
-    record: {
-      op: operation(found.transaction),
-      mop: plain(history, found.read),
-      expected: plain(history, found.expected)[2]
-    },
+    record: { ...readRecord(history, found.transaction, found.read), expected: content(history, found.expected) },
     explain: () => explainInternal(history, found)
   }))
 
@@ -175,17 +175,10 @@ export const explainInternal = (
 const contradictions = (
   { transactions }: TransactionHistory,
   contradictionIn: (transaction: Transaction) => InternalInconsistency | undefined
-): ReadonlyArray<InternalInconsistency> => {
-  const found: Array<InternalInconsistency> = []
-  for (const transaction of transactions) {
-    const contradiction =
-      transaction.status === "ok" && !transaction.isExternal ? contradictionIn(transaction) : undefined
-    if (contradiction !== undefined) {
-      found.push(contradiction)
-    }
-  }
-  return found
-}
+): ReadonlyArray<InternalInconsistency> =>
+  transactions
+    .filter(({ isExternal, status }) => status === "ok" && !isExternal)
+    .flatMap((each) => contradictionIn(each) ?? [])
 
 const contradictionOverRegisters = (
   transaction: Transaction,
@@ -210,19 +203,14 @@ const contradictionOverLists = (transaction: Transaction): InternalInconsistency
   const known = new Map<number, KnownList>()
   for (const operation of transaction.microOperations) {
     const { elements = [], key, kind, version } = operation
-    const before = known.get(key)
+    const before = known.get(key) ?? { isWhole: false, elements: [], latest: operation }
     if (kind === "w") {
-      known.set(key, {
-        isWhole: before?.isWhole ?? false,
-        elements: [...(before?.elements ?? []), version],
-        latest: operation
-      })
-      continue
-    }
-    if (before !== undefined && before.elements.length > 0 && !fits(elements, before)) {
+      known.set(key, { isWhole: before.isWhole, elements: [...before.elements, version], latest: operation })
+    } else if (before.elements.length === 0 || fits(elements, before)) {
+      known.set(key, { isWhole: true, elements, latest: operation })
+    } else {
       return { transaction, read: operation, expected: before.latest }
     }
-    known.set(key, { isWhole: true, elements, latest: operation })
   }
   return undefined
 }
@@ -248,10 +236,7 @@ const fits = (list: ReadonlyArray<number>, { elements, isWhole }: KnownList): bo
 export const lostUpdates = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
   const replacedBy = new Map<number, Transaction>()
   const updates = new Map<number, Array<Transaction>>()
-  for (const transaction of history.transactions) {
-    if (transaction.status !== "ok") {
-      continue
-    }
+  for (const transaction of history.transactions.filter(({ status }) => status === "ok")) {
     for (const version of replacedVersions(transaction)) {
       const first = getOrInsert(replacedBy, version, () => transaction)
       if (first !== transaction) {
@@ -263,7 +248,7 @@ export const lostUpdates = (history: TransactionHistory): ReadonlyArray<AnomalyC
     anomaly: "lost-update",
     size: transactions.length,
     record: { ...versionRecord(history, version), txns: transactions.map(operation) },
-    explain: () => explainLostUpdate(history, version, transactions)
+    explain: () => explainLostUpdate(history, version, transactions[0]!, transactions[1]!)
   }))
 }
 
@@ -286,21 +271,17 @@ const replacedVersions = ({ microOperations }: Transaction): ReadonlySet<number>
 const explainLostUpdate = (
   history: TransactionHistory,
   version: number,
-  transactions: ReadonlyArray<Transaction>
+  ...both: [Transaction, Transaction]
 ): Anomaly => {
   const key = history.versions.first(version)
-  const [first, second] = transactions as readonly [Transaction, Transaction]
+  const [first, second] = both
   const missed = (from: Transaction, to: Transaction): Dependency => {
     const next = to.externalWrites.find((write) => write.key === key)!.version
     return { relation: "rw", from, to, version, next }
   }
-  const both = [first, second]
-  return among(
-    both,
-    { kind: "lost-update", ...versionOf(history, version), written: both.map((each) => written(history, each, key)) },
-    entries(both),
-    { picture: picture(history, [missed(first, second), missed(second, first)]) }
-  )
+  const facts = { ...versionOf(history, version), written: both.map((each) => written(history, each, key)) }
+  const cycle = picture(history, [missed(first, second), missed(second, first)])
+  return among(both, { kind: "lost-update", ...facts }, entries(both), { picture: cycle })
 }
 
 /** The anomalies that only lists show, given the order of each list. After `elle.list-append`. */
@@ -313,10 +294,13 @@ export const listAnomalies = (history: TransactionHistory, order: ListOrder): Re
 
 /** Two reads of a list neither of which is a prefix of the other: the list lost an element, or changed its order. */
 const incompatibleOrders = (history: TransactionHistory, { incompatible }: ListOrder): ReadonlyArray<AnomalyCase> =>
-  incompatible.map(({ key, reads: [first, second] }) => ({
+  incompatible.map(([first, second]) => ({
     anomaly: "incompatible-order",
     size: 2,
-    record: { key: history.keys.values[key], values: [first, second].map(({ read }) => plain(history, read)[2]) },
+    record: {
+      key: history.keys.values[first.read.key],
+      values: [content(history, first.read), content(history, second.read)]
+    },
     explain: () =>
       among([first.reader, second.reader], {
         kind: "incompatible-order",
@@ -334,20 +318,13 @@ const duplicateElements = (history: TransactionHistory): ReadonlyArray<AnomalyCa
       continue
     }
     const copies = [...Map.groupBy(elements, (element) => element)].filter(([, same]) => same.length > 1)
+    const duplicates = Object.fromEntries(copies.map(([copy, same]) => [versionName(history, copy), same.length]))
+    const facts = () => ({ ...versionOf(history, copies[0]![0]), read: content(history, read) })
     cases.push({
       anomaly: "duplicate-elements",
       size: elements.length,
-      record: {
-        op: operation(reader),
-        mop: plain(history, read),
-        duplicates: Object.fromEntries(copies.map(([element, same]) => [versionName(history, element), same.length]))
-      },
-      explain: () =>
-        among([reader], {
-          kind: "duplicate-elements",
-          ...versionOf(history, copies[0]![0]),
-          read: content(history, read)
-        })
+      record: { ...readRecord(history, reader, read), duplicates },
+      explain: () => among([reader], { kind: "duplicate-elements", ...facts() })
     })
   }
   return cases
@@ -393,7 +370,7 @@ const dirtyUpdate = (
 
 /** A read of an element that the same transaction appended only later. Each transaction has at most one case. */
 const futureReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
-  history.transactions.flatMap((reader): ReadonlyArray<AnomalyCase> => {
+  history.transactions.flatMap((reader): AnomalyCase | [] => {
     const operations = reader.status === "ok" ? reader.microOperations : []
     const appended = operations.findIndex(
       ({ kind, version }, index) =>
@@ -405,12 +382,10 @@ const futureReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
     const { version } = operations[appended]!
     const read = operations.find(({ elements }) => elements?.includes(version) === true)!
     const element = versionName(history, version)
-    return [
-      {
-        anomaly: "future-read",
-        size: 1,
-        record: { op: operation(reader), mop: plain(history, read), element },
-        explain: () => among([reader], { kind: "future-read", ...versionOf(history, version), isOwn: true })
-      }
-    ]
+    return {
+      anomaly: "future-read",
+      size: 1,
+      record: { ...readRecord(history, reader, read), element },
+      explain: () => among([reader], { kind: "future-read", ...versionOf(history, version), isOwn: true })
+    }
   })

@@ -22,17 +22,22 @@
  * own causes.
  */
 import { getOrInsert } from "../collections/MultiMap.ts"
-import type { Miss } from "../findings/transactions.ts"
 import * as Digraph from "./Digraph.ts"
-import { valueOf, versionOf } from "./Explanation.ts"
 import type { MicroOperation, Transaction, TransactionHistory } from "./Transaction.ts"
 
 export type Guarantee = "monotonicReads" | "readYourWrites" | "monotonicWrites" | "writesFollowReads"
 
-/** Transactions that contradict what a model promises, and why, given a number for each of them. */
+/** Transactions that contradict what a model promises, and the writes that they missed. */
 export interface Contradiction {
   readonly transactions: ReadonlyArray<Transaction>
-  readonly misses: (numberOf: (transaction: Transaction) => number) => ReadonlyArray<Miss>
+  readonly misses: ReadonlyArray<{
+    /** The transactions that made the version `written` visible: from its writer to the one that missed it. */
+    readonly path: ReadonlyArray<Transaction>
+    readonly written: number
+    /** The last transaction of the path read or wrote this version instead. */
+    readonly version: number
+    readonly verb: "read" | "wrote"
+  }>
 }
 
 /** The contradictions between a history and the guarantees. */
@@ -47,35 +52,24 @@ export const brokenSessions = (
     ...new Set(vertices.flatMap((vertex) => accesses[vertex]?.transaction ?? []))
   ]
   const broken = (cycle: ReadonlyArray<Candidate>): Contradiction => {
-    // The transactions that made a write visible, from its writer on.
-    const successions = cycle.map((candidate) => ({
-      ...candidate,
-      through: ownersOf(Digraph.shortestPath(graph, candidate.target, candidate.source))
+    const misses: Contradiction["misses"] = cycle.map(({ after, before }) => ({
+      path: ownersOf(Digraph.shortestPath(graph, before.vertex, after.vertex)),
+      written: before.operation.version,
+      version: after.operation.version,
+      verb: after.operation.kind === "r" ? "read" : "wrote"
     }))
-    return {
-      transactions: successions.flatMap(({ through }) => through),
-      misses: (numberOf) =>
-        Array.from(successions, ({ after, before, through }) => ({
-          ...versionOf(history, after.operation.version),
-          reader: numberOf(through.at(-1)!),
-          verb: after.operation.kind === "r" ? "read" : "wrote",
-          writer: numberOf(through[0]!),
-          written: valueOf(history, before.operation.version),
-          through: through.slice(1, -1).map(numberOf)
-        }))
-    }
+    return { transactions: misses.flatMap(({ path }) => path), misses }
   }
   const toNull = new Map(
     successions
       .filter(({ after }) => after.operation.value === history.initial)
       .map((candidate) => [candidate.after.operation.key, candidate])
   )
+  const ownCauses = guarantees.includes("writesFollowReads") ? Digraph.cyclicComponents(graph) : []
   return [
     ...[...toNull.values()].map((candidate) => broken([candidate])),
     ...cyclesOfVersions(successions).map(broken),
-    ...(guarantees.includes("writesFollowReads") ? Digraph.cyclicComponents(graph) : []).map(
-      (vertices): Contradiction => ({ transactions: ownersOf(vertices), misses: () => [] })
-    )
+    ...ownCauses.map((vertices) => ({ transactions: ownersOf(vertices), misses: [] }))
   ]
 }
 
@@ -127,7 +121,7 @@ const visibilityGraph = (
   const edges = new Digraph.EdgeList()
   const connect = (source: number, target: number, used = true) => {
     if (used) {
-      edges.add(source, target, 1)
+      edges.add(source, target)
     }
   }
   const readYourWrites = guarantees.includes("readYourWrites")
@@ -187,18 +181,11 @@ const possibleSuccessions = (
   if (back.length === 0) {
     return []
   }
-  const stretches = new Digraph.Stretches(accesses.length)
-  for (const { after, before } of back) {
-    stretches.add(placeOf(before), placeOf(after))
-  }
-  const stretchOf = stretches.numbers()
-  return Digraph.closingEdges(
-    graph,
-    candidates(
-      accesses,
-      (before, after) => isBack(before, after) || stretchOf[placeOf(before)] === stretchOf[placeOf(after)]
-    )
-  )
+  const steps = back.map(({ after, before }) => ({ source: placeOf(before), target: placeOf(after) }))
+  const stretchOf = Digraph.stretches(accesses.length, steps)
+  const mayMatter = (before: Access, after: Access) =>
+    isBack(before, after) || stretchOf[placeOf(before)] === stretchOf[placeOf(after)]
+  return Digraph.closingEdges(graph, candidates(accesses, mayMatter))
 }
 
 const candidates = (

@@ -163,7 +163,7 @@ export type Spanning = Pick<Transaction, "status" | "invocation" | "completion">
 export type Order = <A extends Spanning>(transactions: ReadonlyArray<A>) => Iterable<readonly [A, A]>
 
 /** The order of each client: pairs of successive committed transactions of the same process. */
-export const processOrder: Order = function* <A extends Spanning>(transactions: ReadonlyArray<A>) {
+const processOrder: Order = function* <A extends Spanning>(transactions: ReadonlyArray<A>) {
   const latest = new Map<Spanning["invocation"]["process"], A>()
   for (const transaction of transactions) {
     if (transaction.status !== "ok") {
@@ -210,3 +210,6 @@ export const realtimeOrder: Order = function* <A extends Spanning>(transactions:
     }
   }
 }
+
+/** The orders that consistency models can require in addition to data dependencies. */
+export const precedence = { process: processOrder, realtime: realtimeOrder }

@@ -27,8 +27,7 @@ import {
   externalAccesses,
   type MicroOperation,
   type Order,
-  processOrder,
-  realtimeOrder,
+  precedence,
   type Spanning,
   type Transaction,
   type TransactionHistory
@@ -62,14 +61,14 @@ export const versionOrder = (history: TransactionHistory, options: VersionOrderO
     ["initial-state", true, (link) => afterInitial(history, options.accesses, link)],
     ["wfr-keys", true, (link) => writesFollowReads(history, link)],
     ["write-order", options.accesses === allAccesses, (link) => innerWriteOrder(history, link)],
-    ["sequential-keys", options.sequentialKeys, (link) => accessOrder(history, processOrder, link)],
-    ["linearizable-keys", options.linearizableKeys, (link) => accessOrder(history, realtimeOrder, link)]
+    ["sequential-keys", options.sequentialKeys, (link) => accessOrder(history, precedence.process, link)],
+    ["linearizable-keys", options.linearizableKeys, (link) => accessOrder(history, precedence.realtime, link)]
   ]
   const used = all.filter(([, isUsed]) => isUsed === true)
   const graphOf = (sources: typeof all): Digraph.Digraph => {
     const edges = new Digraph.EdgeList()
     for (const [, , infer] of sources) {
-      infer((version, successor) => edges.add(version, successor, 1))
+      infer((version, successor) => edges.add(version, successor))
     }
     return Digraph.make(history.versions.size, edges)
   }
@@ -173,40 +172,23 @@ const innerWriteOrder = ({ transactions, initial }: TransactionHistory, link: Li
 
 // If one transaction precedes another, the last version it knew of a key precedes the first version the other knew.
 const accessOrder = (history: TransactionHistory, order: Order, link: Link): void => {
-  const byKey = new Map<number, Array<Transaction>>()
-  for (const transaction of history.transactions.filter(({ status }) => status !== "fail")) {
-    const { externalReads, externalWrites } = transaction
-    const onlyWritten = externalWrites.filter((write) => !externalReads.some((read) => read.key === write.key))
-    for (const { key } of [...externalReads, ...onlyWritten]) {
-      append(byKey, key, transaction)
+  const byKey = new Map<number, Array<Spanning & { readonly first: number; readonly last: number }>>()
+  for (const { completion, externalReads, externalWrites, invocation, status } of history.transactions) {
+    for (const key of new Set(status === "fail" ? [] : [...externalReads, ...externalWrites].map(({ key }) => key))) {
+      const read = externalReads.find((access) => access.key === key)
+      const last = externalWrites.find((access) => access.key === key) ?? read!
+      // Elle ignores a null that was read before a write.
+      const first = read === undefined || read.value === history.initial ? last : read
+      append(byKey, key, { status, invocation, completion, first: first.version, last: last.version })
     }
   }
-  for (const [key, ofKey] of byKey) {
-    const accesses = ofKey.map((transaction) => knowledgeOf(history, transaction, key))
-    for (const [{ last }, { first }] of order(accesses)) {
+  for (const ofKey of byKey.values()) {
+    for (const [{ last }, { first }] of order(ofKey)) {
       if (last !== first) {
         link(last, first)
       }
     }
   }
-}
-
-/** The first version of a key that a transaction knew, by reading or else by writing, and the last one. */
-interface Knowledge extends Spanning {
-  readonly first: number
-  readonly last: number
-}
-
-// Elle ignores a null that was read before a write.
-const knowledgeOf = (
-  { initial }: TransactionHistory,
-  { completion, externalReads, externalWrites, invocation, status }: Transaction,
-  key: number
-): Knowledge => {
-  const read = externalReads.find((access) => access.key === key)
-  const written = externalWrites.find((access) => access.key === key)
-  const first = read === undefined || read.value === initial ? (written ?? read) : read
-  return { status, invocation, completion, first: first!.version, last: (written ?? read)!.version }
 }
 
 /** The transaction that wrote each version, if any did. */
@@ -236,23 +218,31 @@ interface WritersOf {
   readonly ambiguous: ReadonlyArray<AmbiguousVersion>
 }
 
-const writersBy = Function.memoize(({ transactions, versions }: TransactionHistory) =>
-  Function.memoize((accesses: Accesses): WritersOf => {
-    const writers = Array.from({ length: versions.size }, (): Transaction | undefined => undefined)
-    const ambiguous: Array<AmbiguousVersion> = []
-    for (const transaction of transactions) {
-      for (const { version } of transaction.status === "ok" ? accesses.writes(transaction) : []) {
-        const other = writers[version]
-        if (other === undefined) {
-          writers[version] = transaction
-        } else {
-          ambiguous.push({ version, writers: [other, transaction] })
-        }
+const writersBy = Function.memoize((history: TransactionHistory) =>
+  Function.memoize(({ writes }: Accesses) =>
+    firstWriters(history, (transaction) => (transaction.status === "ok" ? writes(transaction) : []))
+  )
+)
+
+/** An element that clients appended twice to a key. A read of it does not tell which transaction it saw. */
+export const duplicateAppend = (history: TransactionHistory): AmbiguousVersion | undefined =>
+  firstWriters(history, ({ requested }) => requested.filter(({ kind }) => kind === "w")).ambiguous[0]
+
+const firstWriters = ({ transactions, versions }: TransactionHistory, writes: Accesses["writes"]): WritersOf => {
+  const writers = Array.from({ length: versions.size }, (): Transaction | undefined => undefined)
+  const ambiguous: Array<AmbiguousVersion> = []
+  for (const transaction of transactions) {
+    for (const { version } of writes(transaction)) {
+      const other = writers[version]
+      if (other === undefined) {
+        writers[version] = transaction
+      } else {
+        ambiguous.push({ version, writers: [other, transaction] })
       }
     }
-    return { writers, ambiguous }
-  })
-)
+  }
+  return { writers, ambiguous }
+}
 
 /** The indexes of the committed transactions that read each version from others. */
 export const readersOf = (history: TransactionHistory, accesses: Accesses = externalAccesses): Groups =>
@@ -280,17 +270,11 @@ export interface AmbiguousVersion {
 
 /**
  * - `versions`: the elements of the longest list that was read of each key.
- * - `incompatible`: the keys whose reads contradict each other.
+ * - `incompatible`: for each key that has them, two reads neither of which is a prefix of the other.
  */
 export interface ListOrder {
   readonly versions: ReadonlyMap<number, ReadonlyArray<number>>
-  readonly incompatible: ReadonlyArray<IncompatibleOrder>
-}
-
-/** Two reads of a key neither of which is a prefix of the other. */
-export interface IncompatibleOrder {
-  readonly key: number
-  readonly reads: readonly [shorter: ListRead, longer: ListRead]
+  readonly incompatible: ReadonlyArray<readonly [shorter: ListRead, longer: ListRead]>
 }
 
 /**
@@ -317,21 +301,15 @@ export const listOrder = (history: TransactionHistory): ListOrder => {
 }
 
 /** Two reads of each of the given keys that contradict each other. */
-const incompatibleReads = (
-  history: TransactionHistory,
-  keys: ReadonlySet<number>
-): ReadonlyArray<IncompatibleOrder> => {
+const incompatibleReads = (history: TransactionHistory, keys: ReadonlySet<number>): ListOrder["incompatible"] => {
   const ofKeys = Array.from(listReads(history)).filter(
     ({ elements, read, reader }) => keys.has(read.key) && reader.status === "ok" && elements.length > 0
   )
-  return Array.from(
-    Map.groupBy(ofKeys, ({ read }) => read.key),
-    ([key, reads]) => {
-      const byLength = reads.toSorted((left, right) => left.elements.length - right.elements.length)
-      const index = byLength.findIndex((read, at) => at > 0 && !beginsWith(read.elements, byLength[at - 1]!.elements))
-      return { key, reads: [byLength[index - 1]!, byLength[index]!] }
-    }
-  )
+  return Array.from(Map.groupBy(ofKeys, ({ read }) => read.key).values(), (reads) => {
+    const byLength = reads.toSorted((left, right) => left.elements.length - right.elements.length)
+    const index = byLength.findIndex((read, at) => at > 0 && !beginsWith(read.elements, byLength[at - 1]!.elements))
+    return [byLength[index - 1]!, byLength[index]!]
+  })
 }
 
 /**
@@ -345,34 +323,17 @@ export const versionGraph = (history: TransactionHistory, { versions }: ListOrde
   for (const [key, ofKey] of versions) {
     for (const [index, version] of ofKey.entries()) {
       seen.add(version)
-      edges.add(ofKey[index - 1] ?? empty(key), version, 1)
+      edges.add(ofKey[index - 1] ?? empty(key), version)
     }
   }
   for (const { microOperations, status } of history.transactions) {
     for (const { key, kind, version } of status === "fail" ? [] : microOperations) {
       if (kind === "w" && !seen.has(version)) {
-        edges.add(versions.get(key)?.at(-1) ?? empty(key), version, 1)
+        edges.add(versions.get(key)?.at(-1) ?? empty(key), version)
       }
     }
   }
   return Digraph.make(history.versions.size, edges)
-}
-
-/** An element that clients appended twice to a key. A read of it does not tell which transaction it saw. */
-export const duplicateAppend = ({ transactions }: TransactionHistory): AmbiguousVersion | undefined => {
-  const writers = new Map<number, Transaction>()
-  for (const transaction of transactions) {
-    for (const { kind, version } of transaction.requested) {
-      const other = kind === "w" ? writers.get(version) : undefined
-      if (other !== undefined) {
-        return { version, writers: [other, transaction] }
-      }
-      if (kind === "w") {
-        writers.set(version, transaction)
-      }
-    }
-  }
-  return undefined
 }
 
 /** A list that was read, with its elements as versions. */

@@ -32,7 +32,7 @@ const atomicityCases = (
   anomalies: ReadonlySet<AnomalyName>
 ): ReadonlyArray<AnomalyCase> => {
   const cases = ([anomaly, extent]: (typeof atomicity)[number]) =>
-    fracturedReads(history, extent).map((found) => visibilityCase("fractured-read", anomaly, found))
+    fracturedReads(history, extent).map((found) => visibilityCase(history, "fractured-read", anomaly, found))
   const chosen = atomicity.filter(([anomaly]) => anomalies.has(anomaly))
   const strongest = chosen.slice(-1).flatMap(cases)
   // A write missed throughout is also missed transitively. `thereafter` considers other reads.
@@ -43,7 +43,7 @@ const atomicityCases = (
 // If a combination of guarantees holds, so does each of them.
 const sessionCases = (history: TransactionHistory, anomalies: ReadonlySet<AnomalyName>): ReadonlyArray<AnomalyCase> => {
   const cases = ([anomaly, guarantees]: readonly [AnomalyName, ReadonlyArray<Guarantee>]) =>
-    brokenSessions(history, guarantees).map((found) => visibilityCase("broken-session", anomaly, found))
+    brokenSessions(history, guarantees).map((found) => visibilityCase(history, "broken-session", anomaly, found))
   const [strongest, ...weaker] = together.filter(([anomaly]) => anomalies.has(anomaly))
   const all = strongest && cases(strongest)
   if (all?.length === 0) {
@@ -75,17 +75,26 @@ const together = [
 
 /** Messages call the transactions T1, T2, … in the order of the history. */
 const visibilityCase = (
+  history: TransactionHistory,
   kind: "fractured-read" | "broken-session",
   anomaly: AnomalyName,
   { misses, transactions: unordered }: Contradiction
 ): AnomalyCase => {
   const transactions = [...new Set(unordered)].toSorted((left, right) => left.index - right.index)
+  const numberOf = (transaction: Transaction) => transactions.indexOf(transaction) + 1
+  const factsOf = ({ path, verb, version, written }: Contradiction["misses"][number]) => ({
+    ...versionOf(history, version),
+    reader: numberOf(path.at(-1)!),
+    verb,
+    writer: numberOf(path[0]!),
+    written: valueOf(history, written),
+    through: path.slice(1, -1).map(numberOf)
+  })
   return {
     anomaly,
     size: transactions.length,
     record: { type: anomaly, txns: transactions.map(operation) },
-    explain: () =>
-      among(transactions, { kind, name: anomaly, misses: misses((each) => transactions.indexOf(each) + 1) })
+    explain: () => among(transactions, { kind, name: anomaly, misses: misses.map(factsOf) })
   }
 }
 
@@ -116,30 +125,17 @@ const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyAr
   const graph = readsFrom(history, writers)
   const misses =
     extent === "thereafter" ? laterMisses(history, writers) : externalMisses(history, writers, graph, extent)
-  /** The transactions through which the reader saw the other one. */
-  const between = ({ reader, seen }: Miss) =>
-    Digraph.shortestPath(graph, seen.index, reader.index)
-      .slice(1, -1)
-      .map((index) => history.transactions[index]!)
+  const at = (index: number) => history.transactions[index]!
   const fractured = (cycle: ReadonlyArray<Step>): Contradiction => {
-    const missed = cycle.flatMap(({ miss }) => (miss === undefined ? [] : [{ ...miss, through: between(miss) }]))
-    return {
-      transactions: [
-        ...cycle.map(({ source }) => history.transactions[source]!),
-        ...missed.flatMap(({ reader, seen, through }) => [seen, ...through, reader])
-      ],
-      misses: (numberOf) =>
-        Array.from(missed, ({ reader, seen, through, version, written }) => ({
-          ...versionOf(history, version),
-          reader: numberOf(reader),
-          verb: "read",
-          writer: numberOf(seen),
-          written: valueOf(history, written),
-          through: through.map(numberOf)
-        }))
-    }
+    const missed = cycle
+      .flatMap(({ miss }) => miss ?? [])
+      .map(({ reader, seen, version, written }) => {
+        const between = Digraph.shortestPath(graph, seen.index, reader.index).slice(1, -1)
+        return { path: [seen, ...between.map(at), reader], written, version, verb: "read" as const }
+      })
+    const transactions = [...cycle.map(({ source }) => at(source)), ...missed.flatMap(({ path }) => path)]
+    return { transactions, misses: missed }
   }
-  const steps = stepsOf(misses, writers)
   const nulls = new Map(
     misses
       .filter(({ version }) => history.versions.second(version) === history.initial)
@@ -148,7 +144,7 @@ const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyAr
   return [
     ...[...nulls.values()].map((miss) => fractured([{ source: miss.seen.index, target: miss.reader.index, miss }])),
     // A cycle that consists only of reads is a G1c.
-    ...Digraph.stepCycles(graph.size, [...readsAmong(graph, steps), ...steps])
+    ...Digraph.stepCycles(graph.size, withReads(graph, stepsOf(misses, writers)))
       .filter((cycle) => cycle.some(({ miss }) => miss !== undefined))
       .map(fractured)
   ]
@@ -180,42 +176,18 @@ const readsFrom = ({ transactions }: TransactionHistory, writers: Writers): Digr
     for (const { version } of reader.externalReads) {
       const writer = writers[version]
       if (writer !== undefined && writer !== reader) {
-        edges.add(writer.index, reader.index, 1)
+        edges.add(writer.index, reader.index)
       }
     }
   }
   return Digraph.make(transactions.length, edges)
 }
 
-/** The stretch of each transaction, see `Stretches`. */
-const stretchesOf = (graph: Digraph.Digraph, steps: ReadonlyArray<Step>): Int32Array => {
-  const stretches = new Digraph.Stretches(graph.size)
-  for (let writer = 0; writer < graph.size; writer++) {
-    for (const reader of Digraph.successors(graph, writer)) {
-      stretches.add(writer, reader)
-    }
-  }
-  for (const { source, target } of steps) {
-    stretches.add(source, target)
-  }
-  return stretches.numbers()
-}
-
-/** The reads that can be in a cycle with the given steps. */
-const readsAmong = (graph: Digraph.Digraph, steps: ReadonlyArray<Step>): ReadonlyArray<Step> => {
-  if (steps.length === 0) {
-    return []
-  }
-  const stretchOf = stretchesOf(graph, steps)
-  const reads: Array<Step> = []
-  for (let source = 0; source < graph.size; source++) {
-    for (const target of Digraph.successors(graph, source)) {
-      if (stretchOf[source] === stretchOf[target]) {
-        reads.push({ source, target })
-      }
-    }
-  }
-  return reads
+/** The given steps, preceded by the reads that can be in a cycle with them. */
+const withReads = (graph: Digraph.Digraph, steps: ReadonlyArray<Step>): ReadonlyArray<Step> => {
+  const reads = steps.length === 0 ? [] : Digraph.edgesOf(graph)
+  const stretchOf = Digraph.stretches(graph.size, [...reads, ...steps])
+  return [...reads.filter(({ source, target }) => stretchOf[source] === stretchOf[target]), ...steps]
 }
 
 const laterMisses = ({ transactions }: TransactionHistory, writers: Writers): ReadonlyArray<Miss> => {
@@ -257,15 +229,10 @@ const externalMisses = (
   // It is expensive to determine what a transaction saw. Steps forward matter only near steps back.
   const isBack = ({ seen, version }: Miss) => (writers[version]?.index ?? -1) < seen.index
   const back = Digraph.closingEdges(graph, candidates(history, writers, isBack))
-  const stretchOf = stretchesOf(graph, stepsOf(back, writers))
-  return Digraph.closingEdges(
-    graph,
-    candidates(
-      history,
-      writers,
-      (miss) => isBack(miss) || stretchOf[miss.seen.index] === stretchOf[writers[miss.version]!.index]
-    )
-  )
+  const stretchOf = Digraph.stretches(graph.size, [...Digraph.edgesOf(graph), ...stepsOf(back, writers)])
+  const mayMatter = (miss: Miss) =>
+    isBack(miss) || stretchOf[miss.seen.index] === stretchOf[writers[miss.version]!.index]
+  return Digraph.closingEdges(graph, candidates(history, writers, mayMatter))
 }
 
 /** Reads of keys that other, possibly visible transactions had written as well. */

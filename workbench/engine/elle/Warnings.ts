@@ -22,11 +22,7 @@ export const changedTransactions = ({ transactions }: TransactionHistory): Reado
       : among([transaction], { kind: change, asked: invocation.value, answered: reply.value }, [invocation, reply])
   })
 
-const changeOf = ({
-  status,
-  invocation,
-  completion
-}: Transaction): "changed-transaction" | "changed-write" | undefined => {
+const changeOf = ({ status, invocation, completion }: Transaction) => {
   const asked = invocation.value
   const answered = completion?.value
   if (status !== "ok" || !Array.isArray(asked)) {
@@ -172,17 +168,11 @@ export const dirtyWrites = (history: TransactionHistory, binding: ClientBinding)
     isClientOperation(invocation) ? nodeIndex(invocation, binding) : -1
   )
   const copies = Array.from(byNode.values(), (ofNode) => copyHistory(history, ofNode, binding.nodeCount === 1))
-  return copies.some((copy) => goesBack(history, copy))
-    ? []
-    : copies
-        .filter(({ witnesses }) => witnesses >= enoughWitnesses)
-        .flatMap(({ overwrites }) => {
-          const steps = overwrites.map((overwrite) => {
-            const [earlier, later] = overwrite
-            return { source: earlier.writer.index, target: later.writer.index, overwrite }
-          })
-          return Digraph.stepCycles(history.transactions.length, steps).map((cycle) => dirtyWrite(history, cycle))
-        })
+  const trusted = copies.some((copy) => goesBack(history, copy)) ? [] : copies
+  return trusted
+    .filter(({ witnesses }) => witnesses >= enoughWitnesses)
+    .flatMap(({ overwrites }) => Digraph.stepCycles(history.transactions.length, overwrites))
+    .map((cycle) => dirtyWrite(history, cycle))
 }
 
 // The rule of three for a rate of 1%.
@@ -190,16 +180,16 @@ const enoughWitnesses = 3 / 0.01
 
 const goesBack = (history: TransactionHistory, { overwrites, staleToInitial }: CopyHistory): boolean => {
   const edges = new Digraph.EdgeList()
-  writesFollowReads(history, (version, successor) => edges.add(version, successor, 1))
-  for (const [earlier, later] of overwrites) {
-    edges.add(earlier.version, later.version, 1)
+  writesFollowReads(history, (version, successor) => edges.add(version, successor))
+  for (const { earlier, later } of overwrites) {
+    edges.add(earlier.version, later.version)
   }
   return staleToInitial || Digraph.cyclicComponents(Digraph.make(history.versions.size, edges)).length > 0
 }
 
-const dirtyWrite = (history: TransactionHistory, cycle: ReadonlyArray<{ readonly overwrite: Overwrite }>): Anomaly => {
-  const writers = cycle.map(({ overwrite: [{ writer }] }) => writer)
-  const steps = cycle.map(({ overwrite: [earlier, later] }) => ({
+const dirtyWrite = (history: TransactionHistory, cycle: ReadonlyArray<Overwrite>): Anomaly => {
+  const writers = cycle.map(({ earlier }) => earlier.writer)
+  const steps = cycle.map(({ earlier, later }) => ({
     ...versionOf(history, earlier.version),
     from: writers.indexOf(earlier.writer) + 1,
     since: earlier.completion.index,
@@ -207,7 +197,7 @@ const dirtyWrite = (history: TransactionHistory, cycle: ReadonlyArray<{ readonly
     next: valueOf(history, later.version),
     until: later.invocation.index
   }))
-  const times = cycle.flatMap(({ overwrite: [earlier, later] }) => [earlier.completion, later.invocation])
+  const times = cycle.flatMap(({ earlier, later }) => [earlier.completion, later.invocation])
   return among(writers, { kind: "interleaved-writes", steps }, entries(writers, times))
 }
 
@@ -224,8 +214,8 @@ interface CopyHistory {
   readonly witnesses: number
 }
 
-/** The first version was in place before the second one was last known to be current, so it was overwritten. */
-type Overwrite = readonly [earlier: VersionInterval, later: VersionInterval]
+/** An edge between two writers: one version was in place before the other was last known to be current. */
+type Overwrite = Digraph.Edge & { readonly earlier: VersionInterval; readonly later: VersionInterval }
 
 /**
  * The time in which a copy is known to have had a version: it was in place at the `completion` of a transaction that
@@ -269,22 +259,18 @@ const copyHistory = (
     }
   }
   const byKey = Map.groupBy(copies.values(), ({ version }) => history.versions.first(version))
-  // For each key the entries at which its versions were in place.
-  const places = new Map(
-    Array.from(byKey, ([key, ofKey]) => [
-      key,
-      ofKey.map(({ completion }) => completion.index).toSorted((a, b) => a - b)
-    ])
-  )
   let witnesses = 0
   let staleToInitial = false
   for (const { externalReads, invocation } of transactions) {
     for (const { key, value } of externalReads) {
-      const [first = Infinity, second = Infinity] = places.get(key) ?? []
-      staleToInitial ||= value === history.initial && first < invocation.index
-      witnesses += second < invocation.index ? 1 : 0
+      // The versions of a key are in the order in which they were in place.
+      const [first, second] = byKey.get(key) ?? []
+      staleToInitial ||= value === history.initial && (first?.completion.index ?? Infinity) < invocation.index
+      witnesses += (second?.completion.index ?? Infinity) < invocation.index ? 1 : 0
     }
   }
-  const overwrites = [...byKey.values()].flatMap((ofKey) => Array.from(realtimeOrder(ofKey)))
+  const overwrites = [...byKey.values()]
+    .flatMap((ofKey) => Array.from(realtimeOrder(ofKey)))
+    .map(([earlier, later]) => ({ source: earlier.writer.index, target: later.writer.index, earlier, later }))
   return { overwrites, staleToInitial, witnesses }
 }

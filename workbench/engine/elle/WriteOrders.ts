@@ -20,7 +20,6 @@ import { type AnomalyName, friendlyName, weakerModels } from "./ConsistencyModel
 import {
   type AcyclicPart,
   acyclicParts,
-  anomalyOf,
   beginnings,
   explainCycle,
   factsOf,
@@ -34,8 +33,7 @@ import {
   type Accesses,
   allAccesses,
   externalAccesses,
-  processOrder,
-  realtimeOrder,
+  precedence,
   type Transaction,
   type TransactionHistory
 } from "./Transaction.ts"
@@ -63,23 +61,19 @@ export const impossibleOrders = (
     }
     const outcome = search(history, part)
     if (outcome === "possible") {
-      for (const weaker of weakerModels([part.model])) {
-        allowed.add(weaker)
-      }
+      weakerModels([part.model]).forEach((weaker) => allowed.add(weaker))
+    } else if (outcome === "unknown") {
+      found = [Finding.found({ kind: "undecided-writes", model: friendlyName(part.model) })]
     } else {
-      found = [outcome === "unknown" ? undecided(part) : explain(history, part, outcome)]
+      found = [explain(history, part, outcome)]
     }
   }
   return found
 }
 
-const undecided = ({ model }: AcyclicPart): Anomaly =>
-  Finding.found({ kind: "undecided-writes", model: friendlyName(model) })
-
 const explain = (history: TransactionHistory, { model }: AcyclicPart, cycles: ReadonlyArray<Cycle>): Anomaly => {
-  const [first, second] = cycles
-  if (first !== undefined && second === undefined) {
-    return explainCycle(history, anomalyOf(first), first)
+  if (cycles.length === 1) {
+    return explainCycle(history, cycles[0]!)
   }
   const transactions = [...new Set(cycles.flat().flatMap(({ from }) => from))].toSorted((a, b) => a.index - b.index)
   const cases = cycles.map((cycle) => ({
@@ -98,12 +92,6 @@ interface Step extends Dependency {
 }
 
 type Cycle = ReadonlyArray<Step>
-
-/** A cycle that was found, and what it excludes: at least one of its assumptions is wrong. */
-interface Lesson {
-  readonly cycle: Cycle
-  readonly constraint: Constraint
-}
 
 /** Finds an order of the writes without a cycle, or else the cycles that exclude all orders. */
 const search = (
@@ -137,10 +125,7 @@ const search = (
     orders.set(key, [versions.add(key, initial), ...written, ...(others.get(key) ?? [])])
   }
 
-  const [precedence, relation] =
-    (relations & Relation.realtime) === 0
-      ? ([processOrder, "process"] as const)
-      : ([realtimeOrder, "realtime"] as const)
+  const relation = (relations & Relation.realtime) === 0 ? "process" : "realtime"
 
   /**
    * The dependencies in the assumed order, and the graph that must be acyclic. For snapshot isolation, each transaction
@@ -153,7 +138,7 @@ const search = (
         edges.add(writer, reader, Relation.wr)
       }
     }
-    for (const [first, second] of (relations & Relation[relation]) === 0 ? [] : precedence(transactions)) {
+    for (const [first, second] of (relations & Relation[relation]) === 0 ? [] : precedence[relation](transactions)) {
       edges.add(first.index, second.index, Relation[relation])
     }
     const missed: Array<Digraph.Edge> = []
@@ -233,7 +218,8 @@ const search = (
   }
 
   const pairs = new PairIndex()
-  const lessons = new Map<string, Lesson>()
+  /** The cycles found so far, each with its constraint: at least one of its assumptions is wrong. */
+  const lessons = new Map<string, { readonly cycle: Cycle; readonly constraint: Constraint }>()
   /** The choice that one version comes before another. */
   const choiceOf = (earlier: number, later: number): number =>
     earlier < later ? pairs.add(earlier, later) + 1 : -pairs.add(later, earlier) - 1
@@ -262,15 +248,11 @@ const search = (
         return
       }
       path.push(version)
-      for (const earlier of before.get(version) ?? []) {
-        place(earlier)
-      }
+      before.get(version)?.forEach(place)
       path.pop()
       sorted.add(version)
     }
-    for (const version of orders.get(key)!) {
-      place(version)
-    }
+    orders.get(key)!.forEach(place)
     orders.set(key, [...sorted])
   }
   /** Chooses an order that agrees with all lessons. If there is none, returns the cycles that contradict each other. */

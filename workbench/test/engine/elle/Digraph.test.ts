@@ -181,19 +181,21 @@ const placeCount = 12
 const Place = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: placeCount - 1 }))
 const Moves = Schema.Array(Schema.Tuple([Place, Place])).check(Schema.isMaxLength(6))
 
-describe("Stretches", () => {
+describe("stretches", () => {
   it.prop("are exactly the cycles that their steps form with all forward steps", [Moves], ([steps]) => {
-    const stretches = new Digraph.Stretches(placeCount)
+    const stretches = Digraph.stretches(
+      placeCount,
+      steps.map(([source, target]) => ({ source, target }))
+    )
     const edges = new Digraph.EdgeList()
     for (const [source, target] of steps) {
-      stretches.add(source, target)
       edges.add(source, target, 1)
     }
     for (let place = 1; place < placeCount; place++) {
       edges.add(place - 1, place, 1)
     }
     const places = Array.from({ length: placeCount }, (_, place) => place)
-    const together = Map.groupBy(places, (place) => stretches.numbers()[place])
+    const together = Map.groupBy(places, (place) => stretches[place])
     assert.deepStrictEqual(
       [...together.values()].filter((stretch) => stretch.length > 1),
       [...Digraph.cyclicComponents(Digraph.make(placeCount, edges))]
