@@ -155,6 +155,7 @@ const minLength = 64
 
 type Fields = { readonly [key: string]: unknown }
 
+/** The JSON text of an object with a long list, whose elements are not copied. */
 export class ListText {
   /** The text before and after the elements. */
   readonly #before: string
@@ -176,11 +177,6 @@ export class ListText {
 
   get length(): number {
     return this.#before.length + this.elements.textLength + this.#after.length
-  }
-
-  /** The text with the list as a separate piece. */
-  get pieces(): ReadonlyArray<string | Prefix> {
-    return [this.#before, this.elements, this.#after]
   }
 
   toString(): string {

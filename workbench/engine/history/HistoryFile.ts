@@ -6,12 +6,11 @@ import { Effect, FileSystem, PlatformError, Predicate, Record, Result, Schema, S
 import { printable, truncate } from "../../../src/protocol/Text.ts"
 import * as Files from "../../../src/services/Files.ts"
 import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../collections/GrowingList.ts"
-import { parseExact } from "../json/Edn.ts"
 import * as Edn from "../json/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../json/ExactNumber.ts"
 import { isInteger } from "../json/Integer.ts"
 import { type History, Operation } from "./History.ts"
-import { type Line, Lines, LongLines, type Pieces, type SourceOf, type Take } from "./LineFile.ts"
+import { type Line, Lines, LongLines, type SourceOf, type Take } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
 
 /**
@@ -31,6 +30,8 @@ export class HistoryError extends Schema.TaggedError<HistoryError>()("HistoryErr
   }
 }
 
+type Options = { readonly onlyFunction?: string | undefined; readonly isExcerpt?: boolean }
+
 /**
  * Reads a history of ours (`.jsonl`, `.jsonl.gz`, `.jsonl.zst`) or of Jepsen (`.edn`).
  *
@@ -40,10 +41,7 @@ export class HistoryError extends Schema.TaggedError<HistoryError>()("HistoryErr
  * the others are counted anew.
  */
 export const load = Effect.fn("HistoryFile.load")(
-  function* (
-    file: string,
-    options: { readonly onlyFunction?: string | undefined; readonly isExcerpt?: boolean } = {}
-  ): Effect.fn.Return<History, HistoryError, FileSystem.FileSystem> {
+  function* (file: string, options: Options = {}): Effect.fn.Return<History, HistoryError, FileSystem.FileSystem> {
     const lines = new Lines()
     const reader = new HistoryReader(options)
     const toUtf8 = utf8Converter()
@@ -66,13 +64,9 @@ export const load = Effect.fn("HistoryFile.load")(
 
 /** Converts the pieces of a file from UTF-16, as PowerShell writes it, if the first piece begins like that. */
 const utf8Converter = (): ((piece: Uint8Array) => Uint8Array) => {
-  let decoder = new TextDecoder()
-  let isFirst = true
+  let decoder: InstanceType<typeof TextDecoder> | undefined
   return (piece) => {
-    if (isFirst) {
-      decoder = new TextDecoder(encodingOf(piece))
-      isFirst = false
-    }
+    decoder ??= new TextDecoder(encodingOf(piece))
     return decoder.encoding === "utf-8" ? piece : new TextEncoder().encode(decoder.decode(piece, { stream: true }))
   }
 }
@@ -94,9 +88,9 @@ export const save = Effect.fn("HistoryFile.save")(
 )
 
 /** An entry as a line. */
-const line = (operation: Operation): Pieces => {
+const line = (operation: Operation): string => {
   const prefix = prefixOf(operation)
-  return prefix === undefined ? [JSON.stringify(operation)] : new ListText(operation, "value", prefix).pieces
+  return prefix === undefined ? JSON.stringify(operation) : String(new ListText(operation, "value", prefix))
 }
 
 const problemOf =
@@ -109,17 +103,14 @@ const messageOf = (cause: unknown): string =>
   (cause instanceof Error ? cause.message : String(cause))
 
 /** What is wrong with a text that is not a history. `line` is absent if the problem is in no certain line. */
-export interface Misfit {
-  readonly line?: number
-  readonly problem: string
-}
+type Misfit = Pick<HistoryError, "line" | "problem">
 
 /**
  * Reads a history line by line. Each line is an entry, in JSON or in EDN. Alternatively the whole text is one list of
  * entries, which is what tools around Elle accept.
  */
 class HistoryReader {
-  readonly #options: NonNullable<Parameters<typeof load>[1]>
+  readonly #options: Options
   readonly #history: Array<Operation> = []
   /** The index of the first entry. Elle's examples count from 1. */
   #first = 0
@@ -136,7 +127,7 @@ class HistoryReader {
   /** The lines of a list. */
   #list: { readonly from: number; text: string } | undefined
 
-  constructor(options: NonNullable<Parameters<typeof load>[1]>) {
+  constructor(options: Options) {
     this.#options = options
   }
 
@@ -156,15 +147,8 @@ class HistoryReader {
     } else if (this.#history.length === 0 && /^\s*[[(]/.test(text)) {
       this.#list = { from: this.#line, text }
     } else if (text.trim() !== "") {
-      const entry = parseText(
-        text,
-        "an entry of a history, as EDN of Jepsen",
-        "an entry of a history, as a JSON object on one line"
-      )
-      return Result.flatMap(
-        Result.mapError(entry, ({ problem }) => problem),
-        (entry) => this.#add(entry, repeated)
-      )
+      const entry = parseText(text, "an entry of a history, as", "EDN of Jepsen", "a JSON object on one line")
+      return Result.isFailure(entry) ? Result.fail(entry.failure.problem) : this.#add(entry.success, repeated)
     }
     return nothing
   }
@@ -173,7 +157,7 @@ class HistoryReader {
   end(): Result.Result<History, Misfit> {
     if (this.#list !== undefined) {
       const { from, text } = this.#list
-      const list = parseText(text, "a list of entries in EDN", "a list of entries in JSON")
+      const list = parseText(text, "a list of entries in", "EDN", "JSON")
       if (Result.isFailure(list)) {
         const { line, problem } = list.failure
         return Result.fail({ problem, ...(line !== undefined && { line: from + line - 1 }) })
@@ -274,9 +258,9 @@ const isSameList = (one: unknown, other: unknown): boolean =>
   one.length === other.length &&
   one.every((item, index) => item === other[index])
 
-const parseText = (text: string, expectedEdn: string, expectedJson: string): Result.Result<unknown, Misfit> => {
+const parseText = (text: string, what: string, inEdn: string, inJson: string): Result.Result<unknown, Misfit> => {
   const edn = isEdn(text)
-  const expected = `expected ${edn ? expectedEdn : expectedJson}`
+  const expected = `expected ${what} ${edn ? inEdn : inJson}`
   if (isDeep(text)) {
     return Result.fail({ problem: `${expected}, got one that is nested more than ${maxDepth} levels deep` })
   }
@@ -301,15 +285,8 @@ const flawIn = (text: string, expected: string): Misfit => {
   const before = text.slice(0, at).split("\n")
   const [, mark, next] = /^([,\]}])\s*(.)/.exec(text.slice(at)) ?? []
   const [rest = ""] = text.slice(at - Math.min(before.at(-1)!.length, shownBefore)).split("\n")
-  return {
-    line: before.length,
-    problem:
-      mark === undefined
-        ? `${expected}, got ${excerpt(rest)}`
-        : mark === ","
-          ? `expected no comma before ${next}`
-          : `expected a comma between ${mark} and ${next}`
-  }
+  const comma = mark === "," ? `expected no comma before ${next}` : `expected a comma between ${mark} and ${next}`
+  return { line: before.length, problem: mark === undefined ? `${expected}, got ${excerpt(rest)}` : comma }
 }
 
 const jsonWords = /\s+|"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*|true|false|null|[[{:]|[\]}](?!\s*[[{"])|,(?!\s*[\]}])/gy
@@ -329,21 +306,17 @@ const completed = (entry: unknown, place: number, first: number, onlyFunction: s
     return entry
   }
   const { index, process, time }: { readonly [key: string]: unknown } = entry
-  const whole =
-    isExactNumber(index) || isExactNumber(process) || isExactNumber(time)
-      ? { index: integer(index), process: integer(process), time: integer(time) }
-      : undefined
-  const isWhole = "index" in entry && "time" in entry && "value" in entry && "f" in entry
-  return isWhole && whole === undefined
-    ? entry
-    : {
-        index: place + first,
-        time: place,
-        value: null,
-        ...(onlyFunction !== undefined && { f: onlyFunction }),
-        ...entry,
-        ...(whole && Record.filter(whole, Predicate.isNotUndefined))
-      }
+  const isComplete = "index" in entry && "time" in entry && "value" in entry && "f" in entry
+  if (isComplete && !isExactNumber(index) && !isExactNumber(process) && !isExactNumber(time)) {
+    return entry
+  }
+  const defaults = {
+    index: place + first,
+    time: place,
+    value: null,
+    ...(onlyFunction !== undefined && { f: onlyFunction })
+  }
+  return { ...defaults, ...entry, ...Record.map(Record.filter({ index, process, time }, isExactNumber), integer) }
 }
 
 /** The integer that a number like `3.0` stands for. */
@@ -352,10 +325,11 @@ const integer = (value: unknown): unknown =>
 
 const isOperation = Schema.is(Operation)
 
-const decodeOperation = Schema.decodeUnknownResult(Operation)
-
 const problemWith = (entry: unknown): string =>
-  Result.match(decodeOperation(entry), { onFailure: ({ message }) => message, onSuccess: () => "" })
+  Result.match(Schema.decodeUnknownResult(Operation)(entry), {
+    onFailure: ({ message }) => message,
+    onSuccess: () => ""
+  })
 
 /**
  * Whether a text begins with an entry in EDN rather than JSON: its keys are keywords, or a record name precedes it. The
@@ -368,7 +342,7 @@ const isEdn = (text: string): boolean => /^\s*(?:\(|\[?\s*(?:#[\w.]+\s*)?\{\s*:)
  * its existence is kept. Throws if the text is not a single EDN value.
  */
 const parseEdn = (text: string): unknown => {
-  const value = parseExact(text)
+  const value = Edn.parseExact(text)
   return Array.isArray(value) ? value.map(inOurForm) : inOurForm(value)
 }
 

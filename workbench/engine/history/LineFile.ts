@@ -14,11 +14,11 @@ import type { Prefix } from "../collections/GrowingList.ts"
 export const write = Effect.fn("LineFile.write")(function* <A>(
   file: string,
   items: Iterable<A>,
-  line: (item: A) => Pieces
+  line: (item: A) => string
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const handle = yield* fileSystem.open(file, { flag: "w" })
-  const plain = encoded(piecesOf(items, line))
+  const plain = encoded(items, line)
   const compressor = file.endsWith(compressed)
     ? Zlib.createZstdCompress(fastest)
     : file.endsWith(".gz") && Zlib.createGzip()
@@ -62,18 +62,11 @@ export const read = (file: string): Stream.Stream<Uint8Array, Error, FileSystem.
 /** The approximate number of bytes to write at once. V8 allocates chunks above 128 KiB separately, which is slower. */
 const atOnce = 1 << 16
 
-function* piecesOf<A>(items: Iterable<A>, line: (item: A) => Pieces): Generator<string | Prefix> {
-  for (const item of items) {
-    yield* line(item)
-    yield "\n"
-  }
-}
-
-function* encoded(texts: Iterable<string | Prefix>): Generator<Uint8Array> {
+function* encoded<A>(items: Iterable<A>, line: (item: A) => string): Generator<Uint8Array> {
   const encoder = new TextEncoder()
   let text = ""
-  for (const piece of texts) {
-    text += String(piece)
+  for (const item of items) {
+    text += `${line(item)}\n`
     if (text.length >= atOnce) {
       yield encoder.encode(text)
       text = ""
@@ -92,7 +85,6 @@ export type Line = string | Buffer
 
 /** Assembles lines from pieces. */
 export class Lines {
-  readonly #decoder = new TextDecoder()
   /** The bytes since the last newline. */
   #begun: Array<Uint8Array> = []
 
@@ -122,10 +114,10 @@ export class Lines {
       const next = last < start ? bytes.indexOf(newline, start) : last
       const end = next === -1 ? bytes.length : next
       const part = bytes.subarray(start, end)
-      lines.push(...(last < start ? [part] : this.#decoder.decode(part).split("\n")))
+      lines.push(...(last < start ? [part] : textOf(part).split("\n")))
       start = end + 1
     }
-    return start > bytes.length ? lines : [...lines, ...this.#decoder.decode(bytes.subarray(start)).split("\n")]
+    return start > bytes.length ? lines : [...lines, ...textOf(bytes.subarray(start)).split("\n")]
   }
 }
 
@@ -215,6 +207,3 @@ const behind = (list: Buffer, text: Buffer): Buffer | undefined => {
   }
   return list.subarray(text.length + (next === "," ? 1 : 0))
 }
-
-/** A text in pieces. Lists are separate pieces, without their brackets. */
-export type Pieces = ReadonlyArray<string | Prefix>

@@ -9,7 +9,6 @@ import type { Body, Message } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { GrowingLists, ListText, type Prefix } from "../collections/GrowingList.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
-import type { Pieces } from "../history/LineFile.ts"
 import * as ExactNumber from "../json/ExactNumber.ts"
 
 /** The entries of one test in the order in which they happened. */
@@ -65,11 +64,6 @@ export class SentMessage implements NumberedMessage {
     return String(this.content)
   }
 
-  /** The body as JSON, in which a long list is a piece of its own. */
-  get pieces(): Pieces {
-    return typeof this.content === "string" ? [this.content] : this.content.pieces
-  }
-
   /** The beginning of the body as JSON: at least `length` characters, or all of it. */
   start(length: number): string {
     return typeof this.content === "string" ? this.content : this.content.start(length)
@@ -92,19 +86,18 @@ export class SentMessage implements NumberedMessage {
 }
 
 /**
- * Formats entries as lines of `messages.jsonl`, see `JournalFile`, with each long list as a piece of its own. The
- * history began at `originNanos` of the journal. A body that is text is copied unparsed, since parsing takes longer
- * than everything else.
+ * Formats entries as lines of `messages.jsonl`, see `JournalFile`. The history began at `originNanos` of the journal. A
+ * body that is text is copied unparsed, since parsing takes longer than everything else.
  */
-export const piecesOf = (originNanos: number) => {
+export const lineOf = (originNanos: number) => {
   const quoted = new Map<NodeId, string>()
   const quote = (node: NodeId) => getOrInsert(quoted, node, () => JSON.stringify(node))
-  return ({ event, message, timeNanos }: JournalEntry): Pieces => {
+  return ({ event, message, timeNanos }: JournalEntry): string => {
     const { dest, id, src } = message
     const time = Math.round(timeNanos - originNanos)
     const start = `{"time":${time},"event":"${event}","message":{"id":${id},"src":${quote(src)},"dest":${quote(dest)},"body":`
-    const body = message instanceof SentMessage ? message.pieces : [JSON.stringify(message.body)]
-    return [start, ...body, "}}"]
+    const body = message instanceof SentMessage ? message.text : JSON.stringify(message.body)
+    return `${start}${body}}}`
   }
 }
 

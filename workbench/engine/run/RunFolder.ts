@@ -15,7 +15,7 @@ import { type HistoryError, save } from "../history/HistoryFile.ts"
 import * as HistoryFile from "../history/HistoryFile.ts"
 import * as LineFile from "../history/LineFile.ts"
 import type { History } from "../history/History.ts"
-import { piecesOf } from "../network/Journal.ts"
+import { lineOf } from "../network/Journal.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
 /** Creates the folder of a new run. No other run gets the same one. */
@@ -79,11 +79,11 @@ export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
   const [text, history, messages] = fileNames(record).map((name) => path.join(folder, name))
   const isShort = isRepetitive(record.history)
   yield* save(history!, record.history)
-  yield* LineFile.write(text!, record.history, (entry) => [HistoryFile.textLine(entry, isShort)])
-  yield* LineFile.write(messages!, record.journal, piecesOf(record.originNanos))
+  yield* LineFile.write(text!, record.history, (entry) => HistoryFile.textLine(entry, isShort))
+  yield* LineFile.write(messages!, record.journal, lineOf(record.originNanos))
   yield* Effect.forEach(
     Object.entries(record.logs),
-    ([node, lines]) => LineFile.write(path.join(logs, `${node}.log`), lines, (line) => [line]),
+    ([node, lines]) => LineFile.write(path.join(logs, `${node}.log`), lines, (line) => line),
     { discard: true }
   )
 })

@@ -4,7 +4,6 @@ import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
 import { clientOperations } from "../../engine/history/History.ts"
 import * as InProcessTest from "../../engine/run/InProcessTest.ts"
 import * as TestOptions from "../../engine/run/TestOptions.ts"
-import { type JournalEntry, piecesOf } from "../../engine/network/Journal.ts"
 import type { AnyWorkload } from "../../engine/workloads/Workload.ts"
 
 /** Runs a test with a few clients of a single node, unless `options` say otherwise. */
@@ -27,9 +26,3 @@ export const run = Effect.fnUntraced(function* (
 
 /** Seconds as nanoseconds, the unit of histories and journals. */
 export const seconds = (count: number): number => count * 1e9
-
-/** Formats an entry of a journal as a line of `messages.jsonl`. */
-export const lineOf =
-  (originNanos: number) =>
-  (entry: JournalEntry): string =>
-    piecesOf(originNanos)(entry).join("")

@@ -55,7 +55,7 @@ describe("ListText", () => {
     const text = new ListText(object, "messages", new GrowingList().take(list)!)
     assert.strictEqual(`${text}`, whole)
     assert.strictEqual(text.length, whole.length)
-    assert.strictEqual(text.pieces.join(""), whole)
+    assert.strictEqual(`${text}`, whole)
     assert.deepStrictEqual(text.parse(), JSON.parse(whole))
     for (const length of [1, 20, 100, 1000]) {
       assert.isTrue(whole.startsWith(text.start(length)))

@@ -4,7 +4,7 @@ import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
 import * as Intervention from "../../../engine/nemesis/Intervention.ts"
 import * as FaultsInForce from "../../../engine/nemesis/FaultsInForce.ts"
-import { lineOf } from "../testRuns.ts"
+import { lineOf } from "../../../engine/network/Journal.ts"
 import * as InProcessTest from "../../../engine/run/InProcessTest.ts"
 import * as TestOptions from "../../../engine/run/TestOptions.ts"
 import { judge } from "../../../engine/run/TestResult.ts"

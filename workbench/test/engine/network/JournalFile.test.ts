@@ -6,7 +6,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as LineFile from "../../../engine/history/LineFile.ts"
 import { parse } from "../../../engine/json/ExactNumber.ts"
 import { type JournalEntry, SentMessage } from "../../../engine/network/Journal.ts"
-import { lineOf } from "../testRuns.ts"
+import { lineOf } from "../../../engine/network/Journal.ts"
 import * as JournalFile from "../../../engine/network/JournalFile.ts"
 
 const text = '{"type":"echo","echo":["}}",3.0,9007199254740993,{"2":"b","a":null}],"msg_id":1}'
@@ -38,9 +38,9 @@ layer(NodeFileSystem.layer)("JournalFile.load", (it) => {
         { id, src: client, dest: node, body }
       ])
       const file = `${yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()}/messages.jsonl`
-      yield* LineFile.write(file, messages, (message) => [
+      yield* LineFile.write(file, messages, (message) =>
         lineOf(0)({ timeNanos: message.id, event: "send", message, size: 0 })
-      ])
+      )
       const journal = yield* JournalFile.load(file)
       assert.deepStrictEqual(
         journal.map(({ message: { id, src, dest, body } }) => ({ id, src, dest, body })),
