@@ -5,11 +5,11 @@
  * interventions.
  */
 import { Duration, Equal, Predicate } from "effect"
-import { payloadOf } from "../../../src/protocol/Message.ts"
+import { type Body, payloadOf } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { isOfMessage, type Intervention } from "../nemesis/Intervention.ts"
+import { isOfMessage, type Intervention, type OfMessage } from "../nemesis/Intervention.ts"
 import * as Fate from "../network/Fate.ts"
-import { linkNumbers } from "../network/Journal.ts"
+import { type Journal, linkNumbers } from "../network/Journal.ts"
 import { isClient, reliable } from "../network/Network.ts"
 import * as Script from "../run/Script.ts"
 import type { TestOptions } from "../run/TestOptions.ts"
@@ -50,6 +50,19 @@ export const withFaults = (options: TestOptions, record: TestRecord): TestOption
         interventions: [...(options.interventions ?? []), ...(record.drawnFaults ?? []), ...fates(options, record)]
       }
 
+/** The sending of each message between servers. It is the `nth` of its link, and its name is like `n0 n1 4`. */
+const sent = (journal: Journal) => {
+  const numberOf = linkNumbers()
+  return journal
+    .filter(({ event, message }) => event === "send" && !isClient(message.src) && !isClient(message.dest))
+    .map(({ message, timeNanos }) => {
+      const link = { src: message.src, dest: message.dest, nth: numberOf(message.src, message.dest) }
+      return { link, name: nameOf(link), message, timeNanos }
+    })
+}
+
+const nameOf = ({ dest, nth, src }: Omit<OfMessage, "what">): string => `${src} ${dest} ${nth}`
+
 /** Messages with an unusual fate. The fates are drawn again, exactly as the network drew them. */
 const fates = (options: TestOptions, { history, journal, originNanos }: TestRecord): ReadonlyArray<Intervention> => {
   const random = Seeds.random(options.seed, "network")
@@ -59,23 +72,18 @@ const fates = (options: TestOptions, { history, journal, originNanos }: TestReco
   )
   const faults = { ...options.faults }
   let next = 0
-  const numberOf = linkNumbers()
-  return journal.flatMap(({ event, message: { dest, src }, timeNanos }): ReadonlyArray<Intervention> => {
-    if (event !== "send" || isClient(src) || isClient(dest)) {
-      return []
-    }
+  return sent(journal).flatMap(({ link, timeNanos }): ReadonlyArray<Intervention> => {
     for (; changes[next] !== undefined && changes[next]!.time <= timeNanos - originNanos; next++) {
       const { f, value } = changes[next]!
       faults[f.endsWith("loss") ? "loss" : "duplicate"] = value as number
     }
-    const nth = numberOf(src, dest)
     const [millis, again] = Fate.draw(random, faults, options.latencyDist, meanMillis)
     if (millis === undefined) {
-      return [{ what: "lose", src, dest, nth }]
+      return [{ what: "lose", ...link }]
     }
     return [
-      ...(millis === meanMillis ? [] : [{ what: "delay", src, dest, nth, millis } as const]),
-      ...(again === undefined ? [] : [{ what: "repeat", src, dest, nth, millis: again } as const])
+      ...(millis === meanMillis ? [] : [{ what: "delay", ...link, millis } as const]),
+      ...(again === undefined ? [] : [{ what: "repeat", ...link, millis: again } as const])
     ]
   })
 }
@@ -98,41 +106,24 @@ export const withLatencies = (options: TestOptions, record: TestRecord): TestOpt
       }
 }
 
-/** A message between servers: its link, its number there, and when it was sent and received. */
-interface Carried {
-  readonly src: NodeId
-  readonly dest: NodeId
-  readonly nth: number
-  readonly sentNanos: number
-  receivedNanos?: number
-}
-
 const apartNanos = 1000
 
 const interventions = (
   schedule: ReadonlyArray<string> | undefined,
   { history, journal, originNanos }: TestRecord
 ): ReadonlyArray<Intervention> => {
-  const numberOf = linkNumbers()
-  const messages = new Map<string, Carried>()
-  const names = new Map<number, string>()
-  const between = journal.filter(({ message: { dest, src } }) => !isClient(src) && !isClient(dest))
-  for (const { event, message, timeNanos } of between) {
-    const { dest, id, src } = message
-    if (event === "send") {
-      const nth = numberOf(src, dest)
-      names.set(id, `${src} ${dest} ${nth}`)
-      messages.set(names.get(id)!, { src, dest, nth, sentNanos: timeNanos })
-    } else {
-      messages.get(names.get(id)!)!.receivedNanos ??= timeNanos
-    }
-  }
+  const messages = new Map(sent(journal).map((each) => [each.name, each]))
+  const names = new Map(Array.from(messages, ([name, { message }]) => [message.id, name]))
+  const between = journal.filter(({ message }) => names.has(message.id))
+  const arrivals = between.filter(({ event }) => event === "recv")
+  /** When the first copy of each message arrived. */
+  const received = new Map(arrivals.toReversed().map(({ message, timeNanos }) => [names.get(message.id)!, timeNanos]))
 
   // Each crash has two entries: the request and the result.
   const crashes = history.filter(({ f, value }) => f.startsWith("start-crash-") && Predicate.isString(value)).values()
   const steps =
     schedule?.map((step) => step.split(" ") as [what: string, ...rest: Array<string>]) ??
-    between.flatMap(({ event, message }) => (event === "recv" ? [["deliver", names.get(message.id)!]] : []))
+    arrivals.map(({ message }) => ["deliver", names.get(message.id)!])
   const found: Array<Intervention> = []
   /** By how much each message arrives later than it did. */
   const later = new Map<string, number>()
@@ -151,10 +142,9 @@ const interventions = (
       const nodes = [name as NodeId]
       found.push({ what: "crash", seconds: seconds(), nodes }, { what: "restart", seconds: seconds(), nodes })
     } else if (what === "lose") {
-      const { dest, nth, src } = messages.get(name)!
-      found.push({ what: "lose", src, dest, nth })
-    } else if (what === "deliver" && messages.get(name)?.receivedNanos !== undefined) {
-      later.set(name, moved(messages.get(name)!.receivedNanos!))
+      found.push({ what: "lose", ...messages.get(name)!.link })
+    } else if (what === "deliver" && received.has(name)) {
+      later.set(name, moved(received.get(name)!))
     }
   }
 
@@ -166,10 +156,9 @@ const interventions = (
     if (event === "recv") {
       last.set(message.dest, [timeNanos, own ?? 0])
     } else if (own !== undefined) {
-      const { dest, nth, receivedNanos, sentNanos, src } = messages.get(name)!
-      const [nanos, before] = last.get(src) ?? [-1, 0]
-      const millis = (receivedNanos! + own - sentNanos - (nanos === sentNanos ? before : 0)) / 1e6
-      found.push({ what: "delay", src, dest, nth, millis: Math.max(0, millis) })
+      const [nanos, before] = last.get(message.src) ?? [-1, 0]
+      const millis = (received.get(name)! + own - timeNanos - (nanos === timeNanos ? before : 0)) / 1e6
+      found.push({ what: "delay", ...messages.get(name)!.link, millis: Math.max(0, millis) })
     }
   }
   return found
@@ -192,30 +181,25 @@ export const renumber = (
   after: TestRecord,
   mark: Mark
 ): ReadonlyArray<Intervention> => {
-  const places = new Map(Array.from(sent(before, mark), ({ number, place }) => [number, place]))
-  const numbers = new Map(Array.from(sent(after, mark), ({ nth, place }) => [place, nth]))
+  const places = new Map(marked(before, mark).map(({ name, place }) => [name, place]))
+  const numbers = new Map(marked(after, mark).map(({ nth, place }) => [place, nth]))
   return interventions.flatMap((each): ReadonlyArray<Intervention> => {
     if (!isOfMessage(each)) {
       return [each]
     }
-    const nth = numbers.get(places.get(`${each.src} ${each.dest} ${each.nth}`) ?? "")
+    const nth = numbers.get(places.get(nameOf(each)) ?? "")
     return nth === undefined ? [] : [{ ...each, nth }]
   })
 }
 
 /** Messages between servers: the number of each on its link, and its place among messages with the same mark. */
-const sent = function* ({ journal, originNanos }: TestRecord, mark: Mark) {
-  const numberOf = linkNumbers()
+const marked = ({ journal, originNanos }: TestRecord, mark: Mark) => {
   const counts = new Map<string, number>()
-  for (const { event, message, timeNanos } of journal) {
-    const { dest, src } = message
-    if (event === "send" && !isClient(src) && !isClient(dest)) {
-      const link = `${src} ${dest}`
-      const nth = numberOf(src, dest)
-      const alike = `${link} ${mark === "time" ? timeNanos - originNanos : `${message.body.type} ${JSON.stringify(payloadOf(message.body))}`}`
-      const count = counts.get(alike) ?? 0
-      counts.set(alike, count + 1)
-      yield { nth, number: `${link} ${nth}`, place: `${alike} ${count}` }
-    }
-  }
+  const textOf = (body: Body) => `${body.type} ${JSON.stringify(payloadOf(body))}`
+  return sent(journal).map(({ link: { dest, nth, src }, message, name, timeNanos }) => {
+    const alike = `${src} ${dest} ${mark === "time" ? timeNanos - originNanos : textOf(message.body)}`
+    const count = counts.get(alike) ?? 0
+    counts.set(alike, count + 1)
+    return { nth, name, place: `${alike} ${count}` }
+  })
 }

@@ -10,7 +10,6 @@ import { type History, invocations, isClientOperation, pairs } from "../history/
 import { isStrike } from "../nemesis/Intervention.ts"
 import { reliable } from "../network/Network.ts"
 import * as Script from "../run/Script.ts"
-import type { ScriptedOperation } from "../run/Script.ts"
 import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import * as CpuTime from "../search/CpuTime.ts"
@@ -174,10 +173,7 @@ const manyOperations = 1000
 const someSeeds = 24
 const manySeeds = 500
 
-const having = (options: TestOptions, operations: ReadonlyArray<ScriptedOperation>): TestOptions => ({
-  ...options,
-  operations
-})
+const having = (options: TestOptions, operations: Operations): TestOptions => ({ ...options, operations })
 
 /** The same test with its own seed and others, `count` in all. */
 const underSeeds = (options: TestOptions, count: number): ReadonlyArray<TestOptions> =>

@@ -132,9 +132,10 @@ export const fromTheStart = (options: TestOptions): TestOptions | undefined => {
 }
 
 /** Ends soon after the last event. */
-export const shortest = (options: TestOptions): TestOptions | undefined => {
-  const last = timesOf(options).at(-1) ?? 0
-  const timeLimit = Duration.seconds(Math.floor(last / 1e9) + 1)
+export const shortest: Simplification = (options) => endingAfter(options, timesOf(options).at(-1) ?? 0)
+
+const endingAfter = (options: TestOptions, nanos: number): TestOptions | undefined => {
+  const timeLimit = Duration.seconds(Math.floor(nanos / 1e9) + 1)
   return Duration.isLessThan(timeLimit, options.timeLimit) ? { ...options, timeLimit } : undefined
 }
 
@@ -142,12 +143,8 @@ export const shortest = (options: TestOptions): TestOptions | undefined => {
 export const until = (options: TestOptions, endNanos: number): TestOptions | undefined => {
   const { interventions, operations = [] } = options
   const earlier = interventions?.filter((each) => !("seconds" in each) || each.seconds * 1e9 <= endNanos)
-  const timeLimit = Duration.seconds(Math.floor(endNanos / 1e9) + 1)
-  const kept = {
-    operations: operations.filter(({ time }) => time <= endNanos),
-    ...(earlier && { interventions: earlier })
-  }
-  return Duration.isLessThan(timeLimit, options.timeLimit) ? { ...options, ...kept, timeLimit } : undefined
+  const begun = operations.filter(({ time }) => time <= endNanos)
+  return endingAfter({ ...options, operations: begun, ...(earlier && { interventions: earlier }) }, endNanos)
 }
 
 /** {@link dense}, and then {@link shortest}. */
