@@ -33,12 +33,8 @@ const append = (text: string, element: unknown, index: number): string =>
   index === 0 ? print(element) : `${text} ${print(element)}`
 
 /** Prints a value like `str`: strings have no quotes, and `nil` is empty. */
-export const text = (value: unknown): string => {
-  if (Predicate.isNullish(value)) {
-    return ""
-  }
-  return Predicate.isString(value) ? value : print(value)
-}
+export const text = (value: unknown): string =>
+  Predicate.isNullish(value) ? "" : Predicate.isString(value) ? value : print(value)
 
 /**
  * Parses EDN into JSON values. Throws a `SyntaxError` if the text is not a single EDN value.
@@ -69,8 +65,6 @@ const ahead = new RegExp(
   "y"
 )
 
-const closing: { readonly [opening: string]: string } = { "(": ")", "[": "]", "{": "}", "#{": "}" }
-
 class Reader {
   readonly #text: string
   readonly #number: (digits: string) => unknown
@@ -100,7 +94,7 @@ class Reader {
   }
 
   #value(token: string | undefined): unknown {
-    if (token === undefined) {
+    if (token === undefined || token === ")" || token === "]" || token === "}") {
       return this.#fail()
     }
     switch (token[0]) {
@@ -108,7 +102,7 @@ class Reader {
         return unescaped(token.slice(1, -1))
       case "(":
       case "[":
-        return this.#sequence(closing[token]!)
+        return this.#sequence(token === "(" ? ")" : "]")
       case "{":
         return this.#map()
       case "#":
@@ -147,8 +141,7 @@ class Reader {
   #map(): unknown {
     const entries: Array<readonly [string, unknown]> = []
     for (let token = this.#next(); token !== "}"; token = this.#next()) {
-      const key = this.#value(token)
-      entries.push([keyText(key), this.#value(this.#next())])
+      entries.push([keyText(this.#value(token)), this.#value(this.#next())])
     }
     return Object.fromEntries(entries)
   }
@@ -158,11 +151,7 @@ class Reader {
       return constants.get(token)
     }
     const [, numerator, denominator] = /^([+-]?\d+)\/(\d+)$/.exec(token) ?? []
-    return numerator === undefined
-      ? /^[)\]}]$/.test(token)
-        ? this.#fail()
-        : token
-      : Number(numerator) / Number(denominator)
+    return numerator === undefined ? token : Number(numerator) / Number(denominator)
   }
 
   #unicode(token: string): string {
@@ -221,9 +210,5 @@ const unescape = (whole: string, hexadecimal?: string, octal?: string, letter?: 
   return character
 }
 
-const keyText = (key: unknown): string => {
-  if (isExactNumber(key)) {
-    return key.rawJSON
-  }
-  return Predicate.isObjectOrArray(key) ? JSON.stringify(key) : String(key)
-}
+// An exact number is an object whose JSON is its digits.
+const keyText = (key: unknown): string => (Predicate.isObjectOrArray(key) ? JSON.stringify(key) : String(key))

@@ -21,11 +21,9 @@ export type ExactNumber = RawNumber
 export const isExactNumber = (value: unknown): value is ExactNumber => JSON.isRawJSON(value)
 
 /** `JSON.parse` with exact numbers. Throws a `SyntaxError` like `JSON.parse`. */
-export const parse = (text: string): unknown => {
+export const parse = (text: string): unknown =>
   // A reviver makes parsing several times slower, and very few texts contain such a number.
-  const parsed: unknown = mayHoldExactNumber.test(text) ? JSON.parse(text, revive) : JSON.parse(text)
-  return parsed
-}
+  mayHoldExactNumber.test(text) ? JSON.parse(text, revive) : JSON.parse(text)
 
 /** Without a quantifier V8 skips most of a text, and takes a quarter of the time. */
 const mayHoldExactNumber = new RegExp(`\\d[.eE][-+\\d]|${"\\d".repeat(16)}`)

@@ -43,7 +43,9 @@ export const linearize = <State, Input, Output, Operation extends ObjectOperatio
   { maxBytes = defaultMaxBytes }: { readonly maxBytes?: number } = {}
 ): Outcome<State, Operation> => {
   const certain = operations.filter(hasEnded).toSorted(byBeginning)
-  const uncertain = alike(operations.filter((operation) => !hasEnded(operation)).toSorted(byBeginning))
+  const unended = operations.filter((operation) => !hasEnded(operation)).toSorted(byBeginning)
+  const inputNumber = numbering<Input>()
+  const uncertain = [...Map.groupBy(unended, ({ input }) => inputNumber(input)).values()]
   const events = new EventList(certain.map(({ began, ended }) => ({ began, endedAt: ended.at })))
   const configurations = new Configurations<State>(certain.length)
   const taken = uncertain.map(() => 0)
@@ -172,18 +174,15 @@ const hasEnded = <Operation extends ObjectOperation<any, any>>(
 
 const byBeginning = (left: ObjectOperation<any, any>, right: ObjectOperation<any, any>) => left.began - right.began
 
-/** Groups operations with the same input. */
-const alike = <Operation extends ObjectOperation<any, any>>(
-  operations: ReadonlyArray<Operation>
-): ReadonlyArray<ReadonlyArray<Operation>> => {
-  const groups = MutableHashMap.empty<unknown, Array<Operation>>()
-  for (const operation of operations) {
-    Option.match(MutableHashMap.get(groups, operation.input), {
-      onNone: () => MutableHashMap.set(groups, operation.input, [operation]),
-      onSome: (group) => group.push(operation)
+/** Returns a function that numbers values from 0. Values with the same content get the same number. */
+const numbering = <A>(): ((value: A) => number) => {
+  const numbers = MutableHashMap.empty<A, number>()
+  return (value) =>
+    Option.getOrElse(MutableHashMap.get(numbers, value), () => {
+      const number = MutableHashMap.size(numbers)
+      MutableHashMap.set(numbers, value, number)
+      return number
     })
-  }
-  return Array.from(groups, ([, group]) => group)
 }
 
 /**
@@ -195,7 +194,7 @@ const alike = <Operation extends ObjectOperation<any, any>>(
  */
 export class Configurations<State> {
   readonly #visited = new Set<string>()
-  readonly #states = MutableHashMap.empty<State, number>()
+  readonly #numberOf = numbering<State>()
   readonly #linearized: Uint32Array
   #bytes = 0
 
@@ -231,16 +230,6 @@ export class Configurations<State> {
     this.#visited.add(key)
     this.#bytes += 2 * key.length + overhead
     return true
-  }
-
-  #numberOf(state: State): number {
-    const known = MutableHashMap.get(this.#states, state)
-    if (Option.isSome(known)) {
-      return known.value
-    }
-    const number = MutableHashMap.size(this.#states)
-    MutableHashMap.set(this.#states, state, number)
-    return number
   }
 }
 

@@ -117,11 +117,8 @@ export const make = <E>(
           }
         }
         const struck = nodes.map(({ id }) => id).filter((id) => ids.includes(id))
-        const each = (id: NodeId) =>
-          apply[what](
-            nodes.find((node) => node.id === id)!,
-            clocks?.[id] ?? accurate
-          )
+        const nodeOf = (id: NodeId) => nodes.find((node) => node.id === id)!
+        const each = (id: NodeId) => apply[what](nodeOf(id), clocks?.[id] ?? accurate)
         return {
           work: Effect.forEach(ids, each, { discard: true }),
           effect: [effect, clocks ?? struck],

@@ -159,14 +159,10 @@ const nodesOf = (value: unknown): ReadonlyArray<string> => {
   if (!Predicate.isObject(targets)) {
     return []
   }
-  const struck = new Set<string>()
-  for (const [node, of] of Object.entries(targets)) {
-    const others: ReadonlyArray<unknown> | undefined = Array.isArray(of) ? of : undefined
-    for (const name of others?.length === 0 ? [] : [node, ...(others ?? [])]) {
-      struck.add(String(name))
-    }
-  }
-  return [...struck].toSorted()
+  const struck = Object.entries(targets).flatMap(([node, others]) =>
+    Array.isArray(others) ? (others.length === 0 ? [] : [node, ...others.map(String)]) : [node]
+  )
+  return [...new Set(struck)].toSorted()
 }
 
 const describe = (name: string, struck: unknown, nodes: ReadonlySet<string>): string => {
@@ -198,14 +194,8 @@ const cutOff = (grudge: Grudge, nodes: ReadonlySet<string>): string => {
     ].find((some) => some.length > 0) ?? links
   const cut = new Set(shown.map((link) => link.join(" ")))
   const isMutual = ([dest, src]: Link) => cut.has(`${src} ${dest}`)
-  return [
-    ...sentences(shown.filter(isMutual), "cut off from", true),
-    ...sentences(
-      shown.filter((link) => !isMutual(link)),
-      "deaf to",
-      false
-    )
-  ].join("; ")
+  const [oneWay, mutual] = [shown.filter((link) => !isMutual(link)), shown.filter(isMutual)]
+  return [...sentences(mutual, "cut off from", true), ...sentences(oneWay, "deaf to", false)].join("; ")
 }
 
 /** A node, and one from which it receives nothing. */
@@ -236,14 +226,7 @@ export const list = (names: ReadonlyArray<string>): string =>
 
 /** The names of faults that began but never struck a node or a link, in order. */
 export const idleFaults = (history: History): ReadonlyArray<string> => {
-  const begun = history.filter(({ f, process }) => process === "nemesis" && f.startsWith(start))
-  const names = new Set(begun.map(({ f }) => f))
-  for (const { f, value } of begun) {
-    if (isStrike(value)) {
-      names.delete(f)
-    }
-  }
-  return Array.from(names, (f) => f.slice(start.length))
+  const begun = history.filter(({ f, process }) => process === "nemesis" && f.startsWith("start-"))
+  const byName = Map.groupBy(begun, ({ f }) => f.slice("start-".length))
+  return [...byName].flatMap(([name, entries]) => (entries.some(({ value }) => isStrike(value)) ? [] : name))
 }
-
-const start = "start-"

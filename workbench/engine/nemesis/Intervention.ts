@@ -7,6 +7,7 @@ import { Effect, Option, Record, Schema, SchemaGetter, SchemaIssue, Struct } fro
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 
 const ofLinks = ["cut", "drop", "heal"] as const
+const oneMessage = { src: NodeId, dest: NodeId, nth: Schema.Int }
 
 /**
  * Everything that can be done to a node, with its effect in the history, which explanations put behind "n1 was".
@@ -68,14 +69,8 @@ export interface Skew extends Schema.Schema.Type<typeof Skew> {}
  * - `repeat`: it arrives once more after `millis`.
  */
 const OfMessage = Schema.Union([
-  Schema.Struct({ what: Schema.Literal("lose"), src: NodeId, dest: NodeId, nth: Schema.Int }),
-  Schema.Struct({
-    what: Schema.Literals(["delay", "repeat"]),
-    src: NodeId,
-    dest: NodeId,
-    nth: Schema.Int,
-    millis: Schema.Finite
-  })
+  Schema.Struct({ what: Schema.Literal("lose"), ...oneMessage }),
+  Schema.Struct({ what: Schema.Literals(["delay", "repeat"]), ...oneMessage, millis: Schema.Finite })
 ])
 export type OfMessage = typeof OfMessage.Type
 
@@ -115,15 +110,8 @@ const parseAction = ([time = "", what, ...names]: ReadonlyArray<string>): Option
   if (what === "skew") {
     const [name, ahead = "", drift = "0"] = names
     const isFit = isNumber(time) && names.length <= 3 && [ahead, drift].every((text) => isNumber(text.replace("-", "")))
-    return isFit
-      ? Option.some({
-          what,
-          seconds: Number(time),
-          nodes: [NodeId.make(name!)],
-          aheadMillis: Number(ahead),
-          driftPpm: Number(drift)
-        })
-      : Option.none()
+    const clock = { aheadMillis: Number(ahead), driftPpm: Number(drift) }
+    return isFit ? Option.some({ what, seconds: Number(time), nodes: [NodeId.make(name!)], ...clock }) : Option.none()
   }
   const nodes = names.map((name) => NodeId.make(name))
   return isNumber(time) && isAction(what) && (counts[what] ?? [1]).includes(nodes.length)
@@ -163,12 +151,7 @@ export type Intervention = typeof Intervention.Type
 
 /** Reads interventions that are separated by commas. None if any of them is wrong. */
 export const parseAll = (text: string): Option.Option<ReadonlyArray<Intervention>> =>
-  Option.all(
-    text
-      .split(",")
-      .filter((part) => part.trim() !== "")
-      .map(parse)
-  )
+  Option.all(text.split(",").flatMap((part) => (part.trim() === "" ? [] : [parse(part)])))
 
 /** The inverse of {@link parseAll}. */
 export const printAll = (interventions: ReadonlyArray<Intervention>): string => interventions.map(print).join(", ")

@@ -31,24 +31,14 @@ export const draw = (random: Random.Random, faults: Faults, distribution: Distri
   const copy = () =>
     Seeds.delay(random, (next) => {
       const held = happens(faults.reorder, next) ? next.nextDoubleUnsafe() * reorderMillis : 0
-      return latency(next, distribution, meanMillis) + held
+      return latency[distribution](next, meanMillis) + held
     })
-  if (happens(faults.loss)) {
-    return lost
-  }
-  return happens(faults.duplicate) ? [copy(), copy()] : [copy()]
+  return happens(faults.loss) ? [] : happens(faults.duplicate) ? [copy(), copy()] : [copy()]
 }
 
-const lost: Fate = []
-
-/** A latency in whole milliseconds, as in Maelstrom. */
-const latency = (random: Random.Random, distribution: Distribution, meanMillis: number): number => {
-  switch (distribution) {
-    case "constant":
-      return meanMillis
-    case "uniform":
-      return Math.floor(random.nextDoubleUnsafe() * 2 * meanMillis)
-    case "exponential":
-      return Math.floor(Draw.exponential(random, meanMillis))
-  }
+/** Draws a latency in whole milliseconds, as in Maelstrom. */
+const latency: { readonly [D in Distribution]: (random: Random.Random, meanMillis: number) => number } = {
+  constant: (_, meanMillis) => meanMillis,
+  uniform: (random, meanMillis) => Math.floor(random.nextDoubleUnsafe() * 2 * meanMillis),
+  exponential: (random, meanMillis) => Math.floor(Draw.exponential(random, meanMillis))
 }

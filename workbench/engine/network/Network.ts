@@ -187,10 +187,7 @@ export const make = (
       return undefined
     },
 
-    drop: (src, dest) => {
-      const sources = dropped.get(dest) ?? new Set()
-      dropped.set(dest, sources.add(src))
-    },
+    drop: (src, dest) => void getOrInsert(dropped, dest, () => new Set()).add(src),
     heal: () => dropped.clear()
   }
   return network

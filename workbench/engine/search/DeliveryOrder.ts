@@ -82,6 +82,8 @@ export const follow = (schedule: ReadonlyArray<string>): DeliveryOrder => {
   })
 }
 
+type Load = Record<"concurrency" | "nodeCount" | "rate", number> & { readonly timeLimit: Duration.Duration }
+
 /** Enough change points for nearly all bugs in the paper, see {@link byPriorities}. */
 export const usualChangePoints = 3
 
@@ -105,17 +107,7 @@ const maxWaiting = 2
  * messages are delivered until that is so.
  */
 export const byPriorities = (
-  {
-    concurrency,
-    nodeCount,
-    rate,
-    timeLimit
-  }: {
-    readonly concurrency: number
-    readonly nodeCount: number
-    readonly rate: number
-    readonly timeLimit: Duration.Duration
-  },
+  { concurrency, nodeCount, rate, timeLimit }: Load,
   changePoints: number,
   random: Random.Random
 ): DeliveryOrder => {
@@ -147,16 +139,12 @@ export const byPriorities = (
   })
 }
 
+/** A message in flight: the `nth` of its link. */
 interface Pending {
-  readonly message: SentMessage
-  readonly nth: number
+  readonly link: { readonly src: NodeId; readonly dest: NodeId; readonly nth: number }
   readonly deliver: () => void
   readonly isOfCall: boolean
 }
-
-const toTransition =
-  (what: "deliver" | "lose") =>
-  ({ message: { dest, src }, nth }: Pending): Transition => ({ what, src, dest, nth })
 
 /** A moment at which time may advance. */
 interface Moment extends Pick<ClusterInOrder<unknown>, "waiting"> {
@@ -174,21 +162,18 @@ export const make = (
   const pending: Array<Pending> = []
   const numberOf = linkNumbers()
   const left = { ...bounds }
-  let crashes: Queue.Queue<NodeId>
-  let nodes: ReadonlyArray<NodeId> = []
-  let waiting: Moment["waiting"] = new Set()
-  let isOpen = false
+  /** The cluster during the main phase, and the queue of nodes that are to crash. */
+  let open: (Omit<ClusterInOrder<unknown>, "crash"> & { readonly crashes: Queue.Queue<NodeId> }) | undefined
   let calledNanos: number | undefined
 
-  const take = (index: number) => pending.splice(index, 1)[0]!
-
-  const crashable = () => (left.crashes > 0 ? nodes.map((node) => ({ what: "crash" as const, node })) : [])
+  const all = (what: "deliver" | "lose") => pending.map(({ link }): Transition => ({ what, ...link }))
+  const crashable = () => (left.crashes > 0 ? open!.nodes.map((node) => ({ what: "crash" as const, node })) : [])
   const enabled = (): ReadonlyArray<Transition> =>
     pending.length === 0
       ? [{ what: "idle" }, ...crashable()]
       : [
-          ...pending.map(toTransition("deliver")),
-          ...(left.drops > 0 ? pending.map(toTransition("lose")) : []),
+          ...all("deliver"),
+          ...(left.drops > 0 ? all("lose") : []),
           ...crashable(),
           ...(left.waits > 0 ? [{ what: "wait" as const }] : [])
         ]
@@ -202,14 +187,13 @@ export const make = (
         return false
       case "crash":
         left.crashes -= 1
-        Queue.offerUnsafe(crashes, transition.node)
+        Queue.offerUnsafe(open!.crashes, transition.node)
         return true
       case "deliver":
       case "lose": {
         const { dest, nth, src, what } = transition
-        const { deliver } = take(
-          pending.findIndex((each) => each.message.src === src && each.message.dest === dest && each.nth === nth)
-        )
+        const index = pending.findIndex(({ link }) => link.src === src && link.dest === dest && link.nth === nth)
+        const { deliver } = pending.splice(index, 1)[0]!
         if (what === "deliver") {
           deliver()
         } else {
@@ -221,19 +205,19 @@ export const make = (
   }
 
   return {
-    carry: (message, deliver, isOfCall) =>
-      void pending.push({ message, nth: numberOf(message.src, message.dest), deliver, isOfCall }),
+    carry: ({ dest, src }, deliver, isOfCall) =>
+      void pending.push({ link: { src, dest, nth: numberOf(src, dest) }, deliver, isOfCall }),
 
     beforeTime: (nowNanos, nextNanos) => {
       calledNanos = pending.some(({ isOfCall }) => isOfCall) ? (calledNanos ?? nowNanos) : undefined
-      if (pending.length === 0 && (!isOpen || left.crashes === 0)) {
+      if (pending.length === 0 && (open === undefined || left.crashes === 0)) {
         return false
       }
-      if (!isOpen) {
-        take(0).deliver()
+      if (open === undefined) {
+        pending.shift()!.deliver()
         return true
       }
-      const chosen = choose(enabled(), { calledNanos, nextNanos, waiting })
+      const chosen = choose(enabled(), { calledNanos, nextNanos, waiting: open.waiting })
       if (chosen === undefined) {
         throw new Abandoned()
       }
@@ -241,18 +225,9 @@ export const make = (
     },
 
     besides: ({ crash, ...cluster }) =>
-      Effect.flatMap(Queue.unbounded<NodeId>(), (queue) => {
-        crashes = queue
-        nodes = cluster.nodes
-        waiting = cluster.waiting
-        isOpen = true
+      Effect.flatMap(Queue.unbounded<NodeId>(), (crashes) => {
+        open = { ...cluster, crashes }
         return Effect.forever(Effect.flatMap(Queue.take(crashes), (node) => Effect.uninterruptible(crash(node))))
-      }).pipe(
-        Effect.ensuring(
-          Effect.sync(() => {
-            isOpen = false
-          })
-        )
-      )
+      }).pipe(Effect.ensuring(Effect.sync(() => (open = undefined))))
   }
 }

@@ -17,13 +17,11 @@ import { usualChangePoints } from "./DeliveryOrder.ts"
 /** A search over many runs of one test. */
 export interface Guide {
   /** The test with the faults to try next. They replace those of the nemesis. */
-  next(options: TestOptions): GuidedRun
-}
-
-export interface GuidedRun {
-  readonly options: TestOptions
-  /** Takes the coverage of that run, see {@link reached}. */
-  learn(reached: ReadonlyArray<number>): void
+  next(options: TestOptions): {
+    readonly options: TestOptions
+    /** Takes the coverage of that run, see {@link reached}. */
+    learn(reached: ReadonlyArray<number>): void
+  }
 }
 
 /**
@@ -37,16 +35,17 @@ export const make = (seed: string, needsLatencies = false): Guide => {
   return {
     next: (options) => {
       const kinds = [...options.nemesis, ...(needsLatencies ? (["delay", "delay"] as const) : [])]
-      const plan = changePlan(random, Draw.pick(random, fruitful), kinds, options)
+      // Keeps most faults of a fruitful plan, and adds some new ones.
+      const kept = Draw.pick(random, fruitful).filter(() => !Draw.chance(random, leaveOut))
+      const length = kinds.length === 0 ? 0 : 1 + Draw.integerBelow(random, maxNew)
+      const plan = [...kept, ...Array.from({ length }, () => draw(random, Draw.pick(random, kinds), options))]
       const interventions = [...(options.interventions ?? []), ...interventionsOf(plan)]
       const order = needsLatencies ? {} : { changePoints: usualChangePoints }
       return {
         options: { ...options, ...order, nemesis: [], interventions },
         learn: (reached) => {
           const before = known.size
-          for (const step of reached) {
-            known.add(step)
-          }
+          reached.forEach((step) => known.add(step))
           if (known.size > before) {
             fruitful.push(plan)
           }
@@ -56,27 +55,14 @@ export const make = (seed: string, needsLatencies = false): Guide => {
   }
 }
 
-export type PlannedFault = readonly [Intervention, ...ReadonlyArray<Intervention>]
-export type FaultPlan = ReadonlyArray<PlannedFault>
-
-/** Keeps most faults of a plan and adds some new ones. */
-const changePlan = (
-  random: Random.Random,
-  plan: FaultPlan,
-  kinds: ReadonlyArray<Kind>,
-  options: TestOptions
-): FaultPlan => [
-  ...plan.filter(() => !Draw.chance(random, leaveOut)),
-  ...Array.from({ length: kinds.length === 0 ? 0 : 1 + Draw.integerBelow(random, mostNew) }, () =>
-    draw(random, Draw.pick(random, kinds), options)
-  )
-]
+type PlannedFault = readonly [Intervention, ...ReadonlyArray<Intervention>]
+type FaultPlan = ReadonlyArray<PlannedFault>
 
 /** A fault of the nemesis, or a message that is late. */
 type Kind = TestOptions["nemesis"][number] | "delay"
 
 const leaveOut = 0.2
-const mostNew = 4
+const maxNew = 4
 
 /**
  * The interventions of a plan. If faults strike nodes at the same time, only the first one stays: a test may not have

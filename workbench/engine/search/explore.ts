@@ -66,31 +66,7 @@ export const explore = Effect.fn("explore")(function* <E, R>({ atMost, run, ...b
  * After Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems" (1996). States are not stored:
  * every run starts anew, and repeats the previous one up to the point where it differs, as in VeriSoft.
  */
-export interface Search {
-  /**
-   * Returns the next transition of the current run, out of those that are possible. Undefined if all of them lead to
-   * states that an earlier run has covered, so this run can be abandoned.
-   */
-  choose(enabled: ReadonlyArray<Transition>): Transition | undefined
-
-  /** Ends the current run, and returns whether there is another. */
-  next(): boolean
-
-  /** The transitions of the current run so far. */
-  readonly path: ReadonlyArray<Transition>
-}
-
-/** A state that the current run has passed. */
-interface Frame {
-  readonly enabled: ReadonlyArray<Transition>
-  /** Transitions that are not tried here, since an earlier run has covered them. */
-  readonly asleep: ReadonlyArray<Transition>
-  readonly tried: Array<Transition>
-  chosen: Transition
-}
-
-/** Starts before the first run. */
-export const makeSearch = (): Search => {
+export const makeSearch = () => {
   const frames: Array<Frame> = []
   let depth = 0
 
@@ -100,7 +76,11 @@ export const makeSearch = (): Search => {
   }
 
   return {
-    choose: (enabled) => {
+    /**
+     * Returns the next transition of the current run, out of those that are possible. Undefined if all of them lead to
+     * states that an earlier run has covered, so this run can be abandoned.
+     */
+    choose: (enabled: ReadonlyArray<Transition>): Transition | undefined => {
       const known = frames[depth]
       if (known !== undefined) {
         depth += 1
@@ -119,7 +99,8 @@ export const makeSearch = (): Search => {
       return chosen
     },
 
-    next: () => {
+    /** Ends the current run, and returns whether there is another. */
+    next: (): boolean => {
       depth = 0
       for (let last = frames.at(-1); last !== undefined; last = frames.at(-1)) {
         last.tried.push(last.chosen)
@@ -133,10 +114,20 @@ export const makeSearch = (): Search => {
       return false
     },
 
-    get path() {
+    /** The transitions of the current run so far. */
+    get path(): ReadonlyArray<Transition> {
       return frames.slice(0, depth).map(({ chosen }) => chosen)
     }
   }
+}
+
+/** A state that the current run has passed. */
+interface Frame {
+  readonly enabled: ReadonlyArray<Transition>
+  /** Transitions that are not tried here, since an earlier run has covered them. */
+  readonly asleep: ReadonlyArray<Transition>
+  readonly tried: Array<Transition>
+  chosen: Transition
 }
 
 /**
