@@ -127,19 +127,18 @@ export const dependency = (
   to: Transaction,
   relation: number
 ): Dependency => {
-  const step = { relation: Record.keys(Relation).find((name) => Relation[name] === relation) ?? "realtime", from, to }
-  if (relation === Relation.wr) {
+  const name = Record.keys(Relation).find((each) => Relation[each] === relation) ?? "realtime"
+  const step = { relation: name, from, to }
+  if (name === "wr") {
     const reads = new Set(accesses.reads(to).map(({ version }) => version))
     const read = accesses.writes(from).find(({ version }) => reads.has(version))
     return read === undefined ? step : { ...step, version: read.version }
   }
-  if (relation === Relation.ww || relation === Relation.rw) {
-    const writes = accesses.writes(to)
-    for (const { version } of relation === Relation.ww ? accesses.writes(from) : accesses.reads(from)) {
-      const next = writes.find((write) => Digraph.relationsBetween(versions, version, write.version) !== 0)
-      if (next !== undefined) {
-        return { ...step, version, next: next.version }
-      }
+  const writes = accesses.writes(to)
+  for (const { version } of name === "ww" ? accesses.writes(from) : name === "rw" ? accesses.reads(from) : []) {
+    const next = writes.find((write) => Digraph.relationsBetween(versions, version, write.version) !== 0)
+    if (next !== undefined) {
+      return { ...step, version, next: next.version }
     }
   }
   return step

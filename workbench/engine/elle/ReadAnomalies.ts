@@ -343,7 +343,7 @@ const dirtyUpdates = (history: TransactionHistory, { versions }: ListOrder): Rea
         aborted ??= version
       } else if (writer?.status === "ok") {
         if (aborted !== undefined) {
-          cases.push(dirtyUpdate(history, [aborted, version], [writers[aborted]!, writer]))
+          cases.push(dirtyUpdate(history, aborted, version, writers))
         }
         aborted = undefined
       }
@@ -352,21 +352,16 @@ const dirtyUpdates = (history: TransactionHistory, { versions }: ListOrder): Rea
   return cases
 }
 
-const dirtyUpdate = (
-  history: TransactionHistory,
-  [aborted, committed]: readonly [number, number],
-  transactions: readonly [Transaction, Transaction]
-): AnomalyCase => ({
-  anomaly: "dirty-update",
-  size: 2,
-  record: {
-    key: versionRecord(history, aborted).key,
-    values: [aborted, committed].map((version) => versionRecord(history, version).value),
-    txns: transactions.map(operation)
-  },
-  explain: () =>
-    among(transactions, { kind: "dirty-update", ...versionOf(history, aborted), next: valueOf(history, committed) })
-})
+const dirtyUpdate = (history: TransactionHistory, aborted: number, after: number, writers: Writers): AnomalyCase => {
+  const transactions = [writers[aborted]!, writers[after]!]
+  const [version, next] = [versionOf(history, aborted), valueOf(history, after)]
+  return {
+    anomaly: "dirty-update",
+    size: 2,
+    record: { key: version.key, values: [version.value, next], txns: transactions.map(operation) },
+    explain: () => among(transactions, { kind: "dirty-update", ...version, next })
+  }
+}
 
 /** A read of an element that the same transaction appended only later. Each transaction has at most one case. */
 const futureReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>

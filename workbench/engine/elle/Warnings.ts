@@ -81,19 +81,14 @@ export const impossibleReads = (history: TransactionHistory): ReadonlyArray<Anom
   return [...found.values()]
 }
 
-const impossibleRead = (
-  history: TransactionHistory,
-  version: number,
-  reader: Transaction,
-  writer: Transaction | undefined
-): Anomaly =>
-  writer === undefined
-    ? among([reader], { kind: "garbage-read", ...versionOf(history, version) })
-    : among(
-        [reader, writer],
-        { kind: "future-read", ...versionOf(history, version), isOwn: writer === reader },
-        entries([reader], [writer.invocation])
-      )
+const impossibleRead = (history: TransactionHistory, read: number, reader: Transaction, writer?: Transaction) => {
+  const version = versionOf(history, read)
+  if (writer === undefined) {
+    return among([reader], { kind: "garbage-read", ...version })
+  }
+  const proof = entries([reader], [writer.invocation])
+  return among([reader, writer], { kind: "future-read", ...version, isOwn: writer === reader }, proof)
+}
 
 /**
  * Reads of registers that return an older value than the transaction itself wrote there before.

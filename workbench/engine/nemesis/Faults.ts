@@ -199,43 +199,34 @@ export const makeInterventions = <E>(
   /** For each node, the nodes whose messages do not reach it. */
   const cut = new Map<NodeId, Set<NodeId>>()
 
-  /** Ends the current cut, and begins a new one with the changed links. */
-  const changeLinks = Effect.fnUntraced(function* (change: () => void, asked: string) {
+  /** Ends the current cut, and begins a new one with the changed links. Without nodes, all links are healed. */
+  const performOnLinks = Effect.fnUntraced(function* ({ nodes: [one, other], what }: Omit<Action, "seconds">) {
     if (cut.size > 0) {
       yield* faults.heal("cut")
     }
-    change()
+    if (one === undefined) {
+      return cut.clear()
+    }
+    const others = other === undefined ? nodes.map(({ id }) => id).filter((id) => id !== one) : [other]
+    for (const id of others) {
+      if (what !== "drop") {
+        setLink(id, one, what !== "heal")
+      }
+      setLink(one, id, what !== "heal")
+    }
     if (cut.size > 0) {
-      yield* faults.cut("cut", asked, () => Object.fromEntries(Array.from(cut, ([dest, srcs]) => [dest, [...srcs]])))
+      const grudge = () => Object.fromEntries(Array.from(cut, ([dest, sources]) => [dest, [...sources]]))
+      yield* faults.cut("cut", other === undefined ? one : `${one} ${other}`, grudge)
     }
   })
 
-  const performOnLinks = ({ nodes: [one, other], what }: Action) =>
-    changeLinks(
-      () => {
-        if (one === undefined) {
-          cut.clear()
-          return
-        }
-        const others = other === undefined ? nodes.map(({ id }) => id).filter((id) => id !== one) : [other]
-        for (const id of others) {
-          const fromOne = { dest: id, src: one }
-          const toOne = { dest: one, src: id }
-          for (const { dest, src } of what === "drop" ? [fromOne] : [toOne, fromOne]) {
-            const sources = getOrInsert(cut, dest, () => new Set())
-            if (what === "heal") {
-              sources.delete(src)
-            } else {
-              sources.add(src)
-            }
-            if (sources.size === 0) {
-              cut.delete(dest)
-            }
-          }
-        }
-      },
-      [one, other].filter((id) => id !== undefined).join(" ")
-    )
+  const setLink = (src: NodeId, dest: NodeId, isCut: boolean): void => {
+    const sources = getOrInsert(cut, dest, () => new Set())
+    sources[isCut ? "add" : "delete"](src)
+    if (sources.size === 0) {
+      cut.delete(dest)
+    }
+  }
 
   const performOnNode = Effect.fnUntraced(function* (intervention: Action | Skew) {
     const node = nodes.find(({ id }) => id === intervention.nodes[0])
@@ -281,20 +272,15 @@ export const makeInterventions = <E>(
     /** Carries them out at their times, counted from now. */
     run: Effect.gen(function* () {
       const beganNanos = yield* nowNanos
-      yield* Effect.forEach(
-        interventions.filter((each) => "seconds" in each),
-        (each) =>
-          Effect.andThen(
-            sleepUntil(beganNanos + each.seconds * 1e9),
-            Effect.suspend(() => perform(each))
-          ),
-        { concurrency: "unbounded", discard: true }
-      )
+      const timed = interventions.filter((each) => "seconds" in each)
+      const inTime = (each: Action | Skew) =>
+        Effect.flatMap(sleepUntil(beganNanos + each.seconds * 1e9), () => perform(each))
+      yield* Effect.forEach(timed, inTime, { concurrency: "unbounded", discard: true })
     }),
 
     /** Ends all faults that are still in force. */
     heal: Effect.gen(function* () {
-      yield* changeLinks(() => cut.clear(), "")
+      yield* performOnLinks({ what: "heal", nodes: [] })
       // Together, because nodes may need each other to start.
       yield* Effect.forEach([...ends], ([name, what]) => faults.release(name, what), {
         concurrency: "unbounded",
