@@ -26,7 +26,7 @@ export const cyclesOf = (graph: Digraph.Digraph, dependencies: Dependencies): Re
   Digraph.cyclicComponents(graph).flatMap((vertices) => {
     const transactions = vertices.map((vertex) => dependencies.history.transactions[vertex]!)
     const component = { graph: Digraph.induced(graph, vertices), transactions }
-    return [...namedCycles(component, dependencies), ...existingCycles(component, dependencies)]
+    return namedCycles(component, dependencies).concat(existingCycles(component, dependencies))
   })
 
 /** A part of the dependency graph. Its vertex i is `transactions[i]`. */

@@ -160,7 +160,7 @@ const nodesOf = (value: unknown): ReadonlyArray<string> => {
     return []
   }
   const struck = Object.entries(targets).flatMap(([node, others]) =>
-    Array.isArray(others) ? (others.length === 0 ? [] : [node, ...others.map(String)]) : [node]
+    Array.isArray(others) ? (others.length === 0 ? [] : [node].concat(others.map(String))) : [node]
   )
   return [...new Set(struck)].toSorted()
 }

@@ -81,10 +81,8 @@ const fates = (options: TestOptions, { history, journal, originNanos }: TestReco
     if (millis === undefined) {
       return [{ what: "lose", ...link }]
     }
-    return [
-      ...(millis === meanMillis ? [] : [{ what: "delay", ...link, millis } as const]),
-      ...(again === undefined ? [] : [{ what: "repeat", ...link, millis: again } as const])
-    ]
+    const late: Array<Intervention> = millis === meanMillis ? [] : [{ what: "delay", ...link, millis }]
+    return again === undefined ? late : late.concat({ what: "repeat", ...link, millis: again })
   })
 }
 
@@ -195,7 +193,6 @@ export const renumber = (
 /** Messages between servers: the number of each on its link, and its place among messages with the same mark. */
 const marked = ({ journal, originNanos }: TestRecord, mark: Mark) => {
   const counts = new Map<string, number>()
-  const textOf = (body: Body) => `${body.type} ${JSON.stringify(payloadOf(body))}`
   return sent(journal).map(({ link: { dest, nth, src }, message, name, timeNanos }) => {
     const alike = `${src} ${dest} ${mark === "time" ? timeNanos - originNanos : textOf(message.body)}`
     const count = counts.get(alike) ?? 0
@@ -203,3 +200,5 @@ const marked = ({ journal, originNanos }: TestRecord, mark: Mark) => {
     return { nth, name, place: `${alike} ${count}` }
   })
 }
+
+const textOf = (body: Body): string => `${body.type} ${JSON.stringify(payloadOf(body))}`
