@@ -183,8 +183,8 @@ const stories = async () => {
   }
   const tell = async (program: string) => {
     const files = { "node.mjs": programs[program]!, "maelstrom.mjs": library }
-    const { outcome } = await Effect.runPromise(NodeRun.run(scenario, { files }))
-    return outcome.story
+    const { data } = await Effect.runPromise(NodeRun.run(scenario, { files }))
+    return data.strip
   }
   const repair = programs["gossip"]!.slice(programs["gossip"]!.indexOf("setInterval")).split("\n\n")[0]
   return { lost: await tell("flood"), repaired: await tell("gossip"), repair }
@@ -211,7 +211,9 @@ const workshop = async () =>
       "<!-- route -->": Frame.route(),
       "/* programs */": JSON.stringify({ library, programs }),
       "/* choices */": JSON.stringify({ challenges: challenges.map(entryOf), faults: Nemesis.kinds }),
-      "/* reference */": JSON.stringify(Reference.html(source("workbench/pages/workshop/api.html"))),
+      "/* reference */": JSON.stringify(
+        Reference.html(source("workbench/pages/workshop/api.html"), source("workbench/pages/workshop/lessons.html"))
+      ),
       "/* worker */": await bundle("pages/workshop/worker.ts", "iife"),
       "/* script */": await bundle("pages/workshop/main.tsx", "esm")
     })
@@ -262,13 +264,12 @@ const unbroken = (text: string, pattern: RegExp): string =>
 const lines = (text: string): string =>
   `<pre class="lines"><code>${text.replaceAll(/^.*$/gm, (line) => `<span class="line">${unbroken(line, flagWithValue)}</span>`)}</code></pre>`
 
-/** The run of a program as a picture that plays; none if there are no messages to tell of. */
+/** The run of a program as a strip; none if there are no messages to tell of. */
 const figure = async ({ challenge, flags: { bin: _bin, ...flags }, program }: Written): Promise<string> => {
   const files = { "node.mjs": program, "maelstrom.mjs": library }
-  const { outcome } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
-  const { headline, story } = outcome
-  const data = JSON.stringify({ headline, story }).replaceAll("<", String.raw`\u003c`)
-  return story === undefined
+  const { data: run, outcome } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
+  const data = JSON.stringify({ headline: outcome.headline, strip: run.strip }).replaceAll("<", String.raw`\u003c`)
+  return run.strip === undefined
     ? ""
     : `<figure class="run night"><script type="application/json">${data}</script></figure>`
 }
@@ -321,7 +322,7 @@ const markdown = (page: string) => {
   })
 }
 
-/** Writes a page of the guide. `player` is the script that plays its runs. */
+/** Writes a page of the guide. `player` is the script that draws its runs. */
 const document = async (page: string, player: string) => {
   const html = page.replace(".md", ".html")
   const link = (other: string) => {

@@ -47,6 +47,12 @@ export const split = (text: string): ReadonlyArray<string> =>
 /** The scenario as a command for a shell. */
 export const toCommand = (scenario: Scenario): string => quoted(["npx", "glomers", "test", ...toArguments(scenario)])
 
+/** The scenario for a terminal, where a program has to be named: without one, our own nodes would run. */
+export const withProgram = ({ challenge, flags }: Scenario, bin: string): Scenario => ({
+  challenge,
+  flags: { bin, simulated: "true", ...flags }
+})
+
 /** The scenario of such a command, which a comment may follow; undefined for any other command. */
 export const fromCommand = (line: string): Scenario | undefined => {
   const [npx, glomers, test, ...rest] = split(line.replace(/\s# .*$/, ""))

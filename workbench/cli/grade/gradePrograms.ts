@@ -1,5 +1,6 @@
 /** `glomers grade`: tests programs with the same seeds, and prints a row for each with what failed first. */
 import { Console, Effect, FileSystem, Option, Path } from "effect"
+import { find } from "../../../src/challenges/registry.ts"
 import * as PageData from "../../pages/report/PageData.ts"
 import { CannotRun } from "../../runner/CannotRun.ts"
 import * as Outcome from "../../runner/Outcome.ts"
@@ -10,6 +11,7 @@ import { problemsOf, verdict } from "../../runner/TestReport.ts"
 import * as TestRequest from "../../runner/TestRequest.ts"
 import * as Text from "../../runner/Text.ts"
 import { nodesOf } from "../flags/ProgramFlags.ts"
+import { isUntouched } from "../init/writeNode.ts"
 import { prepareFolder } from "../output/Output.ts"
 import * as ThreadPool from "../thread/ThreadPool.ts"
 import type { Input } from "../flags/CommonFlags.ts"
@@ -52,9 +54,11 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
       outcomes.push(yield* Outcome.fromRun(run(withSeed(plan!, seed), output)))
     }
     const failed = outcomes.find((outcome) => !Outcome.isValid(outcome))
+    const challenge = find(plan!.challenge ?? "")
+    const isTemplate = challenge !== undefined && (yield* isUntouched(program, challenge))
     return {
       valid: outcomes.filter(Outcome.isValid).length,
-      problem: failed === undefined ? null : problemOf(failed),
+      problem: failed === undefined ? null : isTemplate ? "untouched template" : problemOf(failed),
       report:
         failed !== undefined && Outcome.isJudged(failed) && failed.stored !== undefined
           ? `${failed.stored}/${PageData.fileName}`
@@ -78,7 +82,9 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
 /** The names of all that a test found, or why there is no verdict. */
 const problemOf = (failed: Outcome.Outcome): string => {
   if (!Outcome.isJudged(failed)) {
-    return failed.problem
+    // As Node, Ruby and Python name a place in a program.
+    const [, file, line] = /([\w-]+\.(?:[cm]?[jt]s|rb|py))(?::|", line )(\d+)/.exec(failed.log.join("\n")) ?? []
+    return file === undefined ? failed.problem : `${file}, line ${line}: ${failed.problem}`
   }
   const problems = new Set([
     ...problemsOf(failed).map(({ name }) => name),

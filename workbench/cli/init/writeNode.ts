@@ -98,6 +98,26 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   )
 }, Effect.mapError(CannotRun.because))
 
+/** Whether the handlers of a program are still exactly those that {@link writeNode} wrote for a challenge. */
+export const isUntouched = Effect.fn("isUntouched")(function* (program: string, challenge: Challenge) {
+  const { readFileString } = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const { rpcs }: AnyWorkload = workloads[challenge.workload]
+  // Cargo builds into a subfolder of the project.
+  const folder = path.dirname(program).replace(/(^|[\\/])target[\\/].*/, "")
+  const isSame = Effect.fnUntraced(
+    function* ([lang, language]: readonly [string, Language]) {
+      const handlers = yield* readFileString(path.join(folder, language.handlers))
+      const template = yield* readFileString(path.join(templates, lang, language.handlers))
+      return handlers === withChallenge(withCalls(template, rpcs.calls, language), challenge)
+    },
+    Effect.orElseSucceed(() => false)
+  )
+  const name = path.parse(program).name
+  const own = Object.entries(languages).filter(([, { bin }]) => path.parse(bin).name === name)
+  return (yield* Effect.forEach(own, isSame)).includes(true)
+})
+
 /** All files in a folder and its subfolders, as paths relative to it. */
 const filesIn = Effect.fnUntraced(function* (folder: string) {
   const fileSystem = yield* FileSystem.FileSystem

@@ -9,9 +9,8 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import type { Transfer } from "../evidence/Transfers.ts"
 import type { ValueLife } from "../evidence/ValueLife.ts"
 import type { Operation } from "../history/History.ts"
-import { canonical, label } from "../json/JsonValue.ts"
 import * as Cause from "./Cause.ts"
-import type { Common, Description } from "./Description.ts"
+import type { Description } from "./Description.ts"
 import { fate, questionsOn } from "./fates.ts"
 import { type Finding, kinds } from "./kinds.ts"
 
@@ -105,16 +104,6 @@ export const questions = (evidence: Proof): ReadonlyArray<string> => {
   return (cause && Cause.questions(cause)) ?? own ?? (life ? questionsOn(life) : [])
 }
 
-/** The log or register, the value in question as JSON, and the node that answered wrongly, as far as they are known. */
-export const subject = ({ finding, life }: Proof): { key?: string; value?: string; node?: string } => {
-  const { key, node, value } = { ...life, ...(finding as Common | undefined) }
-  return {
-    ...(key !== undefined && { key: label(key) }),
-    ...(value !== undefined && { value: canonical(value) }),
-    ...(node !== undefined && { node })
-  }
-}
-
 /** What a valid run has shown, by an operation that its clients had. `shown` is part of a sentence. */
 export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {
   const [, headline = "Every answer was right.", shown = "every answer was right"] =
@@ -127,7 +116,7 @@ const proofs = [
   ["generate", "No id twice.", "no id was given out twice"],
   ["broadcast", "All know.", "every number reached every node"],
   ["add", "The total is right.", "in the end every node had all additions"],
-  ["poll", "Nothing was lost.", "every message kept its offset, and no reader passed one over"],
+  ["poll", "Nothing was lost.", "every record kept its offset, and no reader passed one over"],
   ["cas", "As if there were one.", "the answers fit one order of all requests"],
   ["txn", "Every transaction holds.", "no transaction saw what it must not see"]
 ] as const

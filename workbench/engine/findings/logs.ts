@@ -26,7 +26,7 @@ const polled = (facts: Message & Client, { by }: Citations): string =>
   `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
 
 const skip = {
-  headline: "A message was passed over.",
+  headline: "A record was passed over.",
   remark: ({ offsets }: Skip) => `It skips offset ${list(offsets)}.`,
   questions: [
     "A client got records on both sides of the missing one. Did the node leave it out, or did it receive it later than the others?",
@@ -67,7 +67,7 @@ const lostCommit = {
 
 export const logs = {
   "inconsistent-offsets": {
-    headline: "One offset, several messages.",
+    headline: "One offset, several records.",
     meaning: "One offset of a log holds different records.",
     sentence: (facts: Messages & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
     questions: [
@@ -77,7 +77,7 @@ export const logs = {
     blames: "all"
   },
   duplicate: {
-    headline: "One message, several offsets.",
+    headline: "One record, several offsets.",
     meaning: "One record has several offsets.",
     sentence: (facts: Message & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
       `Message ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
@@ -153,12 +153,12 @@ export const logs = {
   },
   "future-record": {
     name: "G1c-realtime",
-    headline: "A message was read before it was sent.",
+    headline: "A record was read before it was sent.",
     meaning: "A poll returned a record before its send began.",
     sentence: (facts: Message & Client, cite) => `${polled(facts, cite)} before its send began`
   },
   "precommitted-read": {
-    headline: "A transaction read its own message.",
+    headline: "A transaction read its own record.",
     meaning: "A transaction polled a record that it was sending.",
     sentence: (facts: Message & Client, { by }) =>
       `A transaction${by(facts.process)} polled ${canonical(facts.value)} from ${log(facts)}, which it sent itself`
@@ -174,7 +174,7 @@ export const logs = {
     ]
   },
   unseen: {
-    headline: "A message was never seen.",
+    headline: "A record was never seen.",
     meaning: "A record was acknowledged, and no poll returned it.",
     sentence: (facts: Message) =>
       `Message ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
@@ -183,7 +183,7 @@ export const logs = {
     blames: "none"
   },
   "hidden-records": {
-    headline: "A message is hidden.",
+    headline: "A record is hidden.",
     meaning: "At the end a node does not show all acknowledged records, though another node does.",
     sentence: (facts: Messages & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +

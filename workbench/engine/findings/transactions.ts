@@ -88,6 +88,7 @@ const dirtyWrite = { headline: "Two writes, out of order.", questions: atomicWri
 
 const changed = (meaning: string) => ({
   headline: "The reply changes the request.",
+  isRoot: true as const,
   meaning,
   sentence: ({ answered, asked }: { asked: unknown; answered: unknown }, { T }: Citations) =>
     `${T(1)} was asked for as ${canonical(asked)} and came back as ${canonical(answered)}`

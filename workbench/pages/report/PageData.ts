@@ -7,6 +7,7 @@ import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import type { Figure } from "../../runner/ReportTable.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { FaultInForce } from "../../engine/nemesis/FaultsInForce.ts"
+import type { Strip } from "../strip/Strip.ts"
 
 /** The name of the page in a run's folder. */
 export const fileName = "report.html"
@@ -29,7 +30,7 @@ export interface Summary {
   readonly warnings: ReadonlyArray<Evidence>
   /** Which messages the nodes sent, if they exceeded the limit. */
   readonly traffic?: Evidence
-  /** Messages that show what happened, if those of the first problem do not, or if there is none. */
+  /** Messages that show what happened, if there is no problem. */
   readonly example?: Evidence
   /** The files beside the page. */
   readonly files: ReadonlyArray<string>
@@ -133,6 +134,8 @@ export interface PageData {
   readonly faults: ReadonlyArray<FaultInForce>
   readonly cuts: ReadonlyArray<Cut>
   readonly finalReads: ReadonlyArray<FinalRead>
+  /** The steps that show the first problem, or else the example. */
+  readonly strip?: Strip
   /** The number of bodies that were cut or left out. */
   readonly shortened: number
 }

@@ -2,8 +2,6 @@
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import { fate } from "../../engine/findings/fates.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
-import * as Story from "../story/Story.ts"
-import { Timetable } from "../story/Timetable.tsx"
 import { Copy } from "./Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
 import { Linearization } from "./Linearization.tsx"
@@ -17,7 +15,7 @@ export const Problems = ({ data, end }: { readonly data: PageData; readonly end:
   return (
     <>
       {anomalies.map((evidence) => (
-        <Problem key={`${evidence.message}`} data={data} end={end} evidence={evidence} />
+        <Problem key={`${evidence.message}`} end={end} evidence={evidence} />
       ))}
       {warnings.length > 0 && (
         <details class="warnings" open={!isValid && anomalies.length === 0}>
@@ -25,7 +23,7 @@ export const Problems = ({ data, end }: { readonly data: PageData; readonly end:
             Warnings: Maelstrom accepts these, <code>--strict</code> fails on them ({warnings.length})
           </summary>
           {warnings.map((evidence) => (
-            <Problem key={`${evidence.message}`} data={data} end={end} evidence={evidence} />
+            <Problem key={`${evidence.message}`} end={end} evidence={evidence} />
           ))}
         </details>
       )}
@@ -34,12 +32,11 @@ export const Problems = ({ data, end }: { readonly data: PageData; readonly end:
 }
 
 interface Props {
-  readonly data: PageData
   readonly end: number
   readonly evidence: Evidence
 }
 
-const Problem = ({ data, end, evidence }: Props) => {
+const Problem = ({ end, evidence }: Props) => {
   const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name } = evidence
   const hints = Finding.questions(evidence)
   return (
@@ -71,14 +68,7 @@ const Problem = ({ data, end, evidence }: Props) => {
           {messagesLeftOut > 0 && <p class="muted">{messagesLeftOut} more messages are left out.</p>}
         </>
       )}
-      {life !== undefined && (
-        <>
-          <p class="last-word">{fate(life, messages)}</p>
-          {messages.length > 0 && (
-            <Timetable story={Story.make(data, evidence, true)} time={Number.POSITIVE_INFINITY} />
-          )}
-        </>
-      )}
+      {life !== undefined && <p class="last-word">{fate(life, messages)}</p>}
       {count > 1 && causes.length > 0 && (
         <p>
           First lost to{" "}

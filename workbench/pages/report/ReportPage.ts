@@ -10,7 +10,6 @@ import type { TestRecord } from "../../engine/run/TestProgram.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
 import * as Example from "../story/Example.ts"
 import * as Outcome from "../story/Outcome.ts"
-import * as WrongTotal from "../story/WrongTotal.ts"
 import * as PageData from "./PageData.ts"
 
 /** What the page shows of a report. `surroundings`: the command that repeats the run, and the files beside the page. */
@@ -35,7 +34,7 @@ export const summary = (
   ...surroundings
 })
 
-/** The messages that show best what happened, if those of the first problem do not: see `Example`. */
+/** The messages that show what happened in a run without problems: see `Example`. */
 export const example = (
   report: TestReport.TestReport,
   record: Pick<TestRecord, "history" | "journal" | "originNanos">
@@ -45,13 +44,7 @@ export const example = (
     return {}
   }
   const setting = { ...record, ...options, workload: workloads[workload] }
-  const problem = Outcome.problemOf(report)
-  const made =
-    problem === undefined
-      ? Example.make(setting)
-      : problem.name === "final-read-unacceptable"
-        ? WrongTotal.make(setting, problem)
-        : undefined
+  const made = Outcome.problemOf(report) === undefined ? Example.make(setting) : undefined
   return made === undefined ? {} : { example: made }
 }
 

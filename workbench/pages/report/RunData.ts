@@ -4,11 +4,14 @@ import { truncate } from "../../../src/protocol/Text.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { prefixOf } from "../../engine/collections/GrowingList.ts"
 import { pair } from "../../engine/evidence/Transfers.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { allNodes, calls, type ClientBinding, type History, nodeIndex, nodeName } from "../../engine/history/History.ts"
 import * as FaultsInForce from "../../engine/nemesis/FaultsInForce.ts"
 import { type Journal, type NumberedMessage, SentMessage } from "../../engine/network/Journal.ts"
 import { isClient } from "../../engine/network/Network.ts"
+import type { Watch } from "../../engine/nodes/guest/Watch.ts"
 import { epochMillis } from "../../engine/simulation/VirtualTime.ts"
+import { makeStrip } from "../strip/makeStrip.ts"
 import {
   bodyLength,
   type Cut,
@@ -27,6 +30,9 @@ export interface Run extends ClientBinding {
   readonly originNanos: number
   /** The log lines of each node, if the nodes had the clock of the run. */
   readonly logs?: { readonly [node: string]: ReadonlyArray<string> }
+  /** The script of its clients, if they had one. */
+  readonly operations?: ReadonlyArray<unknown> | undefined
+  readonly watch?: Watch
 }
 
 /**
@@ -56,6 +62,10 @@ export const make = (summary: Summary, run: Run): PageData => {
     room -= kept.length
     return kept
   }
+  const faults = { faults: faultsOf(run), cuts: cuts(run.history) }
+  const problem = Finding.first(summary)
+  const evidence = problem ?? summary.example
+  const strip = evidence && makeStrip({ ...run, ...faults, nodes }, evidence, problem !== undefined)
   return {
     summary,
     parties,
@@ -71,8 +81,8 @@ export const make = (summary: Summary, run: Run): PageData => {
     operations: operationsOf(run),
     reads: reads(run.history),
     logs: logs(run, placeOf),
-    faults: faultsOf(run),
-    cuts: cuts(run.history),
+    ...faults,
+    ...(strip && { strip }),
     finalReads: finalReads(run),
     shortened
   }

@@ -21,7 +21,7 @@ export const siteStyle = (root: string): string =>
       "Atkinson Hyperlegible Next Variable",
       require.resolve("@fontsource-variable/atkinson-hyperlegible-next/files/atkinson-hyperlegible-next-latin-wght-normal.woff2")
     ),
-    ...["shared/tokens.css", "shared/site.css", "story/story.css"].map((file) =>
+    ...["shared/tokens.css", "shared/site.css", "story/story.css", "strip/strip.css"].map((file) =>
       readFileSync(join(root, "workbench/pages", file), "utf8")
     )
   ].join("\n")

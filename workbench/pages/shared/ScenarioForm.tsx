@@ -3,7 +3,7 @@
  * others.
  */
 import { useSignal } from "@preact/signals"
-import { fromArguments, type Scenario, split, toArguments } from "../../runner/Scenario.ts"
+import { fromArguments, type Scenario, split, toArguments, withProgram } from "../../runner/Scenario.ts"
 import { quoted } from "../../runner/Text.ts"
 import { CommandLine } from "../report/Copy.tsx"
 import type { Choices } from "../runs/Api.ts"
@@ -177,7 +177,9 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
         </p>
       )}
       <p class="row command">
-        <CommandLine text={`glomers test ${quoted(toArguments(current))}`} />
+        <CommandLine
+          text={`glomers test ${quoted(toArguments(isOurs ? current : withProgram(current, "./node.mjs")))}`}
+        />
       </p>
       <button type="submit" class="small main">
         Run it

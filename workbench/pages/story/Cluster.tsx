@@ -5,16 +5,14 @@ import { type Flight, isCut, type Moment } from "./Moment.ts"
 
 interface Props {
   readonly nodes: ReadonlyArray<string>
-  /** Stores beside the nodes. */
-  readonly services?: ReadonlyArray<string>
   readonly moment: Moment
   /** With these, links can be cut and nodes crashed, with the pointer and with the keyboard. */
   readonly onLink?: (names: readonly [string, string]) => void
   readonly onNode?: (name: string) => void
 }
 
-export const Cluster = ({ moment, nodes, onLink, onNode, services = [] }: Props) => {
-  const layout = useMemo(() => layoutOf(nodes, services), [nodes.join(), services.join()])
+export const Cluster = ({ moment, nodes, onLink, onNode }: Props) => {
+  const layout = useMemo(() => layoutOf(nodes), [nodes.join()])
   const { clientsOf, height, isLarge, links, places, width } = layout
   return (
     <svg
@@ -40,15 +38,6 @@ export const Cluster = ({ moment, nodes, onLink, onNode, services = [] }: Props)
           <Lamp name={name} place={places.get(name)!} moment={moment} onNode={onNode} />
         </g>
       ))}
-      {services.map((name) => {
-        const { x, y } = places.get(name)!
-        return (
-          <g key={name} class="store" transform={`translate(${x} ${y})`}>
-            <rect x={-52} y={-30} width={104} height={60} rx={8} />
-            <text y={7}>{name}</text>
-          </g>
-        )
-      })}
       {(moment.flights ?? []).slice(0, mostFlights).map((flight, index) => (
         <Message key={`${flight.src} ${flight.dest} ${index}`} flight={flight} layout={layout} />
       ))}
@@ -108,18 +97,17 @@ interface Layout {
   readonly clientsOf: (node: string) => Point
 }
 
-/** Maelstrom's grid, with room for a client at every node. Stores take the places that are free after the nodes. */
-const layoutOf = (nodes: ReadonlyArray<string>, services: ReadonlyArray<string>): Layout => {
+/** Maelstrom's grid, with room for a client at every node. */
+const layoutOf = (nodes: ReadonlyArray<string>): Layout => {
   const side = Math.max(Math.ceil(Math.sqrt(nodes.length)), 1)
-  const columns = side === 1 && services.length > 0 ? 2 : side
-  const rows = Math.ceil((nodes.length + services.length) / columns)
+  const rows = Math.ceil(nodes.length / side)
   const isLarge = side > 3
   const [gapX, gapY, room] = isLarge ? [130, 118, 70] : [215, 190, 112]
   const at = (index: number): Point => ({
-    x: 84 + (index % columns) * gapX,
-    y: room + Math.floor(index / columns) * gapY
+    x: 84 + (index % side) * gapX,
+    y: room + Math.floor(index / side) * gapY
   })
-  const places = new Map([...nodes, ...services].map((name, index) => [name, at(index)]))
+  const places = new Map(nodes.map((name, index) => [name, at(index)]))
   const links = nodes.flatMap((name, index) => [
     ...((index + 1) % side !== 0 && index + 1 < nodes.length ? [[name, nodes[index + 1]!] as const] : []),
     ...(index + side < nodes.length ? [[name, nodes[index + side]!] as const] : [])
@@ -128,7 +116,7 @@ const layoutOf = (nodes: ReadonlyArray<string>, services: ReadonlyArray<string>)
     places,
     links,
     isLarge,
-    width: 168 + (columns - 1) * gapX,
+    width: 168 + (side - 1) * gapX,
     height: 2 * room + (rows - 1) * gapY,
     clientsOf: (node) => {
       const { x, y } = places.get(node) ?? at(0)

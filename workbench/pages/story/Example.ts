@@ -1,10 +1,9 @@
 /**
  * What a run without anomalies shows: of its first values the one that took longest to reach all nodes, or a write and
- * a read of it.
+ * a later request at another node.
  */
 import { type Evidence, select, type Setting } from "../../engine/evidence/Evidence.ts"
 import { type Call, calls as callsOf, entries, nodeName } from "../../engine/history/History.ts"
-import { deltaOf, totalOf } from "./WrongTotal.ts"
 
 /** A value that spread through the cluster, and since when each node has had it, in nanoseconds of the run. */
 interface Spread {
@@ -51,17 +50,9 @@ export const make = (run: Setting): Evidence | undefined => {
     )
     return select([proof("spread", read === undefined ? [slowest.write] : [slowest.write, read])], setting)[0]
   }
-  const counted = addition(setting)
-  if (counted !== undefined) {
-    return counted
-  }
   const first = done.find(({ invocation }) => isWrite(invocation.f)) ?? done[0]
   if (first === undefined) {
     return undefined
-  }
-  const seen = writeAndRead(done, setting)
-  if (seen !== undefined) {
-    return select([proof("exchange", seen)], setting)[0]
   }
   const node = nodeName(first.invocation, setting)
   const others = done.filter((call) => call !== first && call.invocation.time >= first.completion!.time)
@@ -71,46 +62,6 @@ export const make = (run: Setting): Evidence | undefined => {
     others.find(isElsewhere) ??
     others[0]
   return select([proof("exchange", second === undefined ? [first] : [first, second])], setting)[0]
-}
-
-/** A write to a key, and a read at another node that returned it. */
-const writeAndRead = (done: ReadonlyArray<Call>, setting: Setting): readonly [write: Call, read: Call] | undefined => {
-  const writes = done.filter(({ invocation }) => isWrite(invocation.f)).slice(0, mostExamined)
-  for (const write of writes) {
-    const [written] = setting.workload.written?.(write.invocation) ?? []
-    const node = nodeName(write.invocation, setting)
-    const read =
-      written?.key !== undefined &&
-      done.find(
-        ({ completion, invocation }) =>
-          invocation.time > write.completion!.time &&
-          nodeName(invocation, setting) !== node &&
-          shows(completion!.value, String(written.key), written.value)
-      )
-    if (read) {
-      return [write, read]
-    }
-  }
-  return undefined
-}
-
-/**
- * Whether operations of a poll or a transaction returned a value for a key, as the last one if they returned a list.
- */
-const shows = (operations: unknown, key: string, value: unknown): boolean => {
-  const isLast = (found: unknown): boolean => found === value || (Array.isArray(found) && isLast(found.at(-1)))
-  return (
-    Array.isArray(operations) &&
-    operations.some(
-      (operation: unknown) =>
-        Array.isArray(operation) &&
-        (operation[0] === "poll"
-          ? Object.entries(operation[1] as object).some(
-              ([name, records]) => name === key && (records as ReadonlyArray<unknown>).some(isLast)
-            )
-          : operation[0] === "r" && String(operation[1]) === key && isLast(operation[2]))
-    )
-  )
 }
 
 /** Every run has a report, and with thousands of values the slowest one would take longer to find than the run took. */
@@ -132,38 +83,10 @@ const beginningOf = (run: Setting): Setting => {
 /** The number of entries of a history that count as its beginning. */
 const entriesOfBeginning = 500
 
-/**
- * The shortest time in which a total was read, a value was added, and a total of the same node was read again that is
- * greater by exactly this value. Undefined if there is no such addition.
- */
-const addition = (setting: Setting): Evidence | undefined => {
-  const done = callsOf(setting.history).filter(({ completion }) => completion?.type === "ok")
-  const reads = done.filter(({ invocation }) => invocation.f === "read")
-  const triples = done
-    .filter(({ invocation }) => invocation.f === "add" && Number(invocation.value) > 0)
-    .flatMap((add) => {
-      const after = reads.find(({ invocation }) => invocation.time > add.completion!.time)
-      const before = reads.findLast(
-        ({ completion, invocation }) =>
-          completion!.time < add.invocation.time &&
-          after !== undefined &&
-          nodeName(invocation, setting) === nodeName(after.invocation, setting)
-      )
-      return before !== undefined && after !== undefined && totalOf(after) - totalOf(before) === deltaOf(add)
-        ? [[before, add, after] as const]
-        : []
-    })
-  const [shortest] = triples.toSorted((left, right) => span(left) - span(right))
-  return shortest && select([proof("total", shortest)], setting)[0]
-}
-
 const proof = (name: string, calls: ReadonlyArray<Call>) => ({
   name,
   message: "",
   operations: calls.flatMap(entries)
 })
-
-/** The time from the first of these calls to the last. */
-const span = (calls: ReadonlyArray<Call>): number => calls.at(-1)!.completion!.time - calls[0]!.invocation.time
 
 const isWrite = (f: string): boolean => !/^(read|poll|list)/.test(f)

@@ -1,6 +1,6 @@
-/** What a story shows at one moment of its axis: the cluster as a picture, and its state in one sentence. */
+/** The cluster at one moment, as a picture and in one sentence. */
 import { inWords } from "./Numbers.ts"
-import type { Story } from "./Story.ts"
+import type { Strip } from "../strip/Strip.ts"
 
 /** A message on its way. */
 export interface Flight {
@@ -29,31 +29,29 @@ export interface Moment {
 export const isCut = ({ cut = [] }: Moment, [a, b]: readonly [string, string]): boolean =>
   cut.some((link) => link.includes(a) && link.includes(b))
 
-/** The end of a story is still for this long. */
-const rest = 0.4
-
-export const at = (story: Story, time: number): Moment => {
-  const { arrows, changes, cuts, lacking, nodes, since, value, width } = story
-  const open = changes.filter(({ from }) => from <= time)
-  const isDown = (node: string) =>
-    open.findLast(({ links }) => links[0]?.[0] === node && links[0][1] === node)?.kind === "crash"
+/** The cluster while a strip is played as a film, in which each row takes one unit of time. */
+export const at = ({ lanes, rows, value }: Strip, time: number): Moment => {
+  const index = Math.min(Math.floor(time), rows.length - 1)
+  const { cut, message } = rows[index]!
+  const part = (time - index) / flightShare
+  // A node lights up when the message arrives.
+  const cells = rows[part < 1 ? index - 1 : index]?.cells ?? []
+  const isFlying = message !== undefined && time < rows.length && (part < 1 || message.isLost)
   return {
-    levels: Object.fromEntries(
-      nodes.map((node) => [node, Math.min(Math.max((time - (since[node] ?? Infinity)) * 5, 0), 1)])
-    ),
-    cut: cuts.filter(({ from, to }) => from <= time && time < to).flatMap(({ links }) => links),
-    down: nodes.filter(isDown),
-    badges:
-      value !== undefined && time >= width - rest
-        ? Object.fromEntries(
-            nodes.map((node) => [node, lacking.includes(node) || since[node] === undefined ? "lacks" : "has"])
-          )
-        : {},
-    flights: arrows
-      .filter(({ from, isLost, to }) => from <= time && time < to + (isLost ? 0.6 : 0))
-      .map(({ carries, dest, from, isLost, src }) => ({ src, dest, isLost, carries, part: time - from }))
+    levels: Object.fromEntries(cells.map(({ isLit }, lane) => [lanes[lane]!.name, Number(isLit)])),
+    cut,
+    flights: isFlying ? [{ ...message, part, carries: message.carries ? value : undefined }] : []
   }
 }
+
+/** The share of a row's time in which its message travels. */
+const flightShare = 0.7
+
+/** The cluster after a run in which only the nodes in `knowing` have a value. */
+export const ending = (nodes: ReadonlyArray<string>, knowing: ReadonlyArray<string>): Moment => ({
+  levels: Object.fromEntries(knowing.map((node) => [node, 1])),
+  badges: Object.fromEntries(nodes.map((node) => [node, knowing.includes(node) ? "has" : "lacks"]))
+})
 
 /** A sentence of a headline. `isBad`: it names what is missing or wrong. */
 export interface Said {
@@ -61,25 +59,17 @@ export interface Said {
   readonly isBad: boolean
 }
 
-/** How many nodes know the value of a story at a time. */
-export const headline = ({ nodes, since, width }: Story, time: number): ReadonlyArray<Said> => {
-  const times = Object.values(since)
-  const know = times.filter((each) => each <= time).length
-  const missing = nodes.length - know
+/** Says how many of all nodes know a value. Until the run is over, the others may still learn it. */
+export const headline = (know: number, all: number, isOver = true): ReadonlyArray<Said> => {
+  const missing = all - know
   if (know === 0) {
-    const isOver = time >= width - rest
-    const text = isOver ? (nodes.length === 1 ? "It forgot." : "Nobody knows.") : "Nobody knows yet."
-    return [{ text, isBad: isOver }]
+    return [{ text: isOver ? (all === 1 ? "It forgot." : "Nobody knows.") : "Nobody knows yet.", isBad: isOver }]
   }
   if (missing === 0) {
-    return [
-      { text: nodes.length === 1 ? "It knows." : `All ${inWords(nodes.length).toLowerCase()} know.`, isBad: false }
-    ]
+    return [{ text: all === 1 ? "It knows." : `All ${inWords(all).toLowerCase()} know.`, isBad: false }]
   }
   return [
     { text: `${inWords(know)} know${know === 1 ? "s" : ""}.`, isBad: false },
-    ...(time > Math.max(...times) + 0.5
-      ? [{ text: `${inWords(missing)} ${missing === 1 ? "doesn’t" : "don’t"}.`, isBad: true }]
-      : [])
+    ...(isOver ? [{ text: `${inWords(missing)} ${missing === 1 ? "doesn’t" : "don’t"}.`, isBad: true }] : [])
   ]
 }

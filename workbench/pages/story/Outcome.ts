@@ -1,4 +1,4 @@
-/** What a page says first about a run: its verdict in a few words, why, and the story that shows it. */
+/** What a page says first about a run: its verdict in a few words, why, and the cluster at its end. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { list } from "../../engine/nemesis/FaultsInForce.ts"
@@ -6,15 +6,13 @@ import * as Figure from "../report/Figure.ts"
 import type { PageData } from "../report/PageData.ts"
 import * as Moment from "./Moment.ts"
 import { duration } from "./Numbers.ts"
-import * as Story from "./Story.ts"
 
 export interface Outcome {
   readonly isValid: boolean
   readonly headline: ReadonlyArray<Moment.Said>
   /** What was found, in a sentence or two. */
   readonly lead: string
-  /** Absent if there are no messages to tell of. */
-  readonly story?: Story.Story
+  readonly moment: Moment.Moment
 }
 
 export const problemOf = Finding.first<Evidence>
@@ -22,20 +20,20 @@ export const problemOf = Finding.first<Evidence>
 export const make = (data: PageData): Outcome => {
   const { error = "Its error is in results.json.", example, figures, isValid, traffic, verdict } = data.summary
   const problem = problemOf(data.summary)
-  const evidence = example ?? problem
-  const story =
-    evidence === undefined || evidence.messages.length === 0
-      ? undefined
-      : Story.make(data, evidence, problem !== undefined)
-  const spread = story?.value === undefined ? [] : Moment.headline(story, story.width)
-  const rest = { isValid, ...(story !== undefined && { story }) }
+  const nodes = data.parties.slice(0, data.nodeCount)
+  const { life } = problem ?? example ?? {}
+  // A value that is written to a key belongs to a log or a register, and need not reach all nodes.
+  const value = life === undefined || life.key !== undefined ? undefined : JSON.stringify(life.value)
+  const knowing = value === undefined ? [] : knowingOf(data, life!)
+  const spread = value === undefined ? [] : Moment.headline(knowing.length, nodes.length)
+  const rest = { isValid, moment: value === undefined ? {} : Moment.ending(nodes, knowing) }
   if (problem !== undefined) {
     const isLost = spread.some(({ isBad }) => isBad)
     const said = !isLost
       ? Finding.lead(problem)
       : problem.name === "lost"
-        ? lostInWords(story!.value!, Math.max(Figure.spread(data).missing, problem.count))
-        : `The number ${story!.value!} is missing on ${list(story!.lacking)}.`
+        ? lostInWords(value!, Math.max(Figure.spread(data).missing, problem.count))
+        : `The number ${value} is missing on ${list(nodes.filter((node) => !knowing.includes(node)))}.`
     return {
       ...rest,
       headline: isLost ? spread : [{ text: Finding.headline(problem), isBad: true }],
@@ -68,11 +66,24 @@ export const make = (data: PageData): Outcome => {
     headline: spread.length > 0 ? spread : [{ text: headline, isBad: false }],
     lead: [
       `The checker agrees: ${shown}${losses(data)}.`,
-      ...(took < 1 ? [] : [`The number ${story!.value!} was everywhere after ${duration(took)}.`]),
+      ...(took < 1 ? [] : [`The number ${value} was everywhere after ${duration(took)}.`]),
       ...scoreOf(data.summary)
     ].join(" ")
   }
 }
+
+/** The nodes that received a value, except those that did not return it when they were asked last. */
+const knowingOf = (
+  { finalReads }: PageData,
+  { had, lacked, value }: NonNullable<Evidence["life"]>
+): ReadonlyArray<string> =>
+  had
+    .map(([node]) => node)
+    .filter((node) =>
+      finalReads.length === 0
+        ? !lacked.includes(node)
+        : finalReads.every((read) => read.node !== node || read.values.some((each) => each === value))
+    )
 
 /** The figures of a run beside their limits, and the best published result within these. */
 const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string> => {

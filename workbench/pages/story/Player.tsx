@@ -1,10 +1,8 @@
-/** One clock that moves cluster, sentences and timetable together, and the sentences themselves. */
+/** The clock of a film, its button, and its headline. */
 import { type Signal, signal } from "@preact/signals"
-import { useEffect, useMemo, useRef } from "preact/hooks"
 import type { Said } from "./Moment.ts"
-import type { Step, Story } from "./Story.ts"
 
-/** Whether the reader wants no motion: then a story shows its end at once. */
+/** Whether the reader wants no motion: then a film shows its end at once. */
 export const isCalm = matchMedia("(prefers-reduced-motion: reduce)").matches
 
 export interface Player {
@@ -61,56 +59,11 @@ export const make = (end: number, pace = 0.95, onEnd: () => void = () => {}, fro
   return player
 }
 
-/** Plays a story, or shows its end until it is played. Readers who want no motion always see the end first. */
-export const usePlayer = (story: Story | undefined, isPlayed: boolean): Player => {
-  const player = useMemo(() => make(story?.width ?? 0), [story])
-  useEffect(() => {
-    if (isPlayed && !isCalm) {
-      player.play()
-    } else {
-      player.moveTo(Number.POSITIVE_INFINITY)
-    }
-    return player.pause
-  }, [player])
-  return player
-}
-
 export const PlayButton = ({ isSmall, player }: { readonly player: Player; readonly isSmall?: boolean }) => (
   <button class={isSmall === true ? "small" : ""} onClick={player.toggle}>
     {player.isPlaying.value ? "Pause" : "Play"}
   </button>
 )
-
-/** The step that a story is at. */
-export const stepAt = ({ steps }: Story, time: number): Step | undefined =>
-  steps.findLast(({ from }) => from <= time) ?? steps[0]
-
-/** The story in numbered sentences. Each leads to its moment. */
-export const Steps = ({ player, story }: { readonly player: Player; readonly story: Story }) => {
-  const current = stepAt(story, player.time.value)
-  const list = useRef<HTMLOListElement>(null)
-  // Only the list scrolls, and not the page with it.
-  useEffect(() => {
-    const item = list.current!.querySelector("[aria-current]")?.parentElement
-    list.current!.scrollTop = (item?.offsetTop ?? 0) - list.current!.clientHeight / 2
-  }, [current])
-  return (
-    <ol class="steps" ref={list}>
-      {story.steps.map((step, index) => (
-        <li key={step.text}>
-          <button
-            class={step.isBad ? "is-bad" : ""}
-            aria-current={step === current ? "step" : undefined}
-            onClick={() => player.moveTo(step.to - 0.05)}
-          >
-            <b>{index + 1}</b>
-            <span>{step.text}</span>
-          </button>
-        </li>
-      ))}
-    </ol>
-  )
-}
 
 /** A headline, in which sentences that name what is missing have its colour. */
 export const Headline = ({ said }: { readonly said: ReadonlyArray<Said> }) => (

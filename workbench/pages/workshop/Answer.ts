@@ -18,9 +18,9 @@ export interface Test {
 
 /**
  * A test, or the text of a `results.json`. Instead of running the test once, a `search` repeats the official one of its
- * challenge until it fails, or finds the moment at which the test went wrong.
+ * challenge until it fails, finds the moment at which the test went wrong, or finds the smallest run that fails.
  */
-export type Request = (Test & { readonly search?: "failure" | "moment" }) | { readonly stored: string }
+export type Request = (Test & { readonly search?: "failure" | "moment" | "smallest" }) | { readonly stored: string }
 
 /**
  * The worker answers a stored run with its scenario. `problem` completes a sentence that begins with the name of a
@@ -32,8 +32,14 @@ export type Answer =
   | { readonly kind: "passed"; readonly tests: number; readonly isOver: boolean }
   | { readonly kind: "moment"; readonly point?: TurningPoint | undefined; readonly isOver: boolean }
   | { readonly kind: "judged"; readonly run: Judged }
+  | { readonly kind: "smallest"; readonly run: Smallest | undefined }
   | { readonly kind: "opened"; readonly scenario: Scenario }
   | { readonly kind: "failed"; readonly problem: string; readonly node?: string; readonly log: ReadonlyArray<string> }
+
+/** The smallest run that fails in the same way, with its size in words. */
+export interface Smallest extends Judged {
+  readonly size: string
+}
 
 /** A run with its verdict. */
 export interface Judged {
@@ -44,6 +50,8 @@ export interface Judged {
   readonly knowledge: ReadonlyArray<ReadonlyArray<readonly [node: string, since: number]>>
   /** The first lines that each node logged. */
   readonly log: ReadonlyArray<string>
+  /** The different errors that nodes logged, each with its stack. */
+  readonly errors: ReadonlyArray<string>
   /** The time at which clients stop and faults end, in microseconds. */
   readonly mainMicros: number
 }

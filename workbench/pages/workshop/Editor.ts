@@ -3,9 +3,10 @@ import { defaultKeymap, history, historyKeymap } from "@codemirror/commands"
 import { javascript } from "@codemirror/lang-javascript"
 import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language"
 import { setDiagnostics } from "@codemirror/lint"
-import { EditorState, type Line, type Text } from "@codemirror/state"
-import { Decoration, EditorView, keymap, lineNumbers } from "@codemirror/view"
+import { EditorState, type Line, StateEffect, StateField, type Text } from "@codemirror/state"
+import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from "@codemirror/view"
 import { tags } from "@lezer/highlight"
+import type { Mark } from "../strip/Strip.ts"
 
 const weights = HighlightStyle.define([
   { tag: [tags.keyword, tags.definitionKeyword, tags.controlKeyword, tags.moduleKeyword], fontWeight: "700" },
@@ -24,7 +25,9 @@ const look = EditorView.theme({
     background: "color-mix(in oklab, var(--known), transparent 65%) !important"
   },
   ".cm-lintRange-error": { background: "color-mix(in oklab, var(--lost), transparent 78%)" },
-  ".cm-new": {
+  ".cm-line[data-note]": { boxShadow: "inset 4px 0 var(--known)", paddingLeft: "10px" },
+  ".cm-line[data-note]::after": { content: "attr(data-note)", display: "block", font: "700 1em / 1.6 var(--text)" },
+  ".cm-new, .cm-sent": {
     background: "color-mix(in oklab, var(--known), transparent 82%)",
     boxShadow: "inset 4px 0 var(--known)"
   },
@@ -45,6 +48,8 @@ export interface Editor {
   mark(message: string, line: number): void
   /** Removes the mark. */
   unmark(): void
+  /** Writes notes below the lines of a step, and scrolls to the first unless the text has changed since `tested`. */
+  annotate(marks: ReadonlyArray<Mark>, tested: string): void
 }
 
 /** Makes the editor. Tab leaves it, so that nobody who uses the keyboard is caught in it. */
@@ -58,6 +63,7 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     javascript(),
     syntaxHighlighting(weights),
     look,
+    notes,
     EditorView.contentAttributes.of({ "aria-label": "Your program, in JavaScript", tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged }) => docChanged && onChange()),
     keymap.of([{ key: "Mod-Enter", run: () => (onRun(), true) }, ...defaultKeymap, ...historyKeymap])
@@ -69,7 +75,7 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     dom: view.dom,
     text: () => view.state.doc.toString(),
     show: (name, text, compared) => {
-      left.set(shown, view.state)
+      left.set(shown, view.state.update({ effects: setNotes.of(Decoration.none) }).state)
       shown = name
       const before = left.get(name)
       const isSame = before !== undefined && compared === undefined && before.doc.toString() === text
@@ -88,16 +94,42 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
       const { from, to } = view.state.doc.line(Math.min(line, view.state.doc.lines))
       view.dispatch(setDiagnostics(view.state, [{ from, to, message, severity: "error" }]))
     },
-    unmark: () => view.dispatch(setDiagnostics(view.state, []))
+    unmark: () => view.dispatch(setDiagnostics(view.state, [])),
+    annotate: (marks, tested) => {
+      const { doc } = view.state
+      const found = marks.flatMap(({ kind, line, note, source }) => {
+        // The visitor may have added lines since the run.
+        const [nearest] = linesOf(doc)
+          .filter(({ text }) => text.trim() === source)
+          .toSorted((left, right) => Math.abs(left.number - line) - Math.abs(right.number - line))
+        return nearest
+          ? [Decoration.line({ class: `cm-${kind}`, attributes: { "data-note": note } }).range(nearest.from)]
+          : []
+      })
+      view.dispatch({ effects: setNotes.of(Decoration.set(found, true)) })
+      if (found.length > 0 && doc.toString() === tested) {
+        // CodeMirror's own scrolling would also move the page. A handler needs the room below its first line.
+        const above = found.at(-1)!.from > found[0]!.from || marks[0]!.kind === "handled" ? 0.1 : 0.5
+        view.scrollDOM.scrollTop = view.lineBlockAt(found[0]!.from).top - view.scrollDOM.clientHeight * above
+      }
+    }
   }
 }
+
+const setNotes = StateEffect.define<DecorationSet>()
+
+const notes = StateField.define<DecorationSet>({
+  create: () => Decoration.none,
+  update: (before, { changes, effects }) => effects.find((effect) => effect.is(setNotes))?.value ?? before.map(changes),
+  provide: (field) => EditorView.decorations.from(field)
+})
+
+const linesOf = (doc: Text): ReadonlyArray<Line> => Array.from({ length: doc.lines }, (_, index) => doc.line(index + 1))
 
 const isNew = Decoration.line({ class: "cm-new" })
 
 /** The lines that another text does not have. */
 const newLines = (doc: Text, other: string): ReadonlyArray<Line> => {
   const known = new Set(other.split("\n").map((line) => line.trim()))
-  return Array.from({ length: doc.lines }, (_, index) => doc.line(index + 1)).filter(
-    ({ text }) => !known.has(text.trim())
-  )
+  return linesOf(doc).filter(({ text }) => !known.has(text.trim()))
 }

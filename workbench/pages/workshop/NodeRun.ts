@@ -3,17 +3,18 @@
  * our own.
  */
 import { Duration, Effect, Schema } from "effect"
-import type { Judged, Program, Test } from "./Answer.ts"
+import type { Judged, Program, Smallest, Test } from "./Answer.ts"
 import { tasks } from "./tasks.ts"
 import * as ReportPage from "../report/ReportPage.ts"
 import * as RunData from "../report/RunData.ts"
 import { spreads } from "../story/Example.ts"
 import * as Outcome from "../story/Outcome.ts"
 import { cannotRun } from "../../runner/CannotRun.ts"
-import { execute, Programs, reportOf } from "../../runner/execute.ts"
+import { execute, Programs, reportOf, watched } from "../../runner/execute.ts"
 import { findSmallest } from "../../runner/findSmallest.ts"
-import { type Scenario, toCommand } from "../../runner/Scenario.ts"
+import { type Scenario, toCommand, withProgram } from "../../runner/Scenario.ts"
 import { planOf, scenarioOf } from "../../runner/ScenarioPlan.ts"
+import { counted } from "../../runner/Text.ts"
 import type { TestPlan } from "../../runner/TestPlan.ts"
 import * as TestReport from "../../runner/TestReport.ts"
 import { failureOf, tryFuture } from "../../runner/tryFuture.ts"
@@ -71,7 +72,8 @@ const planned = Effect.fnUntraced(function* <A, E, R>(
   isSearch = false
 ) {
   const guest = program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : Script.program(program.files))
-  const plan = yield* planOf(scenario, guest && { kind: "guest", bin: "node", args: [], digest: "" }, isSearch)
+  const bin = program?.wasm ? "./node.wasm" : "./node.mjs"
+  const plan = yield* planOf(scenario, guest && { kind: "guest", bin, args: [], digest: "" }, isSearch)
   return yield* use(plan, guest !== undefined).pipe(
     Effect.provideService(Programs, (plan, setting) =>
       SimulatedTest.run(guest!, workloads[plan.workload], plan.options, setting)
@@ -111,6 +113,28 @@ export const run = Effect.fn("NodeRun.run")(function* (
   )
 })
 
+/** Finds and watches the smallest run that fails as a test does. Undefined if no operations show the failure. */
+export const smallest = Effect.fn("NodeRun.smallest")(function* (test: Test) {
+  return yield* planned(test, (plan) =>
+    Effect.gen(function* () {
+      const first = yield* execute(plan)
+      const found = yield* findSmallest(plan, reportOf(plan, first), first)
+      if (found === undefined) {
+        return undefined
+      }
+      const shrunk = { ...plan, options: found.options, limits: null }
+      const record = yield* watched(shrunk, found.record)
+      // The smallest run may have further problems, which the verdict did not name.
+      const report = reportOf(shrunk, record)
+      const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
+      const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
+      const judged = judgedOf(yield* scenarioOf(shrunk), shrunk, record, told)
+      const { nodes, operations } = found.said
+      return { ...judged, size: `${counted(nodes, "node")} and ${counted(operations, "operation")}` } satisfies Smallest
+    })
+  )
+})
+
 /** Judges a run, also by the limit that the workshop adds to a challenge without limits. */
 const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
   const report = reportOf(plan, record)
@@ -127,7 +151,8 @@ const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
 /** What the page shows of a run. */
 const judgedOf = (scenario: Scenario, plan: TestPlan, record: TestRecord, report = judge(plan, record)): Judged => {
   const setting = { ...record, ...plan.options }
-  const surroundings = { ...ReportPage.example(report, record), again: toCommand(scenario), files: [] }
+  const again = toCommand(plan.nodes.kind === "guest" ? withProgram(scenario, plan.nodes.bin) : scenario)
+  const surroundings = { ...ReportPage.example(report, record), again, files: [] }
   const data = RunData.make(ReportPage.summary(report, surroundings), setting)
   return {
     scenario,
@@ -137,6 +162,14 @@ const judgedOf = (scenario: Scenario, plan: TestPlan, record: TestRecord, report
       had.map(([node, since]) => [node, since / 1000] as const)
     ),
     log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
+    errors: [
+      ...new Set(
+        Object.values(record.logs)
+          .flat()
+          .join("\n")
+          .match(/\w*Error: .*(\n +at .*)*/g)
+      )
+    ],
     mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
   }
 }

@@ -23,11 +23,15 @@ export interface Request {
   readonly answer: Body
 }
 
-/** For each challenge what clients send, `api`, and what the store answers that helps there. */
-export const html = (api: string): { readonly [challenge: string]: string } =>
+/**
+ * For each challenge its lesson, what clients send, `api`, and what the store answers that helps there. A lesson lists
+ * its challenges in `data-for`.
+ */
+export const html = (api: string, lessons: string): { readonly [challenge: string]: string } =>
   Record.map(official, ({ workload }, id) => {
     const { store } = tasks[id]!
     return [
+      lessons.split(/(?=<details)/).find((lesson) => /data-for="(.*?)"/.exec(lesson)?.[1]!.split(" ").includes(id)),
       detailsOf("What clients send", requestsOf(workloads[workload].rpcs.calls)),
       api,
       store === undefined
@@ -46,7 +50,7 @@ const detailsOf = (summary: string, requests: ReadonlyArray<Request>, before = "
     ({ answer, body, description, type }) =>
       `<dt>${type}</dt><dd>${escaped(description).replaceAll(/`(.*?)`/g, "<code>$1</code>")}</dd>${exampleOf("Body", body)}${exampleOf("Answer", answer)}`
   )
-  return `<details name="tools"><summary>${summary}: ${types}</summary><div class="requests" tabindex="0">${before}<dl>${entries.join("")}</dl></div></details>`
+  return `<details name="tools"><summary>${summary}<span>: ${types}</span></summary><div class="requests" tabindex="0">${before}<dl>${entries.join("")}</dl></div></details>`
 }
 
 const exampleOf = (name: string, { example, fields }: Body): string => {

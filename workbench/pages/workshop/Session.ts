@@ -6,11 +6,13 @@
  */
 import { batch, signal } from "@preact/signals"
 import { type Flags, type Scenario, toLink } from "../../runner/Scenario.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
-import * as Moment from "../story/Moment.ts"
+import type * as Moment from "../story/Moment.ts"
 import { isCalm } from "../story/Player.tsx"
-import { type Mistake, mistakeIn, slipIn } from "./advice.ts"
-import type { Answer, Judged, Test } from "./Answer.ts"
+import type { Mark } from "../strip/Strip.ts"
+import { errorOf, type Mistake, mistakeIn, slipIn } from "./advice.ts"
+import type { Answer, Judged, Smallest, Test } from "./Answer.ts"
 import * as Editor from "./Editor.ts"
 import * as Runner from "./Runner.ts"
 import * as State from "./State.ts"
@@ -37,14 +39,18 @@ export const progress = signal<Progress | "judging" | undefined>(undefined)
 export const search = signal<Searched | undefined>(undefined)
 type Searched = Extract<Answer, { readonly isOver: boolean }>
 
+/** The smallest run that fails like the run on the stage. */
+export const smallest = signal<Smallest | "searching" | undefined>(undefined)
+
 const runner = Runner.make()
 const background = Runner.make({ isIdle: true })
 
 /** Loads the worker, so that the first run begins at once. */
 export const prepare = runner.prepare
 
-/** The last test that was run. */
+/** The last test that was run, and the text of the editor at that time. */
 let last: Test | undefined
+let tested = ""
 
 /** A program in WebAssembly that was dropped on the page, in place of the editor's. */
 export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffer } | undefined>(undefined)
@@ -68,7 +74,18 @@ const keep = (): void => {
   }
 }
 
-export const editor = Editor.make({ onChange: keep, onRun: () => run() })
+export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
+
+// Another tab has changed the program. Without this, the next key here would overwrite that work.
+addEventListener("storage", () => {
+  const { code, id } = place.peek()
+  if (code === undefined && !isWay.peek() && ownCode(id) !== editor.text()) {
+    editor.write(ownCode(id))
+  }
+})
+
+/** Marks the lines of a step in the editor. */
+export const annotate = (marks: ReadonlyArray<Mark>): void => editor.annotate(marks, tested)
 
 /** Puts the program into the address, with the picture of its verdict if it has one. */
 export const share = async (): Promise<void> => {
@@ -96,13 +113,8 @@ export const ending = signal<Ending | undefined>(undefined)
 
 const endingOf = (text: string): Ending | undefined => {
   const now = view.peek()
-  const { program } = last ?? {}
-  const tested = program !== undefined && "files" in program ? program.files?.["node.mjs"] : undefined
-  if (tested !== State.filesOf(text)["node.mjs"] || !("run" in now)) {
-    return undefined
-  }
-  const { headline, story } = now.run.outcome
-  return { headline, moment: story === undefined ? {} : Moment.at(story, story.width) }
+  const isOfText = last?.program !== undefined && "files" in last.program && tested === text
+  return isOfText && "run" in now ? { headline: now.run.outcome.headline, moment: now.run.outcome.moment } : undefined
 }
 
 /** Reads the ending in a link, which may have been cut off. */
@@ -133,6 +145,15 @@ export const showWay = (): void => {
   editor.show("way", ways.get(id) ?? State.wayOf(id), own)
 }
 
+/** Runs the program. The few operations that broke another program prove nothing, so a new one gets the whole test. */
+export const runProgram = (): void => {
+  const isNew = last !== undefined && tested !== editor.text()
+  void (isNew && "operations" in place.peek().flags ? change({}) : run())
+}
+
+/** Whether the current test is that of the challenge. Any other may be easier. */
+export const isOfficial = (): boolean => Object.keys(place.peek().flags).every((name) => name === "interventions")
+
 /** Runs the current scenario. A replay that is under way goes on `from` the moment that the visitor has changed. */
 export const run = (from?: number): void => {
   const now = place.peek()
@@ -141,12 +162,13 @@ export const run = (from?: number): void => {
     now.flags["strategy"] === undefined ? (dropped.peek() ?? { files: State.filesOf(editor.text()) }) : undefined
   stop()
   last = { scenario: State.scenarioOf(now), program }
+  tested = editor.text()
   batch(() => {
     progress.value = notStarted
     view.value = isReplay ? view.peek() : { kind: "idle" }
   })
   editor.unmark()
-  runner.run(last, (answer) => batch(() => receive(answer, isReplay || !isCalm ? (from ?? 0) : undefined)))
+  runner.run(last, (answer) => batch(() => receive(answer, isReplay ? from : undefined)))
   reveal(".watch")
 }
 
@@ -155,6 +177,17 @@ export const stop = (): void => {
   background.stop()
   progress.value = undefined
   search.value = undefined
+  smallest.value = undefined
+}
+
+/** Searches for the smallest run while the visitor reads the verdict. */
+const shrink = (): void => {
+  smallest.value = "searching"
+  background.run({ ...last!, search: "smallest" }, (answer) => {
+    if (answer.kind === "smallest" || answer.kind === "failed") {
+      smallest.value = answer.kind === "smallest" ? answer.run : undefined
+    }
+  })
 }
 
 /** Repeats the official test until it fails, and takes the pass back if it does. */
@@ -196,23 +229,19 @@ const receive = (answer: Answer, from?: number): void => {
     last = { ...last!, scenario: run.scenario }
     if ("shrink" in flags && !("shrink" in run.scenario.flags)) {
       const { strategy } = flags
-      const smallest = {
-        ...run.scenario,
-        flags: { ...(strategy !== undefined && { strategy }), ...run.scenario.flags }
-      }
-      place.value = { ...place.peek(), ...State.placeOf(smallest) }
+      const shrunk = { ...run.scenario, flags: { ...(strategy !== undefined && { strategy }), ...run.scenario.flags } }
+      place.value = { ...place.peek(), ...State.placeOf(shrunk) }
       history.replaceState(undefined, "", State.toHash(place.peek()))
     }
     view.value = from === undefined ? { kind: "judged", run } : { kind: "replay", run, from }
-    // An easier test than the official one proves nothing.
-    const isOfficial = Object.keys(flags).every((name) => name === "interventions")
-    if (run.outcome.isValid && isOfficial) {
-      State.pass(id, isScript ? editor.text() : undefined)
+    if (run.outcome.isValid && isOfficial()) {
+      State.pass(id, isScript ? tested : undefined)
       if (last?.program !== undefined) {
         confirm(id)
       }
-    } else if (!run.outcome.isValid && isScript) {
-      mark(mistakeIn(run.log.join("\n"), editor.text()))
+    } else if (!run.outcome.isValid) {
+      mark(isScript ? errorOf(run, tested) : undefined)
+      void (Finding.first(run.data.summary) && shrink())
     }
   } else if (answer.kind === "failed") {
     const { log, node, problem } = answer

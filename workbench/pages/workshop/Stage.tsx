@@ -1,15 +1,16 @@
 /**
- * The stage, the right half of the workshop: one cluster, on which a run is replayed and then its story is told. A
- * click on a link or a node breaks it at the moment that is shown, and the run is repeated.
+ * The stage, the right half of the workshop: the verdict and its reason, and below them the strip of a failure, or else
+ * the cluster. A click on a link or a node of the cluster breaks it, and the run is repeated.
  */
+import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useMemo } from "preact/hooks"
+import * as Finding from "../../engine/findings/Finding.ts"
 import type { PageData } from "../report/PageData.ts"
 import { Cluster } from "../story/Cluster.tsx"
 import * as Moment from "../story/Moment.ts"
-import * as Outcome from "../story/Outcome.ts"
 import * as Player from "../story/Player.tsx"
-import { Timetable } from "../story/Timetable.tsx"
+import { StripView } from "../strip/StripView.tsx"
 import { adviceOn } from "./advice.ts"
 import type { Judged } from "./Answer.ts"
 import * as Replay from "./Replay.ts"
@@ -31,20 +32,18 @@ export const Stage = () => {
   }
   if (now.kind === "failed") {
     return (
-      <Scene headline={[{ text: "Your program stopped.", isBad: true }]}>
+      <Scene headline={[{ text: "Your program stopped.", isBad: true }]} reason={<Reason text={now.text} hasHints />}>
         <div>
-          <p>{now.text}</p>
           <Log title="What the nodes logged" lines={now.log} />
         </div>
-        <Way />
+        <Help />
       </Scene>
     )
   }
   const ending = Session.ending.value
   if (ending !== undefined && progress === undefined) {
     return (
-      <Scene {...ending}>
-        <p>This is how it ended for the author of this program. Run it to see why.</p>
+      <Scene {...ending} reason={<p>This is how it ended for the author of this program. Run it to see why.</p>}>
         <button class="main" onClick={() => Session.run()}>
           Run it
         </button>
@@ -53,14 +52,12 @@ export const Stage = () => {
   }
   const isAlone = nodesOf(Session.place.value).length === 1
   const text = isAlone ? "It knows nothing yet." : "Nobody knows anything yet."
+  const start = "Press Run. Each node gets a copy of your program, and clients begin to talk to them."
   return (
-    <Scene headline={[{ text: progress === undefined ? text : "Running.", isBad: false }]}>
-      <p>
-        {progress === undefined
-          ? "Press Run. Each node gets a copy of your program, and clients begin to talk to them."
-          : inWords(progress)}
-      </p>
-    </Scene>
+    <Scene
+      headline={[{ text: progress === undefined ? text : "Running.", isBad: false }]}
+      reason={<p>{progress === undefined ? start : inWords(progress)}</p>}
+    />
   )
 }
 
@@ -79,19 +76,20 @@ export const nodesOf = (place: State.Place): ReadonlyArray<string> =>
 interface SceneProps {
   readonly headline: ReadonlyArray<Moment.Said>
   readonly run?: Judged
-  readonly services?: ReadonlyArray<string>
+  readonly reason?: ComponentChildren
   readonly moment?: Moment.Moment
   /** The time of the run that is shown, in microseconds, if the moment is one of it. */
   readonly time?: number
   readonly player?: Player.Player
-  readonly steps?: ComponentChildren
+  /** Takes the place of the cluster. */
+  readonly strip?: ComponentChildren
   readonly timeline?: ComponentChildren
   /** What to do next. */
-  readonly children: ComponentChildren
+  readonly children?: ComponentChildren
 }
 
 /** The parts of the stage, each in its place whatever they show. */
-const Scene = ({ children, headline, moment = {}, player, run, services = [], steps, time, timeline }: SceneProps) => {
+const Scene = ({ children, headline, moment = {}, player, reason, run, strip, time, timeline }: SceneProps) => {
   const place = Session.place.value
   const nodes = run?.data.parties.slice(0, run.data.nodeCount) ?? nodesOf(place)
   const done = State.interventionsOf(place.flags)
@@ -126,11 +124,11 @@ const Scene = ({ children, headline, moment = {}, player, run, services = [], st
           player !== undefined && <Player.PlayButton player={player} isSmall />
         )}
       </div>
-      <div class={`scene ${steps === undefined ? "" : "has-steps"}`}>
+      <div class="reason">{reason}</div>
+      {strip ?? (
         <div class="cluster">
           <Cluster
             nodes={nodes}
-            services={services}
             moment={moment}
             {...(nodes.length > 1 && {
               onLink: (names: readonly [string, string]) =>
@@ -139,9 +137,8 @@ const Scene = ({ children, headline, moment = {}, player, run, services = [], st
             })}
           />
         </div>
-        {steps}
-      </div>
-      {timeline ?? <div class="time" />}
+      )}
+      {timeline}
       <div class="next">{children}</div>
       <Done />
     </>
@@ -170,7 +167,7 @@ const Done = () => {
   )
 }
 
-/** The whole run, before its story is told. */
+/** The film of the whole run. */
 const WholeRun = ({ from, run }: { readonly run: Judged; readonly from: number }) => {
   const judge = () => {
     Session.view.value = { kind: "judged", run }
@@ -241,65 +238,74 @@ const official = ({ mainMicros }: Judged): string => {
 }
 
 const Verdict = ({ run }: { readonly run: Judged }) => {
-  const { data, log, outcome } = run
-  const { headline, isValid, lead, story } = outcome
-  const player = Player.usePlayer(story, true)
   const { flags, id } = Session.place.value
+  const smallest = Session.smallest.value
+  const { headline, isValid, moment } = run.outcome
+  // The reason has to name the same nodes and values as the strip.
+  const { data, log, outcome } = typeof smallest === "object" ? smallest : run
   const isTask = flags["strategy"] === undefined
-  const isDisturbed = flags["interventions"] !== undefined
-  const hasProblem = Outcome.problemOf(data.summary) !== undefined
-  const time = player.time.value
+  const problem = Finding.first(data.summary)
+  const isSettled = problem !== undefined && smallest !== "searching"
   const next = ids[ids.indexOf(id) + 1]
-  const advice = useMemo(() => {
+  const question = useMemo(() => {
     const code = Session.dropped.value === undefined ? Session.editor.text() : undefined
-    return isValid || !isTask ? "" : adviceOn(id, run, code)
-  }, [run])
+    return isValid || !isTask ? undefined : adviceOn(id, typeof smallest === "object" ? smallest : run, code)
+  }, [data])
+  const fate = problem?.cause === undefined && problem && Finding.explanation(problem)
+  const reason = [typeof smallest === "object" && `The smallest failing run has ${smallest.size}.`, outcome.lead, fate]
+    .filter(Boolean)
+    .join(" ")
+  const isPassed = isValid && isTask && Session.isOfficial()
+  const isBreakable = flags["interventions"] === undefined && data.nodeCount > 1
+  const isPartial = isTask && !Session.isOfficial()
+  const invitation = isPartial
+    ? "But this was not the test of the challenge."
+    : isBreakable
+      ? "Now break it: click a link."
+      : undefined
   return (
     <Scene
       headline={headline}
       run={run}
-      services={story?.services ?? []}
-      moment={story === undefined ? {} : Moment.at(story, time)}
-      {...(story !== undefined && {
-        player,
-        steps: <Player.Steps player={player} story={story} />,
-        timeline: <Timetable story={story} time={time} />
-      })}
+      moment={moment}
+      reason={
+        isValid ? (
+          <Reason text={`${outcome.lead}${official(run)}`} question={invitation} />
+        ) : (
+          <Reason text={reason} question={Session.isWay.value ? undefined : question} hasHints />
+        )
+      }
+      strip={
+        isSettled && data.strip !== undefined ? <StripView strip={data.strip} onMarks={Session.annotate} /> : undefined
+      }
     >
       <div>
-        <p>
-          {lead}
-          {/* Others have read it during the replay. */}
-          {isValid && Player.isCalm && official(run)}
-        </p>
-        {isValid && !isDisturbed && data.nodeCount > 1 && <p class="question">Now break it: click a link.</p>}
-        {!isValid && !Session.isWay.value && <p class="question">{advice}</p>}
         {isTask && <Searched run={run} />}
         <Log title="What the nodes logged" lines={log} />
         <p class="also">
-          {isTask && hasProblem && Session.search.value?.kind !== "moment" && (
-            <button onClick={Session.pinpoint}>When did it go wrong?</button>
+          {smallest === "searching" && <span role="status">Looking for the smallest run that fails…</span>}
+          {isSettled && !("operations" in flags) && (
+            <button onClick={() => Session.change({ ...flags, shrink: "true" })}>Change the smallest run</button>
           )}
-          <button
-            onClick={() => {
-              Session.view.value = { kind: "replay", run, from: 0 }
-            }}
-          >
-            The whole run
-          </button>
+          <button onClick={() => (Session.view.value = { kind: "replay", run, from: 0 })}>The whole run</button>
           <button onClick={() => openReport(data)}>Its report</button>
-          {hasProblem && !("shrink" in flags || "operations" in flags) && (
-            <button onClick={() => Session.change({ ...flags, shrink: "true" })}>The smallest run that fails</button>
+          {isTask && isSettled && Session.search.value?.kind !== "moment" && (
+            <button onClick={Session.pinpoint}>When did it go wrong?</button>
           )}
         </p>
       </div>
-      {isValid && isTask && next !== undefined && (
+      {isPassed && next !== undefined && (
         <a class="button main" href={`#${next}`}>
           Next: {tasks[next]!.title}
         </a>
       )}
-      {isValid && isTask && next === undefined && <Finish />}
-      {!isValid && <Way />}
+      {isPassed && next === undefined && <Finish />}
+      {isValid && isPartial && (
+        <button class="main" onClick={() => Session.change({})}>
+          Run the test of the challenge
+        </button>
+      )}
+      {!isValid && <Help />}
     </Scene>
   )
 }
@@ -310,17 +316,51 @@ const openReport = (data: PageData): void => {
   addEventListener("message", ({ source }) => source === page && page?.postMessage(data, "*"))
 }
 
-/** Shows a way to solve the challenge, or the visitor's program again. */
-const Way = () => {
-  const { flags } = Session.place.value
-  return flags["strategy"] !== undefined || Session.dropped.value !== undefined ? null : (
-    <button
-      onClick={() => {
-        void (Session.isWay.peek() ? Session.showProgram() : Session.showWay())
-        Session.reveal(".write")
-      }}
-    >
-      {Session.isWay.value ? "Back to mine" : "Show me a way"}
+/** How many hints the visitor has asked for in each challenge. */
+const asked = signal<Readonly<Record<string, number>>>({})
+
+const shownHints = (): ReadonlyArray<string> => {
+  const { id } = Session.place.value
+  return tasks[id]?.hints.slice(0, asked.value[id] ?? 0) ?? []
+}
+
+interface ReasonProps {
+  readonly text: string
+  readonly question?: string | undefined
+  readonly hasHints?: boolean
+}
+
+const Reason = ({ hasHints, question, text }: ReasonProps) => (
+  <>
+    <p>
+      {text} {question !== undefined && <b class="question">{question}</b>}
+    </p>
+    <div aria-live="polite">
+      {(hasHints === true && !Session.isWay.value ? shownHints() : []).map((hint) => (
+        <p key={hint} class="hint">
+          {hint}
+        </p>
+      ))}
+    </div>
+  </>
+)
+
+/** Gives one hint after another, then a way to solve the challenge, and then the visitor's program again. */
+const Help = () => {
+  const { flags, id } = Session.place.value
+  const count = shownHints().length
+  const hasHint = count < (tasks[id]?.hints.length ?? 0) && !Session.isWay.value
+  const help = () => {
+    if (hasHint) {
+      asked.value = { ...asked.value, [id]: count + 1 }
+    } else {
+      void (Session.isWay.peek() ? Session.showProgram() : Session.showWay())
+    }
+    Session.reveal(hasHint ? ".watch" : ".write")
+  }
+  return flags["strategy"] !== undefined || (Session.dropped.value !== undefined && !hasHint) ? null : (
+    <button class="small help" onClick={help}>
+      {hasHint ? (count === 0 ? "A hint" : "A stronger hint") : Session.isWay.value ? "Back to mine" : "Show me a way"}
     </button>
   )
 }

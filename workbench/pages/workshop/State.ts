@@ -35,14 +35,15 @@ export const wholeOf = (code: string): string =>
 /** A way to solve a challenge. */
 export const wayOf = (id: string): string => programs[tasks[id]!.way]!
 
-/** What was kept since the page was opened. Where storage is forbidden, nothing else is. */
+/** What the browser refused to store. All else is read from the storage each time, since other tabs write to it. */
 const session = new Map<string, string>()
 
 const keep = (key: string, text: string): void => {
-  session.set(key, text)
   try {
     localStorage.setItem(key, text)
+    session.delete(key)
   } catch {
+    session.set(key, text)
     // Then the browser asks before it closes the page.
     addEventListener("beforeunload", askToStay)
   }
@@ -70,21 +71,25 @@ export const startOf = (id: string): string => {
   return (isNext ? kept(`workshop ${before} passed`) : undefined) ?? programs[tasks[id]!.start]!
 }
 
-/** The challenges that the visitor has passed. */
-export const passed = signal<ReadonlySet<string>>(new Set((kept("workshop passed") ?? "").split(" ")))
+const readPassed = (): ReadonlySet<string> => new Set((kept("workshop passed") ?? "").split(" "))
+
+/** The challenges that the visitor has passed, in any tab. */
+export const passed = signal(readPassed())
+
+addEventListener("storage", () => (passed.value = readPassed()))
 
 /** Opens the next challenge, and keeps the program that has passed this one if it was written here. */
 export const pass = (id: string, code: string | undefined): void => {
   if (code !== undefined) {
     keep(`workshop ${id} passed`, code)
   }
-  passed.value = new Set([...passed.value, id])
+  passed.value = new Set([...readPassed(), id])
   keep("workshop passed", [...passed.value].join(" "))
 }
 
 /** Takes a pass back. */
 export const fail = (id: string): void => {
-  passed.value = new Set([...passed.value].filter((each) => each !== id))
+  passed.value = new Set([...readPassed()].filter((each) => each !== id))
   keep("workshop passed", [...passed.value].join(" "))
 }
 

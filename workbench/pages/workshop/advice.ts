@@ -4,6 +4,7 @@
  */
 import { javascriptLanguage } from "@codemirror/lang-javascript"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { bodyLength, errorText } from "../report/PageData.ts"
 import * as Outcome from "../story/Outcome.ts"
 import type { Judged } from "./Answer.ts"
@@ -78,18 +79,26 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
   return message === undefined ? undefined : { message, ...(line !== undefined && { line }) }
 }
 
+/** The error that made a run fail. If several handlers throw, it is the one that the proof's client received. */
+export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
+  const received = Finding.first(data.summary)?.messages.map(({ message: { body } }) => body["text"]) ?? []
+  const error = errors.find((text) => received.includes(text.split("\n")[0])) ?? errors[0]
+  return error === undefined ? undefined : mistakeIn(error, code)
+}
+
 /**
  * What the author of a program that failed should look at first. `code` is undefined if the program is not in
  * JavaScript.
  */
-export const adviceOn = (id: string, { data, log }: Judged, code: string | undefined): string => {
+export const adviceOn = (id: string, run: Judged, code: string | undefined): string => {
+  const { data } = run
   const problem = Outcome.problemOf(data.summary)
   const question = crashIn(data, problem) ?? questionOn(id, problem)
   if (code === undefined) {
     return question
   }
   // A program that throws is wrong for that reason, whatever the checker finds.
-  const mistake = mistakeIn(log.join("\n"), code)
+  const mistake = errorOf(run, code)
   if (mistake !== undefined) {
     return `${mistake.line === undefined ? "" : `In line ${mistake.line}: `}${mistake.message}`
   }
@@ -182,6 +191,7 @@ const mistakes: {
   phantom: ({ finding }) =>
     finding?.value === null ? "The list has null in it: what the node adds to it is undefined." : undefined,
   internal: missingSteps,
+  "changed-transaction": missingSteps,
   G1b: missingSteps
 }
 

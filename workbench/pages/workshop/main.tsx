@@ -7,22 +7,13 @@ import { render } from "preact"
 import { useEffect, useRef } from "preact/hooks"
 import { ScenarioForm } from "../shared/ScenarioForm.tsx"
 import { inWords } from "../story/Numbers.ts"
-import { dropped, editor, open, openStored, place, prepare, run, share, showProgram } from "./Session.ts"
+import { dropped, editor, open, openStored, place, prepare, run, runProgram, share, showProgram } from "./Session.ts"
 import { nodesOf, Stage } from "./Stage.tsx"
 import * as State from "./State.ts"
 import { tasks } from "./tasks.ts"
 
-/** What programs of each challenge get and can use, as HTML. */
+/** The lesson of each challenge, and what its programs get and can use, as HTML. */
 const reference = State.read("reference") as { readonly [challenge: string]: string }
-
-/** The lesson of the guide on each group of challenges. */
-const lessons: { readonly [group: string]: string } = {
-  "2": "learn/ids",
-  "3": "learn/broadcast",
-  "4": "learn/counter",
-  "5": "learn/log",
-  "6": "6-transactions"
-}
 
 const App = () => {
   const { flags, id } = place.value
@@ -36,15 +27,13 @@ const App = () => {
           <small>Challenge {id}</small>
           {task?.title ?? State.entryOf(id)!.title}
         </h1>
-        {task !== undefined && (
-          <p class="task">
-            {task.text} <a href={`docs/${lessons[id[0]!] ?? "learn/README"}.html`}>The lesson</a>
-          </p>
-        )}
+        {task !== undefined && <p class="task">{task.text}</p>}
         <div class="tools">
           <div dangerouslySetInnerHTML={{ __html: reference[id] ?? "" }} />
           <details name="tools">
-            <summary>How it is tested, and what runs: {strategy?.name ?? "your program"}</summary>
+            <summary>
+              How it is tested<span>, and what runs: {strategy?.name ?? "your program"}</span>
+            </summary>
             <ScenarioForm
               key={State.toHash(place.value)}
               choices={State.choices}
@@ -62,7 +51,7 @@ const App = () => {
         )}
         <Program isHidden={strategy !== undefined} />
         <div class="acts">
-          <button class="main" id="run" onClick={() => run()}>
+          <button class="main" id="run" onClick={runProgram}>
             Run on {nodes.length === 1 ? "one node" : `${inWords(nodes.length).toLowerCase()} nodes`}
           </button>
           <span class="quiet keys">Ctrl + Enter</span>

@@ -28,21 +28,24 @@ const answer = (request: Request) => {
   return Effect.ensuring(
     request.search === undefined
       ? Effect.map(NodeRun.run(request.scenario, request.program, onProgress), judged)
-      : search(request, request.search),
+      : searches[request.search](request),
     Effect.sync(() => clearInterval(heart))
   )
 }
 
 const judged = (run: Judged): Answer => ({ kind: "judged", run })
 
-const search = ({ program, scenario }: Test, goal: "failure" | "moment") =>
-  goal === "failure"
-    ? NodeRun.confirm(scenario.challenge, program, (tests) => send({ kind: "passed", tests, isOver: false })).pipe(
-        Effect.map((run) => (run === undefined ? passed : judged(run)))
-      )
-    : NodeRun.pinpoint({ program, scenario }, (point) => send({ kind: "moment", point, isOver: false })).pipe(
-        Effect.map((point): Answer => ({ kind: "moment", point, isOver: true }))
-      )
+const searches = {
+  failure: ({ program, scenario }: Test) =>
+    NodeRun.confirm(scenario.challenge, program, (tests) => send({ kind: "passed", tests, isOver: false })).pipe(
+      Effect.map((run) => (run === undefined ? passed : judged(run)))
+    ),
+  moment: (test: Test) =>
+    NodeRun.pinpoint(test, (point) => send({ kind: "moment", point, isOver: false })).pipe(
+      Effect.map((point): Answer => ({ kind: "moment", point, isOver: true }))
+    ),
+  smallest: (test: Test) => Effect.map(NodeRun.smallest(test), (run): Answer => ({ kind: "smallest", run }))
+}
 
 const passed: Answer = { kind: "passed", tests: NodeRun.officialTests, isOver: true }
 

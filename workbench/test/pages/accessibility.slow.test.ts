@@ -12,12 +12,12 @@ import { Site } from "./Site.ts"
 const violations = Effect.fnUntraced(function* (url: string, ready: string, pressed?: string) {
   const { complaints, page } = yield* open(url)
   if (pressed !== undefined) {
-    // Without motion, a story is at its end once the page is loaded again.
+    // Without motion, a film is at its end once the page is loaded again.
     yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }).then(() => page.reload()))
     yield* Effect.promise(() => page.getByRole("button", { name: pressed }).click())
   }
   yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }))
-  yield* Effect.promise(() => page.locator(ready).first().waitFor())
+  yield* Effect.promise(() => page.locator(ready).first().waitFor({ timeout: 120_000 }))
   yield* Effect.promise(() => page.evaluate(axe.source))
   const found = [...complaints]
   for (const colorScheme of ["light", "dark"] as const) {
@@ -49,8 +49,9 @@ describe.skipIf(browserPath === undefined)("what axe objects to", () => {
         { file: "index.html", ready: ".repair", pressed: "Repair it" },
         { file: "workshop.html#3b", ready: ".cm-content" },
         { file: "workshop.html#challenge=3b&strategy=flood&loss=0.3&time-limit=3", ready: ".watch .dark" },
+        { file: "workshop.html#3c", ready: ".cm-line[data-note]", pressed: "Run on five nodes" },
         { file: "workshop.html#challenge=1&time-limit=3", ready: ".traffic", pressed: "The whole run" },
-        { file: "docs/learn/broadcast.html", ready: ".run .says" },
+        { file: "docs/learn/broadcast.html", ready: ".run .strip" },
         { file: "docs/4-counter.html", ready: "h1" }
       ])("is nothing in $file, $ready", ({ file, pressed, ready }) =>
         Effect.gen(function* () {

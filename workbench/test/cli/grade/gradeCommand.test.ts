@@ -63,5 +63,27 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
       })
     )
+
+    it.effect("names the line of a syntax error, and tells an untouched template from an attempt", () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const folder = yield* fileSystem.makeTempDirectoryScoped()
+        yield* run(["init", "2", `${folder}/ada`, "--lang", "js"])
+        const template = yield* fileSystem.readFileString(`${folder}/ada/node.mjs`)
+        for (const [name, program] of [
+          ["ben", template.replace("id: 0", "id: 1")],
+          ["cem", "const node = 1\n\nconst = 2\n"]
+        ] as const) {
+          yield* fileSystem.copy(`${folder}/ada`, `${folder}/${name}`)
+          yield* fileSystem.writeFileString(`${folder}/${name}/node.mjs`, program)
+        }
+        const programs = ["ada", "ben", "cem"].map((name) => `${folder}/${name}/node.mjs`)
+        const flags = ["--simulated", "--seeds", "1..1", "--time-limit", "0.1", "--out", `${folder}/grades`]
+        const { stdout } = yield* run(["grade", "2", ...programs, ...flags])
+        assert.match(stdout, /^ada +0 of 1 +untouched template /m)
+        assert.match(stdout, /^ben +0 of 1 +duplicated /m)
+        assert.match(stdout, /^cem +0 of 1 +node\.mjs, line 3: .*SyntaxError/m)
+      })
+    )
   }
 )

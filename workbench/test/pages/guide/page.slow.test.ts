@@ -12,19 +12,14 @@ describe.skipIf(browserPath === undefined)("the site", () => {
       it.effect("shows in its guide how the programs of a page fail", () =>
         Effect.gen(function* () {
           const { complaints, page } = yield* open(`file://${join(yield* Site, "docs/learn/broadcast.html")}`)
-          yield* Effect.promise(() => page.locator(".run .says").first().waitFor())
-          const says = yield* Effect.promise(() => page.locator(".run .says").allInnerTexts())
+          yield* Effect.promise(() => page.locator(".run figcaption").first().waitFor())
+          const says = yield* Effect.promise(() => page.locator(".run figcaption").allInnerTexts())
           assert.deepStrictEqual(
             says.map((text) => text.trim()),
             ["One knows. Four don’t.", "Four know. One doesn’t."]
           )
-          // A picture that uses a part of another one would be drawn wrongly.
-          const ids = yield* Effect.promise(() =>
-            page.locator("clipPath").evaluateAll((all) => all.map(({ id }) => id))
-          )
-          assert.strictEqual(new Set(ids).size, ids.length)
-          yield* Effect.promise(() => page.getByRole("button", { name: "Play" }).first().click())
-          yield* Effect.promise(() => page.locator(".run .says", { hasText: "Nobody knows yet." }).waitFor())
+          const steps = yield* Effect.promise(() => page.locator(".run .is-open").allInnerTexts())
+          assert.match(steps[1]!, /is lost/)
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped)
       )

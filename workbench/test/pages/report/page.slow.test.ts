@@ -25,7 +25,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
-      assert.match(yield* textOf(page, ".proof .steps"), /n0 tells n3, but the message is lost\./)
+      assert.match(yield* textOf(page, ".proof .is-open"), /n0 sends tell \[0\] to n3\. The message is lost\./)
       assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
       const life = yield* textOf(page, ".life")
       assert.match(life, /c10 → n0\s+0 ms\s+\{"message":0/)
@@ -104,28 +104,24 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       // Legends name the lines, and the time only while the pointer is in a chart.
       assert.match(yield* textOf(page, ".u-legend"), /^\s*ok\s*failed or unknown/)
 
-      // On a phone, the number of a step leaves the cross of its lost message in sight.
-      yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
-      yield* Effect.promise(() => page.waitForFunction("document.querySelector('.timetable').clientWidth < 390"))
-      const distance = yield* Effect.promise(() =>
-        page.evaluate<number>(`(() => {
-          const middle = (element) => {
-            const { x, y, width, height } = element.getBoundingClientRect()
-            return [x + width / 2, y + height / 2]
-          }
-          const lost = document.querySelector(".timetable .is-lost")
-          const [from, to] = [".number circle", ".cross"].map((part) => middle(lost.querySelector(part)))
-          return Math.hypot(to[0] - from[0], to[1] - from[1])
-        })()`)
-      )
-      // Half of both, with the width of their lines.
-      assert.isAbove(distance, 18)
-      yield* Effect.promise(() => page.setViewportSize({ width: 1200, height: 900 }))
-
       // The smallest run that loses a value is a page away.
       assert.match(yield* textOf(page, ".script"), /cut n0 n3\s+\d\.\d+ s {2}n0 is asked: broadcast 0/)
       yield* Effect.promise(() => page.getByText("its report").click())
       assert.match(yield* textOf(page, "[role=status]"), /^\d\d messages$/)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("shows in the smallest run of a program its variables, and the line that sent the lost message", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      yield* fileSystem.copyFile("workbench/pages/workshop/nodes/flood.mjs", join(folder, "node.mjs"))
+      yield* fileSystem.copyFile("workbench/cli/init/templates/js/maelstrom.mjs", join(folder, "maelstrom.mjs"))
+      const flags = ["--simulated", "--node-count", "2", "--time-limit", "1", "--interventions", "0 cut n0 n1"]
+      const { complaints, page } = yield* openReport(["3b", "--bin", join(folder, "node.mjs"), ...flags])
+      yield* Effect.promise(() => page.goto(page.url().replace(/report\.html$/, "smallest/report.html")))
+      assert.match(yield* textOf(page, ".is-open"), /is lost.*seen = +\{\}.*node\.mjs, line 26\): node\.send\(/s)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )

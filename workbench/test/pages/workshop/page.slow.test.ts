@@ -15,19 +15,19 @@ const findings: { readonly [challenge: string]: string } = {
   "2": "One id, given out twice.",
   "3a": "It forgot.",
   "3b": "One knows. Four don’t.",
-  "3c": "Three know. Two don’t.",
+  "3c": "One knows. Four don’t.",
   "3d": "All 25 know. Too late.",
   "3e": "All 25 know. Too many messages.",
   "4": "The total is wrong.",
-  "5a": "One message, several offsets.",
-  "5b": "One offset, several messages.",
+  "5a": "One record, several offsets.",
+  "5b": "One offset, several records.",
   "5c": "Too many messages.",
   "6a": "A transaction contradicts itself.",
   "6b": "A node never shows the writes of others.",
   "6c": "Read before it was done."
 }
 
-/** Opens the workshop for a reader who wants no motion, and so sees each verdict at once. */
+/** Opens the workshop for a reader who wants no motion. */
 const openWorkshop = Effect.fnUntraced(function* (hash: string) {
   const { complaints, page } = yield* open("about:blank")
   yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }))
@@ -48,6 +48,17 @@ const run = (page: Page) =>
     await page.locator("h2", { hasNotText: /Running|yet/ }).waitFor()
     return (await page.locator("h2").innerText()).trim()
   })
+
+/** Asks for all hints, and then for the way. Returns the number of hints. */
+const showWay = Effect.fnUntraced(function* (page: Page) {
+  const help = Effect.promise(() => page.locator(".help").click())
+  while ((yield* textOf(page, ".help")) !== "Show me a way") {
+    yield* help
+  }
+  const hints = yield* Effect.promise(() => page.locator(".hint").count())
+  yield* help
+  return hints
+})
 
 const write = (page: Page, program: string) =>
   Effect.promise(async () => {
@@ -79,11 +90,15 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
               const requests = yield* Effect.promise(() => page.locator(".requests").first().textContent())
               assert.match(requests!, /Body { type: ".*Answer {/, id)
               assert.strictEqual(yield* run(page), finding, id)
-              assert.isAbove(yield* Effect.promise(() => page.locator(".steps li").count()), 1, id)
+              assert.include(
+                yield* Effect.promise(async () => (await page.locator(".lesson").textContent()) ?? ""),
+                ".",
+                id
+              )
               assert.match(yield* textOf(page, ".question"), /\?/, id)
-              yield* Effect.promise(() => page.getByRole("button", { name: "Show me a way" }).click())
+              assert.include([2, 3], yield* showWay(page), id)
               yield* run(page)
-              const said = yield* textOf(page, ".next")
+              const said = yield* textOf(page, ".reason")
               assert.include(said, "The checker agrees: ", id)
               assert.strictEqual(/The official test takes \d+ s/.test(said), "timeLimit" in tasks[id]!, id)
             }
@@ -99,15 +114,15 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
           const { page } = yield* openWorkshop("1")
           yield* write(page, "while (true) {}")
           assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.include(yield* textOf(page, ".next"), "Is there a loop that runs for ever?")
+          assert.include(yield* textOf(page, ".reason"), "Is there a loop that runs for ever?")
           yield* write(page, "const one = 1\n\nnonsense()")
           assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.match(yield* textOf(page, ".next"), /On n0, line 3: ReferenceError: nonsense is not defined/)
+          assert.match(yield* textOf(page, ".reason"), /On n0, line 3: ReferenceError: nonsense is not defined/)
 
           // An error in a handler ends nothing, and is still the reason.
           yield* write(page, programOf("echo", "({ echo: body.echo })"))
           assert.strictEqual(yield* run(page), "No echo succeeded.")
-          assert.match(yield* textOf(page, ".next"), /In line 4: ReferenceError: body is not defined/)
+          assert.match(yield* textOf(page, ".reason"), /In line 4: ReferenceError: body is not defined/)
         }).pipe(Effect.scoped)
       )
 
@@ -131,11 +146,11 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
           const echo = programOf("echo", "(console.log(echo), { echo })", "src, { echo }")
           yield* write(page, echo)
           yield* run(page)
-          assert.match(yield* textOf(page, ".next"), /line 4: console\.log .*console\.error/)
+          assert.match(yield* textOf(page, ".reason"), /line 4: console\.log .*console\.error/)
 
           yield* write(page, echo.replace("node.run()", ""))
           yield* run(page)
-          assert.match(yield* textOf(page, ".next"), /node\.run\(\) is missing/)
+          assert.match(yield* textOf(page, ".reason"), /node\.run\(\) is missing/)
         }).pipe(Effect.scoped)
       )
 
@@ -150,11 +165,14 @@ async function later() {
 }`
           )
           assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.match(yield* textOf(page, ".next"), /In line 7: Error: oops/)
+          assert.match(yield* textOf(page, ".reason"), /In line 7: Error: oops/)
 
           yield* write(page, programOf("echo", '(node.call("n0", { type: "news" }), { echo })', "src, { echo }"))
           assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.match(yield* textOf(page, ".next"), /In line 4: Error: news is not supported\. .*Is “await” missing\?/)
+          assert.match(
+            yield* textOf(page, ".reason"),
+            /In line 4: Error: news is not supported\. .*Is “await” missing\?/
+          )
         }).pipe(Effect.scoped)
       )
 
@@ -186,7 +204,7 @@ async function later() {
             ["library.wasm", magic, /has no _start, expected a program/]
           ] as const) {
             assert.match(yield* drop(name, bytes), problem, name)
-            assert.notInclude((yield* textOf(page, ".next")).trim(), "\n")
+            assert.notInclude((yield* textOf(page, ".reason")).trim(), "\n")
           }
 
           // Without a pointer, the same file can be chosen.
@@ -205,21 +223,21 @@ async function later() {
             programOf("broadcast", "node.ids.forEach((id) => node.send(id, { ...body, msg_id: 0 }))", "src, body")
           )
           assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.match(yield* textOf(page, ".next"), /Does a node pass on a message that it has had already\?/)
+          assert.match(yield* textOf(page, ".reason"), /Does a node pass on a message that it has had already\?/)
 
           yield* write(page, programOf("broadcast", 'void node.send("n0", { type: "news" })'))
           yield* run(page)
-          assert.include(yield* textOf(page, ".next"), 'node.on("news", …) is missing')
+          assert.include(yield* textOf(page, ".reason"), 'node.on("news", …) is missing')
 
           // Clients cannot read what they have asked for either.
           yield* goTo(page, "5a")
           yield* write(page, programOf("send", "({ offset: 0 })"))
           yield* run(page)
-          assert.match(yield* textOf(page, ".next"), /node\.on\("(poll|list_committed_offsets)", …\) is missing/)
+          assert.match(yield* textOf(page, ".reason"), /node\.on\("(poll|list_committed_offsets)", …\) is missing/)
         }).pipe(Effect.scoped)
       )
 
-      it.effect("keeps the hint in sight below a long story, and beside a long log", () =>
+      it.effect("keeps the hint in sight for a large cluster, and beside a long log", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("3d")
           yield* Effect.promise(() => page.setViewportSize({ width: 1440, height: 900 }))
@@ -240,35 +258,59 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("shows on a laptop all rows of a story above the hint, and no number over another", () =>
+      it.effect("shows on a small laptop the reason, the step that decided, and its line in the editor", () =>
         Effect.gen(function* () {
-          const { page } = yield* openWorkshop("3c")
-          yield* Effect.promise(() => page.setViewportSize({ width: 1440, height: 800 }))
-          yield* run(page)
-          const edge = (selector: string, side: "bottom" | "top") =>
-            Effect.promise(() =>
-              page.locator(selector).evaluate((element, side) => element.getBoundingClientRect()[side], side)
-            )
-          assert.isAtMost(yield* edge(".timetable", "bottom"), yield* edge(".next", "top"))
-
-          // Two additions at the same time begin and end together.
-          yield* goTo(page, "4")
-          yield* write(
-            page,
-            readFileSync("workbench/pages/workshop/nodes/shared-total.mjs", "utf8").replaceAll("seq-kv", "lin-kv")
+          // Visitors who allow motion get the verdict without a film, too.
+          const { page } = yield* open("about:blank")
+          yield* Effect.promise(() => page.setViewportSize({ width: 1366, height: 640 }))
+          yield* goTo(page, "3c")
+          assert.strictEqual(yield* run(page), findings["3c"])
+          assert.strictEqual(yield* Effect.promise(() => page.locator(".traffic").count()), 0)
+          assert.match(
+            yield* textOf(page, ".strip .is-open"),
+            /sends tell \[\d+\] to n\d\. The message is lost.*seen = +\{\}/s
           )
-          yield* run(page)
-          const numbers = yield* Effect.promise(() =>
-            page
-              .locator(".timetable .number circle")
-              .evaluateAll((circles) =>
-                circles.map((circle) => [Number(circle.getAttribute("cx")), Number(circle.getAttribute("cy"))] as const)
-              )
-          )
-          assert.isAtLeast(numbers.length, 5)
-          for (const [index, [x, y]] of numbers.entries()) {
-            assert.isTrue(numbers.slice(index + 1).every(([left, top]) => Math.hypot(left - x, top - y) > 20))
+          assert.include(yield* textOf(page, ".cm-sent"), "node.send(to,")
+          for (const selector of ["#run", ".cm-sent", ".reason", ".strip .is-open", ".help"]) {
+            const { height, y } = (yield* Effect.promise(() => page.locator(selector).boundingBox()))!
+            assert.isTrue(y >= 0 && y + height <= 640, selector)
           }
+
+          yield* Effect.promise(() => page.locator(".strip li", { hasText: "broadcast" }).first().click())
+          assert.include(yield* textOf(page, ".cm-handled"), 'node.on("broadcast"')
+          yield* Effect.promise(() => page.keyboard.press("ArrowDown"))
+          assert.match(yield* textOf(page, ".strip :focus"), /The message is lost/)
+        }).pipe(Effect.scoped)
+      )
+
+      it.effect("gives a new program the whole test, and no pass for the few operations that broke another", () =>
+        Effect.gen(function* () {
+          const { page } = yield* openWorkshop("5b")
+          const operations = JSON.stringify([{ time: 0, client: 0, f: "send", value: [["send", "9", 1]] }])
+          yield* goTo(page, `5b&${new URLSearchParams({ operations, "node-count": "1" }).toString()}`)
+          yield* Effect.promise(() => page.getByText("But this was not the test of the challenge.").waitFor())
+          assert.strictEqual(yield* Effect.promise(() => page.getByRole("link", { name: /^Next/ }).count()), 0)
+          assert.match(
+            yield* Effect.promise(async () => (await page.locator(".command").textContent())!),
+            /--bin \S+node\.mjs/
+          )
+          yield* write(page, `// Mine.\n${readFileSync("workbench/pages/workshop/nodes/log.mjs", "utf8")}`)
+          assert.strictEqual(yield* run(page), findings["5b"])
+        }).pipe(Effect.scoped)
+      )
+
+      it.effect("shares programs and passes between two tabs", () =>
+        Effect.gen(function* () {
+          const { page: blank } = yield* open("about:blank")
+          const context = yield* Effect.promise(() => blank.context().browser()!.newContext())
+          const [one, other] = yield* Effect.promise(() => Promise.all([context.newPage(), context.newPage()]))
+          yield* goTo(one, "1")
+          yield* goTo(other, "1")
+          yield* write(one, "// The first.")
+          yield* write(other, readFileSync("workbench/pages/workshop/nodes/echo.mjs", "utf8"))
+          yield* Effect.promise(() => one.locator(".cm-content", { hasText: "return { echo }" }).waitFor())
+          yield* run(other)
+          yield* Effect.promise(() => one.locator(".route .is-done").waitFor())
         }).pipe(Effect.scoped)
       )
 
@@ -284,7 +326,7 @@ async function later() {
             [/^Crash n1$/, /n1 crashes/]
           ] as const) {
             yield* click(target)
-            yield* Effect.promise(() => page.locator(".steps", { hasText: step }).waitFor())
+            yield* Effect.promise(() => page.locator(".strip", { hasText: step }).waitFor())
             assert.match(yield* headline(), /don’t/)
             yield* click(/^Take back/)
             yield* Effect.promise(() => page.getByText("All five know.").waitFor())
@@ -298,9 +340,12 @@ async function later() {
           const click = (name: RegExp) => Effect.promise(() => page.getByRole("button", { name }).first().click())
           const shown = Effect.promise(async () => (await page.locator(".cm-content").innerText()).replaceAll("\n", ""))
           yield* run(page)
-          yield* click(/^Show me a way$/)
+          yield* showWay(page)
+          yield* click(/^The whole run$/)
           yield* click(/^Cut the link between n1 and n2$/)
-          yield* Effect.promise(() => page.locator(".steps", { hasText: /tells .* but the message is lost/ }).waitFor())
+          yield* Effect.promise(() => page.getByRole("button", { name: "Stop" }).waitFor({ state: "hidden" }))
+          yield* click(/^To the verdict$/)
+          yield* Effect.promise(() => page.locator(".strip", { hasText: /tell .* is lost/ }).waitFor())
 
           // A challenge begins with the program that has passed the one before, even if it was looked at earlier.
           yield* goTo(page, "3a")
@@ -371,7 +416,7 @@ async function later() {
           yield* see(".route [aria-current]")
           yield* run(page)
           yield* see("h2")
-          yield* Effect.promise(() => page.getByRole("button", { name: "Show me a way" }).click())
+          yield* showWay(page)
           yield* see(".editor")
           yield* run(page)
           yield* see("h2")

@@ -12,7 +12,7 @@ import { browserPath, open } from "../report/Browser.ts"
 import { Site } from "../Site.ts"
 import { playgroundLinks } from "./playgroundLinks.ts"
 
-/** Opens a page of the site from the disk, for a reader who wants no motion, and so sees each verdict at once. */
+/** Opens a page of the site from the disk, for a reader who wants no motion. */
 const openSite = Effect.fnUntraced(function* (address: string) {
   const { complaints, page } = yield* open("about:blank")
   yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }))
@@ -67,7 +67,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         Effect.gen(function* () {
           const { complaints, page } = yield* openSite(`workshop.html#${flood}`)
           assert.strictEqual(yield* verdict(page), "All five know.")
-          assert.include(yield* textOf(page, ".next"), "Now break it: click a link.")
+          assert.include(yield* textOf(page, ".reason"), "Now break it: click a link.")
 
           // The visitor goes from message to message, and cuts the only link of n2.
           yield* click(page, "The whole run")
@@ -116,7 +116,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
             const { complaints, page } = yield* openSite("workshop.html#challenge=3b&strategy=flood&nemesis=partition")
             for (const isOurs of [true, false]) {
               yield* verdict(page)
-              yield* click(page, "The smallest run that fails")
+              yield* click(page, "Change the smallest run")
               yield* Effect.promise(() => page.waitForURL(/operations=/))
               const { flags } = fromCommand(yield* commandOf(page))!
               assert.strictEqual(JSON.parse(flags["operations"]!).length, 1)
@@ -159,7 +159,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
           yield* Effect.promise(() => page.getByLabel("Other flags").fill("--loss 2"))
           yield* click(page, "Run it")
           yield* verdict(page)
-          assert.match(yield* textOf(page, ".next"), /--loss.*a probability from 0 to 1/)
+          assert.match(yield* textOf(page, ".reason"), /--loss.*a probability from 0 to 1/)
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped)
       )
