@@ -14,25 +14,18 @@ export const strategy = (description: string) =>
     Flag.optional
   )
 
+/** Limits a flag to the values that are valid, which `expected` describes. */
+export const checked = <A>(flag: Flag.Flag<A>, expected: string, isValid: (value: A) => boolean): Flag.Flag<A> =>
+  Flag.filter(flag, isValid, () => expected)
+
 export const whole = (name: string, { max, min }: Omit<Bound, "whole">): Flag.Flag<number> => {
   const bound = { min, max, whole: true }
-  return Flag.Int(name).pipe(
-    Flag.filter(
-      (value) => isWithin(bound, value),
-      () => describeBound(bound)
-    )
-  )
+  return checked(Flag.Int(name), describeBound(bound), (value) => isWithin(bound, value))
 }
 
 /** `--seed`, a whole number of at least 0. Each command has its own default. */
 export const seed = (description: string): Flag.Flag<number> =>
-  Flag.Int("seed").pipe(
-    Flag.filter(
-      (seed) => seed >= 0,
-      () => "a whole number of at least 0"
-    ),
-    Flag.withDescription(description)
-  )
+  checked(Flag.Int("seed"), "a whole number of at least 0", (seed) => seed >= 0).pipe(Flag.withDescription(description))
 
 /** `--seeds`, a range such as `1..100`. */
 export const seeds = (description: string): Flag.Flag<Seeds> =>

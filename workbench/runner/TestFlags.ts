@@ -27,7 +27,7 @@ import { defaults, nodesOf, type TestOptions } from "../engine/run/TestOptions.t
 import * as Services from "../engine/services/Services.ts"
 import * as FiberOrder from "../engine/simulation/FiberOrder.ts"
 import { type WorkloadName, workloads } from "../engine/workloads/Workloads.ts"
-import { type Bound, count, describeBound, isWithin, nodeCount, toggle } from "./Flags.ts"
+import { type Bound, checked, count, describeBound, isWithin, nodeCount, toggle } from "./Flags.ts"
 
 /** The name of a flag from its key: `time-limit` for `timeLimit`. */
 export const nameOf = (key: string): string => key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
@@ -57,7 +57,7 @@ const number = (
   isRight: (value: number) => boolean,
   description: string,
   conversion?: Conversion<number>
-): Row<number> => row((name) => Flag.filter(Flag.Finite(name), isRight, () => expected), description, conversion)
+): Row<number> => row((name) => checked(Flag.Finite(name), expected, isRight), description, conversion)
 
 const within = (bound: Bound, description: string, conversion?: Conversion<number>): Row<number> => ({
   ...number(describeBound(bound), (value) => isWithin(bound, value), description, conversion),

@@ -1,7 +1,6 @@
 /** Carries messages between a cluster on NATS and the stdin and stdout of a program. */
 import { Cause, Effect, Exit, Option, Path, Queue, Stream } from "effect"
 import { ChildProcess } from "effect/process"
-import * as Cluster from "../../nats/Cluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import { excerpt } from "../../../src/protocol/Text.ts"
 import { decodeMessage } from "../../../src/services/Transport.ts"
@@ -13,21 +12,11 @@ import { cannotRun } from "../../runner/CannotRun.ts"
 /** Runs until it is stopped. Fails with `CannotRun` if the program cannot be started, or when it ends. */
 export const bridgeProgram = (input: Input<typeof parameters>) =>
   Effect.gen(function* () {
-    const { args, bin, challenge, cluster, node, nodes, replicas } = input
-    const path = yield* Path.Path
-    yield* Cluster.checkReplicas(Option.getOrElse(replicas, () => 1))
-    const { lost, transport } = yield* NatsNode.join({
-      cluster,
-      // The program defines the messages between its nodes, so any two builds of it may talk to each other.
-      candidate: {
-        challenge: challenge.id,
-        strategy: path.basename(bin),
-        build: "of its own",
-        size: Option.getOrUndefined(nodes),
-        replicas: Option.getOrUndefined(replicas)
-      },
-      node: Option.getOrUndefined(node)
-    })
+    const { args, bin, challenge, cluster, node } = input
+    // The messages between its nodes are up to the program, so any two builds of it may talk to each other.
+    const own = { challenge: challenge.id, strategy: (yield* Path.Path).basename(bin), build: "of its own" }
+    const candidate = yield* NatsFlags.candidate(own, input)
+    const { lost, transport } = yield* NatsNode.join({ cluster, candidate, node: Option.getOrUndefined(node) })
     const program = yield* ChildProcess.make(bin, args, { extendEnv: true, stderr: "inherit" })
     const incoming = yield* Queue.unbounded<string>()
     yield* Effect.forkScoped(
@@ -36,12 +25,8 @@ export const bridgeProgram = (input: Input<typeof parameters>) =>
         return Effect.void
       })
     )
-    yield* Stream.fromQueue(incoming).pipe(
-      Stream.encodeText,
-      Stream.run(program.stdin),
-      Effect.ignore,
-      Effect.forkScoped
-    )
+    const lines = Stream.encodeText(Stream.fromQueue(incoming))
+    yield* Stream.run(lines, program.stdin).pipe(Effect.ignore, Effect.forkScoped)
     const output = program.stdout.pipe(
       Stream.decodeText(),
       Stream.splitLines,

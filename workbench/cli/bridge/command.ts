@@ -1,14 +1,12 @@
 import { Struct } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Command, Flag } from "effect/cli"
+import * as CommonFlags from "../flags/CommonFlags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import { parameters as ofNode } from "../node/command.ts"
 
 export const parameters = {
-  challenge: ofNode.challenge.pipe(Argument.withDescription("The challenge that the program solves")),
-  args: Argument.String("args").pipe(
-    Argument.variadic(),
-    Argument.withDescription("Arguments after -- are passed to the program")
-  ),
+  challenge: CommonFlags.challenge("The challenge that the program solves"),
+  args: CommonFlags.programArguments(),
   bin: Flag.String("bin").pipe(Flag.withDescription("The program, which speaks Maelstrom's protocol")),
   transport: NatsFlags.server,
   cluster: NatsFlags.cluster,

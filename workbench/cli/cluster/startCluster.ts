@@ -30,49 +30,33 @@ export const startCluster = (input: CommonFlags.Input<typeof parameters>) =>
     const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(input.strategy))
     const { name } = chosen
     yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
-    const build = Version.unique
-    yield* Cluster.checkReplicas(Option.getOrElse(replicas, () => 1))
-    const record = yield* Cluster.join(cluster, {
-      challenge: challenge.id,
-      strategy: name,
-      build,
-      size: nodes,
-      replicas: Option.getOrUndefined(replicas)
-    })
-    const level = flag(
-      "--durability",
-      Option.filter(durability, () => usesDurability(chosen))
-    )
+    const own = { challenge: challenge.id, strategy: name, build: Version.unique }
+    const candidate = yield* NatsFlags.candidate(own, { nodes: Option.some(nodes), replicas })
+    const record = yield* Cluster.join(cluster, candidate)
+    const level = usesDurability(chosen) ? flag("--durability", durability) : []
     const shared = ["node", challenge.id, "--strategy", name, "--transport", show(transport), "--cluster", cluster]
     const env = { ...NatsFlags.environment(transport, input.login), ...Parent.environment }
     const members = record.nodes.map((node, index) => {
       const served = Option.map(http, (first) => CommonFlags.httpOfNode(first, index))
       const argumentsOf = (folder: typeof dataDir) =>
         shared.concat("--node", node, level, flag("--data-dir", folder), flag("--http", served))
-      return {
-        elsewhere: `  glomers ${quoted(argumentsOf(dataDir))}`,
-        keep: keepNode({
-          cluster,
-          node,
-          dataDir,
-          commandOf: (folder) =>
-            ChildProcess.make(process.execPath, [process.argv[1]!, ...argumentsOf(folder)], {
-              env,
-              extendEnv: true,
-              stdout: "ignore",
-              stderr: "inherit",
-              // A paused process does not react to SIGTERM.
-              forceKillAfter: "2 seconds"
-            })
+      const commandOf = (folder: typeof dataDir) =>
+        ChildProcess.make(process.execPath, [process.argv[1]!, ...argumentsOf(folder)], {
+          env,
+          extendEnv: true,
+          stdout: "ignore",
+          stderr: "inherit",
+          // A paused process does not react to SIGTERM.
+          forceKillAfter: "2 seconds"
         })
-      }
+      return { cluster, node, dataDir, commandOf, elsewhere: `  glomers ${quoted(argumentsOf(dataDir))}` }
     })
     const local = transport.servers.map((server) => server.replace(/:\d+$/, "")).find(isLocal)
     const address = local === undefined ? "" : `, with an address of this machine for ${local}`
     const copied = Option.isSome(dataDir) ? "copy its data and " : ""
     yield* Console.log(`To move a node to another machine, ${copied}run its command there${address}:`)
     yield* Console.log(members.map(({ elsewhere }) => elsewhere).join("\n"))
-    const haveStarted = yield* Effect.forEach(members, ({ keep }) => keep, { concurrency: "unbounded" })
+    const haveStarted = yield* Effect.forEach(members, (member) => keepNode(member), { concurrency: "unbounded" })
     return yield* haveStarted.includes(true) ? Effect.void : Effect.fail(cannotRun(`no node of ${cluster} could start`))
   }).pipe(NatsFlags.connected(input.transport, input.login))
 

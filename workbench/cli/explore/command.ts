@@ -11,10 +11,7 @@ const count = (name: string, [min, max]: readonly [number, number], usual: numbe
 
 export const parameters = {
   challenge: Argument.String("challenge").pipe(Argument.withDescription("The challenge's id")),
-  args: Argument.String("args").pipe(
-    Argument.variadic(),
-    Argument.withDescription("Arguments after -- are passed to the program of --bin")
-  ),
+  args: CommonFlags.programArguments("Arguments after -- are passed to the program of --bin"),
   strategy: CommonFlags.strategy("Strategy of our own nodes"),
   nodes: CommonFlags.whole("nodes", { min: 1, max: 10 }).pipe(
     Flag.withDescription("Number of nodes (default: 2, or 1 if the challenge has one)"),

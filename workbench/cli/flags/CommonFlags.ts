@@ -1,7 +1,8 @@
 /** Flags that several commands share, including the flags of tests. */
 import { Effect, Option } from "effect"
-import { type Command, Flag } from "effect/cli"
-import { toggle, whole } from "../../runner/Flags.ts"
+import { Argument, type Command, Flag } from "effect/cli"
+import { challenges } from "../../../src/challenges/registry.ts"
+import { checked, toggle, whole } from "../../runner/Flags.ts"
 
 export * from "../../runner/Flags.ts"
 
@@ -14,30 +15,32 @@ export const json = (subject?: string): Flag.Flag<boolean> =>
 
 /** A path, which is not empty. */
 export const path = (name: string, expected: string): Flag.Flag<string> =>
-  Flag.filter(
-    Flag.String(name),
-    (text) => text !== "",
-    () => expected
-  )
+  checked(Flag.String(name), expected, (text) => text !== "")
 
 /** `--out`, a file or a folder. Each command decides whether it is required, and its default. */
 export const out = (description: string): Flag.Flag<string> => Flag.withDescription(path("out", "a path"), description)
 
-/** `--otlp`, the address of a collector; traces go to `/v1/traces`, unless it names another path. */
+/** The address of a collector. Traces go to `/v1/traces`, unless it names another path. */
+const parseOtlp = (text: string): Option.Option<string> =>
+  /^https?:/.test(text) && URL.canParse(text)
+    ? Option.some(new URL(text).pathname === "/" ? new URL("/v1/traces", text).href : new URL(text).href)
+    : Option.none()
+
 export const otlp: Flag.Flag<Option.Option<string>> = Flag.String("otlp").pipe(
-  Flag.filterMap(
-    (text) => {
-      if (!/^https?:/.test(text) || !URL.canParse(text)) {
-        return Option.none()
-      }
-      const url = new URL(text)
-      return Option.some(url.pathname === "/" ? new URL("/v1/traces", url).href : url.href)
-    },
-    () => "the address of a collector, such as http://localhost:4318"
-  ),
+  Flag.filterMap(parseOtlp, () => "the address of a collector, such as http://localhost:4318"),
   Flag.withDescription("Send every message as a span to this OpenTelemetry collector, such as Jaeger"),
   Flag.optional
 )
+
+/** The arguments after `--`, for the program under test. */
+export const programArguments = (description = "Arguments after -- are passed to the program") =>
+  Argument.String("args").pipe(Argument.variadic(), Argument.withDescription(description))
+
+/** The id of one challenge. */
+export const challenge = (description: string) =>
+  Argument.withDescription(Argument.ChoiceWithValue("challenge", choices), description)
+
+const choices = challenges.map((challenge) => [challenge.id, challenge] as const)
 
 export const cores = whole("cores", { min: 1, max: 1000 }).pipe(
   Flag.withDescription("Number of tests to run at the same time (default: the number of cores)"),

@@ -4,11 +4,11 @@
  */
 import { Config, Effect, type FileSystem, Layer, Option, Record, Redacted } from "effect"
 import { CliError, type Command, Flag } from "effect/cli"
-import { ClusterName } from "../../nats/Cluster.ts"
+import { type Candidate, checkReplicas, ClusterName } from "../../nats/Cluster.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as Settings from "../../nats/Settings.ts"
 import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
-import { nodeCount, whole } from "./CommonFlags.ts"
+import { checked, nodeCount, whole } from "./CommonFlags.ts"
 
 const expected = "the URL of a NATS server, such as nats://127.0.0.1:4222"
 const address = Flag.mapEffect((url: string) =>
@@ -36,16 +36,21 @@ export const nodes = whole("nodes", nodeCount).pipe(
   Flag.withDescription("Number of nodes; required to create a cluster")
 )
 
-export const replicas = Flag.Int("replicas").pipe(
-  Flag.filter(
-    (count) => [1, 3, 5].includes(count),
-    () => "1, 3 or 5"
-  ),
+export const replicas = checked(Flag.Int("replicas"), "1, 3 or 5", (count) => [1, 3, 5].includes(count)).pipe(
   Flag.withDescription(
     "Number of NATS servers that replicate the stores: 1, 3 or 5; fixed when the cluster is created"
   ),
   Flag.optional
 )
+
+/** The node that asks to join a cluster. Fails with `OtherCluster` if the server is too old for `--replicas`. */
+export const candidate = (
+  program: Pick<Candidate, "challenge" | "strategy" | "build">,
+  { nodes, replicas }: { readonly nodes: Option.Option<number>; readonly replicas: Option.Option<number> }
+) => {
+  const found: Candidate = { ...program, ...Record.getSomes({ size: nodes, replicas }) }
+  return Effect.as(checkReplicas(found.replicas ?? 1), found)
+}
 
 /** `--transport`, for commands where it is optional. */
 export const transport = Flag.String("transport").pipe(

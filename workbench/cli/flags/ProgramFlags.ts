@@ -26,19 +26,15 @@ export const severalProgramFlags = {
 export type ProgramFlags = Command.Command.Config.Infer<typeof programFlags>
 
 /** The nodes described by the flags; undefined without `--bin`. */
-export const nodes = ({ bin, simulated }: ProgramFlags, args: ReadonlyArray<string>) =>
-  Option.match(bin, {
-    onNone: () => {
-      const text =
-        args.length > 0
-          ? "arguments after -- require --bin: they are passed to the program"
-          : simulated
-            ? "--simulated requires --bin"
-            : undefined
-      return text === undefined ? Effect.undefined : Effect.fail(cannotRun(text))
-    },
-    onSome: (bin) => nodesOf(bin, args, simulated)
-  })
+export const nodes = Effect.fnUntraced(function* ({ bin, simulated }: ProgramFlags, args: ReadonlyArray<string>) {
+  if (Option.isSome(bin)) {
+    return yield* nodesOf(bin.value, args, simulated)
+  }
+  if (args.length > 0) {
+    return yield* cannotRun("arguments after -- require --bin: they are passed to the program")
+  }
+  return simulated ? yield* cannotRun("--simulated requires --bin") : undefined
+})
 
 /**
  * Nodes that run a program: in simulated time if it is WebAssembly or `isSimulated`, otherwise as processes. Fails with

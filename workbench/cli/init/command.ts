@@ -1,12 +1,9 @@
 import { Argument, Command, Flag } from "effect/cli"
-import { challenges } from "../../../src/challenges/registry.ts"
+import * as CommonFlags from "../flags/CommonFlags.ts"
 import { languageNames } from "./Language.ts"
 
 export const parameters = {
-  challenge: Argument.ChoiceWithValue(
-    "challenge",
-    challenges.map((challenge) => [challenge.id, challenge] as const)
-  ).pipe(Argument.withDescription("The challenge to solve, such as 3b")),
+  challenge: CommonFlags.challenge("The challenge to solve, such as 3b"),
   folder: Argument.String("folder").pipe(
     Argument.withDescription("The node's folder, created if needed (default: the current one)"),
     Argument.withDefault(".")

@@ -1,8 +1,7 @@
 /** `glomers node <challenge>`: runs one node, as Maelstrom starts it, or of a cluster on NATS. */
 import { Effect, Layer, Option } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Command, Flag } from "effect/cli"
 import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
-import { challenges } from "../../../src/challenges/registry.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability, Storage } from "../../../src/services/Storage.ts"
 import * as ChallengeLookup from "../../runner/ChallengeLookup.ts"
@@ -15,10 +14,7 @@ import * as DataDirectory from "./DataDirectory.ts"
 import { runNode } from "./startNode.ts"
 
 export const parameters = {
-  challenge: Argument.ChoiceWithValue(
-    "challenge",
-    challenges.map((challenge) => [challenge.id, challenge] as const)
-  ).pipe(Argument.withDescription("The challenge that this node solves")),
+  challenge: CommonFlags.challenge("The challenge that this node solves"),
   strategy: CommonFlags.strategy("Built-in solution to run"),
   abortRate,
   durability,
@@ -44,8 +40,7 @@ export const node = Command.make(
   "node",
   parameters,
   Effect.fn("glomers.node")(function* (input) {
-    const { abortRate, challenge, cluster, dataDir, durability, http, node, nodes, replicas, strategy, transport } =
-      input
+    const { abortRate, challenge, dataDir, durability, node, strategy, transport } = input
     const problem = Option.isSome(abortRate) ? abortRateProblem(challenge) : undefined
     if (problem !== undefined) {
       return yield* cannotRun(problem)
@@ -54,31 +49,21 @@ export const node = Command.make(
     if (Option.contains(durability, "synced") && Option.isNone(dataDir)) {
       return yield* cannotRun("--durability synced requires --data-dir")
     }
-    const ofCluster: Record<string, Option.Option<unknown>> = { cluster, node, nodes, replicas, http }
-    const given = Object.entries(ofCluster).find(([, value]) => Option.isSome(value))
+    const ofCluster = ["cluster", "node", "nodes", "replicas", "http"] as const
+    const given = ofCluster.find((flag) => Option.isSome<unknown>(input[flag]))
     if (given !== undefined && Option.isNone(transport)) {
-      return yield* cannotRun(`--${given[0]} requires --transport`)
+      return yield* cannotRun(`--${given} requires --transport`)
     }
     // The first free name may belong to a node whose data is on another machine.
     if (Option.isSome(transport) && Option.isSome(dataDir) && Option.isNone(node)) {
       return yield* cannotRun("--data-dir requires --node, such as --node n0: the data belongs to one node")
     }
     yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
-    const settings = Layer.mergeAll(
-      Layer.succeed(
-        Durability,
-        Option.getOrElse(durability, () => "memory")
-      ),
-      Option.match(dataDir, {
-        onNone: () => Layer.empty,
-        onSome: (directory) =>
-          DataDirectory.layer(directory, Option.isSome(transport) ? Storage.layer : Storage.layerLocked)
-      })
-    )
-    const layer = Option.match(abortRate, {
-      onNone: () => chosen.layer,
-      onSome: (rate) => withAborts(chosen.layer, rate)
-    })
+    const level = Option.getOrElse(durability, () => "memory" as const)
+    const storageIn = Option.isSome(transport) ? Storage.layer : Storage.layerLocked
+    const storage = Option.isSome(dataDir) ? DataDirectory.layer(dataDir.value, storageIn) : Layer.empty
+    const settings = Layer.mergeAll(Layer.succeed(Durability, level), storage)
+    const layer = Option.isSome(abortRate) ? withAborts(chosen.layer, abortRate.value) : chosen.layer
     if (Option.isNone(transport)) {
       return yield* Effect.provide(runNode(layer), settings)
     }

@@ -1,33 +1,21 @@
 /** Runs a strategy's node as a member of a cluster on NATS. */
 import { Effect, Option, Path, Schedule, Schema } from "effect"
 import * as Os from "node:os"
-import { type Challenge, usesDurability } from "../../../src/challenges/Challenge.ts"
+import { usesDurability } from "../../../src/challenges/Challenge.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import * as Cluster from "../../nats/Cluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import type { Address } from "../../nats/Settings.ts"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
-import type { DurabilityLevel } from "../../../src/services/Storage.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as Parent from "../process/Parent.ts"
 import type { NamedStrategy } from "../../runner/ChallengeLookup.ts"
 import * as Version from "../../runner/Version.ts"
 import { CannotRun } from "../../runner/CannotRun.ts"
-import type { HttpAddress } from "../flags/CommonFlags.ts"
+import type { Input } from "../flags/CommonFlags.ts"
 import * as DataDirectory from "./DataDirectory.ts"
-
-interface MemberInput {
-  readonly login: NatsFlags.Login
-  readonly challenge: Challenge
-  readonly cluster: Option.Option<Cluster.ClusterName>
-  readonly node: Option.Option<NodeId>
-  readonly nodes: Option.Option<number>
-  readonly replicas: Option.Option<number>
-  readonly http: Option.Option<HttpAddress>
-  readonly dataDir: Option.Option<string>
-  readonly durability: Option.Option<DurabilityLevel>
-}
+import type { parameters } from "./command.ts"
 
 /**
  * Runs a node until another process takes its name, or it is told to stop. Fails with `CannotRun` if the cluster does
@@ -37,21 +25,13 @@ export const runMember = (
   layer: NodeLayer,
   strategy: NamedStrategy,
   server: Address,
-  { challenge, cluster, dataDir, durability, http, node, nodes, replicas, login }: MemberInput
-) => {
-  const membership: NatsNode.Membership = {
-    cluster: Option.getOrElse(cluster, () => NatsFlags.usualCluster),
-    candidate: {
-      challenge: challenge.id,
-      strategy: strategy.name,
-      build: Version.unique,
-      size: Option.getOrUndefined(nodes),
-      replicas: Option.getOrUndefined(replicas)
-    },
-    node: Option.getOrUndefined(node)
-  }
-  return Effect.gen(function* () {
-    yield* Cluster.checkReplicas(membership.candidate.replicas ?? 1)
+  input: Input<typeof parameters>
+) =>
+  Effect.gen(function* () {
+    const { challenge, dataDir, durability, http, node } = input
+    const cluster = Option.getOrElse(input.cluster, () => NatsFlags.usualCluster)
+    const own = { challenge: challenge.id, strategy: strategy.name, build: Version.unique }
+    const membership = { cluster, candidate: yield* NatsFlags.candidate(own, input), node: Option.getOrUndefined(node) }
     // Checked before the node takes its name from a working process.
     if (Option.isSome(dataDir) && Option.isSome(node)) {
       yield* DataDirectory.check(dataDir.value, node.value)
@@ -59,10 +39,10 @@ export const runMember = (
     return yield* NatsNode.run(layer, membership, {
       prepare: Effect.fnUntraced(function* (node) {
         if (Option.isSome(dataDir)) {
-          const created = yield* Cluster.createdAt(membership.cluster)
+          const created = yield* Cluster.createdAt(cluster)
           const isNew = yield* Effect.mapError(DataDirectory.claim(dataDir.value, node, created), CannotRun.because)
           if (Option.contains(durability, "synced") && usesDurability(strategy)) {
-            yield* warnIfMoved(membership.cluster, node, dataDir.value, isNew)
+            yield* warnIfMoved(cluster, node, dataDir.value, isNew)
           }
         }
       }),
@@ -82,8 +62,7 @@ export const runMember = (
             )
       })
     })
-  }).pipe(NatsFlags.connected(server, login), Effect.raceFirst(Parent.gone))
-}
+  }).pipe(NatsFlags.connected(server, input.login), Effect.raceFirst(Parent.gone))
 
 /**
  * Logs a warning if a node starts in a new folder though it has stored data before: in another folder, or on a disk

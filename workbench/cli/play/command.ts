@@ -1,13 +1,10 @@
-import { Argument, Command, Flag } from "effect/cli"
+import { Command, Flag } from "effect/cli"
 import * as CommonFlags from "../flags/CommonFlags.ts"
 import { programFlags } from "../flags/ProgramFlags.ts"
 import { testFlags } from "../../runner/TestFlags.ts"
 
 export const parameters = {
-  args: Argument.String("args").pipe(
-    Argument.variadic(),
-    Argument.withDescription("Arguments after -- are passed to the program")
-  ),
+  args: CommonFlags.programArguments(),
   workload: CommonFlags.workload("The workload, which determines the requests that you can type"),
   bin: Flag.String("bin").pipe(
     Flag.withDescription("Your program. WebAssembly runs in simulated time, anything else as one process per node")

@@ -1,15 +1,14 @@
 import { Argument, Command, Flag } from "effect/cli"
+import { checked } from "../flags/CommonFlags.ts"
+
+const isPort = (port: number): boolean => port >= 0 && port <= 65_535
 
 export const parameters = {
   store: Argument.String("store").pipe(
     Argument.withDescription("The folder of stored glomers or Maelstrom runs"),
     Argument.withDefault("store")
   ),
-  port: Flag.Int("port").pipe(
-    Flag.filter(
-      (port) => port >= 0 && port <= 65_535,
-      () => "a port from 0 to 65535, 0 for any that is free"
-    ),
+  port: checked(Flag.Int("port"), "a port from 0 to 65535, 0 for any that is free", isPort).pipe(
     Flag.withDescription("Port to listen on, 0 for any free port (default: 8080, as in Maelstrom)"),
     Flag.withDefault(8080)
   ),
