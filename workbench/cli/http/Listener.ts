@@ -1,11 +1,27 @@
 /** Listens for HTTP requests on a port of this machine, and rejects requests from pages of other sites. */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Effect, Layer, Predicate } from "effect"
-import { HttpRouter, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
+import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
 import { wordsOf } from "../../../src/services/Files.ts"
 import { type CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import type { HttpAddress } from "../flags/CommonFlags.ts"
+
+/**
+ * Serves routes, and calls `announce` with the URL once the server accepts requests. Fails with `CannotRun` if the port
+ * is taken. The message names `free`, the flag that finds a free port.
+ */
+export const serve = <A, E, R>(
+  routes: Layer.Layer<A, E, R>,
+  { host, port }: HttpAddress,
+  free: string,
+  announce: (url: string) => Effect.Effect<void>
+) =>
+  Layer.effectDiscard(HttpServer.HttpServer.use(({ address }) => announce(HttpServer.formatAddress(address)))).pipe(
+    Layer.provide(HttpRouter.serve(Layer.merge(routes, access(host)), { disableListenLog: true, disableLogger: true })),
+    Layer.provide(listen(host, port, free))
+  )
 
 /** Whether an address can be reached only from this machine. */
 export const isLocal = (host: string): boolean => /^(127\.[\d.]+|::1|localhost)$/.test(host)
@@ -23,8 +39,7 @@ const makeServer = () => {
   })
 }
 
-/** Fails with `CannotRun` if the port is taken. The message names `free`, the flag that finds a free port. */
-export const layer = (host: string, port: number, free: string) =>
+const listen = (host: string, port: number, free: string) =>
   // Without a grace period: a client that watches an event stream never closes its connection.
   NodeHttpServer.layer(makeServer, { host, port, gracefulShutdownTimeout: 0 }).pipe(
     Layer.catchTag("ServeError", ({ cause }) => {
@@ -56,7 +71,7 @@ export const isForeign = ({ host, origin, "sec-fetch-site": site }: Headers.Head
  *   requests still have `evil.example` as the host. Addresses are safe, since no name is resolved for them.
  * - Cross-site request forgery: any page can send a request that changes something. Browsers report its origin.
  */
-export const access = (listensOn: string) =>
+const access = (listensOn: string) =>
   HttpRouter.middleware(
     (handler) =>
       Effect.gen(function* () {

@@ -3,7 +3,7 @@
  * fields of the reply.
  */
 import { Array, ByteSize, Context, Effect, Layer, Result, Schema, Struct } from "effect"
-import { HttpIncomingMessage, HttpRouter, HttpServer, HttpServerResponse, type HttpServerRequest } from "effect/http"
+import { HttpIncomingMessage, HttpRouter, HttpServerResponse, type HttpServerRequest } from "effect/http"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
 import { parseJson } from "../../../src/protocol/Json.ts"
@@ -25,7 +25,7 @@ import * as LocalClient from "./LocalClient.ts"
  * the port is taken.
  */
 export const serveNode = Effect.fn("serveNode")(function* (
-  { host, port }: HttpAddress,
+  address: HttpAddress,
   { id, title, workload }: Challenge,
   node: NodeId,
   network: Transport["Service"]
@@ -33,20 +33,13 @@ export const serveNode = Effect.fn("serveNode")(function* (
   const { client, transport } = LocalClient.make(node, network)
   const { rpcs, summary = "" }: AnyWorkload = workloads[workload]
   const calls = routes(`${node}: ${id}, ${title}`, summary, rpcs.calls, client)
-  const announcement = Effect.gen(function* () {
-    const { address } = yield* HttpServer.HttpServer
-    yield* Effect.logInfo(`${node} answers at ${HttpServer.formatAddress(address)}`)
-    yield* Listener.isLocal(host)
-      ? Effect.void
-      : Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
+  const announce = Effect.fnUntraced(function* (url: string) {
+    yield* Effect.logInfo(`${node} answers at ${url}`)
+    if (!Listener.isLocal(address.host)) {
+      yield* Effect.logWarning(`Every client that can reach this machine can send requests to ${node}`)
+    }
   })
-  yield* Layer.effectDiscard(announcement).pipe(
-    Layer.provide(
-      HttpRouter.serve(Layer.merge(calls, Listener.access(host)), { disableListenLog: true, disableLogger: true })
-    ),
-    Layer.provide(Listener.layer(host, port, "port 0")),
-    Layer.build
-  )
+  yield* Layer.build(Listener.serve(calls, address, "port 0", announce))
   return transport
 })
 
@@ -79,21 +72,17 @@ const withExample = (schema: Schema.Codec<unknown, unknown>, example: unknown = 
  * The HTTP status for an error code. After 4xx and 503, the request had no effect; it can be retried after 503. After
  * 500 and 504, the outcome is unknown.
  */
-const statusOf = (code: number): number => statuses.get(code) ?? 500
+const statusOf = (code: number): number => statuses.find(({ codes }) => codes.includes(code))?.status ?? 500
 
-const statuses: ReadonlyMap<number, number> = new Map([
-  [0, 504],
-  [1, 502],
-  [10, 501],
-  [11, 503],
-  [12, 400],
-  [13, 500],
-  [14, 409],
-  [20, 404],
-  [21, 409],
-  [22, 409],
-  [30, 409]
-])
+const statuses = [
+  { status: 400, codes: [12] },
+  { status: 404, codes: [20] },
+  { status: 409, codes: [14, 21, 22, 30] },
+  { status: 501, codes: [10] },
+  { status: 502, codes: [1] },
+  { status: 503, codes: [11] },
+  { status: 504, codes: [0] }
+]
 
 /** The error codes of each status, for the page. */
 const errors = Object.entries(Array.groupBy(catalogue(), ({ code }) => String(statusOf(code)))).map(([status, known]) =>

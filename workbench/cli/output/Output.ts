@@ -1,5 +1,6 @@
 /** Output options of a run: where it is stored, whether it is kept, and what is logged. */
 import { Console, Effect, FileSystem, Schema } from "effect"
+import { relative, sep } from "node:path"
 import { cannotRun } from "../../runner/CannotRun.ts"
 import * as Files from "../../../src/services/Files.ts"
 
@@ -22,6 +23,9 @@ export const Output = Schema.Struct({
   otlp: Schema.optionalKey(Schema.String)
 })
 export interface Output extends Schema.Schema.Type<typeof Output> {}
+
+/** The path of a folder within a store, with slashes on every platform. */
+export const pathInStore = (store: string, folder: string): string => relative(store, folder).replaceAll(sep, "/")
 
 /** Prints remarks on a command line, such as on flags without effect. */
 export const remark = (texts: ReadonlyArray<string>): Effect.Effect<void> =>

@@ -11,7 +11,10 @@ import * as PageData from "../../pages/report/PageData.ts"
 import { Refusal, Store } from "./Store.ts"
 import * as StoredReport from "./StoredRuns.ts"
 
-/** `/files/<path in the store>`. The `report.html` of a run is made on demand if it does not exist. */
+/**
+ * - `/files/<path in the store>`: a file or a folder. A missing `report.html` of a run is made on demand.
+ * - `/zip/<folder in the store>`: all files of a run as an archive.
+ */
 export const layer = HttpRouter.use(
   Effect.fnUntraced(function* (router) {
     const { locate, name, root } = yield* Store
@@ -36,8 +39,10 @@ export const layer = HttpRouter.use(
         HttpServerResponse.setStatus(document(text, `<p>${escaped(text)}</p><a href="/">All runs</a>`), status)
       )
     )
+    const zip = (asked: string) => Effect.flatMap(locate(asked), (folder) => archive(asked, folder))
     const guarded = Effect.map(shown, HttpServerResponse.setHeader("Content-Security-Policy", policy))
     yield* router.prefixed("/files").add("GET", "/*", guarded)
+    yield* router.prefixed("/zip").add("GET", "/*", Effect.flatMap(askedPath, zip))
   })
 )
 
@@ -50,11 +55,7 @@ const askedPath = HttpServerRequest.HttpServerRequest.use(({ url }) =>
 )
 
 /** Types that make browsers show files which they would download otherwise. */
-const mimeTypes = {
-  log: "text/plain; charset=utf-8",
-  jsonl: "text/plain; charset=utf-8",
-  edn: "text/plain; charset=utf-8"
-}
+const mimeTypes = Object.fromEntries(["log", "jsonl", "edn"].map((ending) => [ending, "text/plain; charset=utf-8"]))
 
 /** Allows scripts, which reports need, but in a sandbox and without network access. */
 const policy = [
@@ -98,40 +99,26 @@ const document = (title: string, body: string): HttpServerResponse.HttpServerRes
 
 const escaped = (text: string): string => text.replaceAll(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
 
-/**
- * `/zip/<folder in the store>`: all files of a run as an archive, compressed while it is sent. Links are omitted, as
- * they may lead out of the store.
- */
-export const archive = HttpRouter.use(
-  Effect.fnUntraced(function* (router) {
-    const { locate } = yield* Store
-    const fileSystem = yield* FileSystem.FileSystem
-    const path = yield* Path.Path
-
-    const send = Effect.gen(function* () {
-      const asked = yield* askedPath
-      const folder = yield* locate(asked)
-      const names = yield* fileSystem
-        .readDirectory(folder, { recursive: true })
-        .pipe(Effect.mapError(() => Refusal.notFound(`folder ${asked}`)))
-      const base = path.basename(folder)
-      const archive = Stream.fromIterable(names.toSorted()).pipe(
-        Stream.mapEffect((name) =>
-          Effect.map(fileSystem.lstat(path.join(folder, name)), (info) => ({ name, ...info }))
-        ),
-        Stream.filter(({ type }) => type === "File"),
-        Stream.map(({ mtime, name }) =>
-          Zip.fileStream(`${base}/${name.replaceAll(path.sep, "/")}`, fileSystem.stream(path.join(folder, name)), {
-            mtime: Option.getOrUndefined(mtime)
-          })
-        ),
-        Stream.pipeThroughChannel(Zip.encode())
-      )
-      return HttpServerResponse.stream(archive, {
-        contentType: "application/zip",
-        headers: { "Content-Disposition": `attachment; filename="${base.replaceAll(/[^\w.-]/g, "_")}.zip"` }
+/** The files of a folder, compressed while they are sent. Links are omitted, as they may lead out of the store. */
+const archive = Effect.fnUntraced(function* (asked: string, folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const names = yield* fileSystem
+    .readDirectory(folder, { recursive: true })
+    .pipe(Effect.mapError(() => Refusal.notFound(`folder ${asked}`)))
+  const base = path.basename(folder)
+  const bytes = Stream.fromIterable(names.toSorted()).pipe(
+    Stream.mapEffect((name) => Effect.map(fileSystem.lstat(path.join(folder, name)), (info) => ({ name, ...info }))),
+    Stream.filter(({ type }) => type === "File"),
+    Stream.map(({ mtime, name }) =>
+      Zip.fileStream(`${base}/${name.replaceAll(path.sep, "/")}`, fileSystem.stream(path.join(folder, name)), {
+        mtime: Option.getOrUndefined(mtime)
       })
-    })
-    yield* router.prefixed("/zip").add("GET", "/*", send)
+    ),
+    Stream.pipeThroughChannel(Zip.encode())
+  )
+  return HttpServerResponse.stream(bytes, {
+    contentType: "application/zip",
+    headers: { "Content-Disposition": `attachment; filename="${base.replaceAll(/[^\w.-]/g, "_")}.zip"` }
   })
-)
+})

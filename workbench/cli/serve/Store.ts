@@ -1,6 +1,6 @@
 /** The folder of stored runs. Files outside of it are never served. */
 import { Context, Effect, ErrorReporter, FileSystem, Layer, Option, Path, Schema } from "effect"
-import { HttpServerRespondable, HttpServerResponse } from "effect/http"
+import { HttpRouter, HttpServerRespondable, HttpServerResponse } from "effect/http"
 import { orMissing } from "../../runner/CannotRun.ts"
 
 /**
@@ -40,6 +40,12 @@ export class Store extends Context.Service<
       })
     )
 }
+
+/** The `path` in the query of a request. Without it, the request is refused with `question`. */
+export const queriedPath = (question: string) =>
+  HttpRouter.schemaParams(Schema.Struct({ path: Schema.String })).pipe(
+    Effect.mapBoth({ onSuccess: ({ path }) => path, onFailure: () => Refusal.invalid(question) })
+  )
 
 /** An error that is sent as the response `{ "error": … }`. */
 export class Refusal extends Schema.TaggedError<Refusal>()("Refusal", { status: Schema.Int, text: Schema.String }) {

@@ -28,7 +28,8 @@ import { workloadNames } from "../../engine/workloads/Workloads.ts"
 import { judge } from "../check/checkHistory.ts"
 import * as StoredRun from "../check/StoredRun.ts"
 import * as MaelstromResults from "../maelstrom/MaelstromResults.ts"
-import { Refusal, Store } from "./Store.ts"
+import { queriedPath, Refusal, Store } from "./Store.ts"
+import { pathInStore } from "../output/Output.ts"
 
 /** Lists the runs of the store, newest first. Unreadable folders are skipped. */
 const makeList = Effect.gen(function* () {
@@ -84,7 +85,7 @@ const read = Effect.fnUntraced(function* (
   const path = yield* Path.Path
   const workload = workloadNames.find((name) => name === path.basename(path.dirname(folder))) ?? null
   const unjudged: Run = {
-    path: path.relative(root, folder).replaceAll(path.sep, "/"),
+    path: pathInStore(root, folder),
     began: beganOf(path.basename(folder)),
     verdict: "no verdict",
     workload,
@@ -185,7 +186,7 @@ const details = Effect.fn("StoredReport.details")(function* (root: string, folde
   }
   const report = yield* load(folder)
   const plan = Option.flatMapNullishOr(report, TestReport.planOf)
-  const found: Details = {
+  return {
     ...run,
     title: Option.match(report, { onNone: () => run.workload ?? run.path, onSome: ReportTable.title }),
     problems: Option.match(report, {
@@ -196,8 +197,7 @@ const details = Effect.fn("StoredReport.details")(function* (root: string, folde
     arguments:
       Option.isSome(plan) && plan.value.nodes.kind !== "cluster" ? toArguments(yield* scenarioOf(plan.value)) : null,
     files: yield* names(folder)
-  }
-  return found
+  } satisfies Details
 })
 
 /** The report in `results.json`; none for runs of Maelstrom, or of a newer release. */
@@ -256,15 +256,10 @@ export const api = HttpRouter.use(
 
     const runs = Effect.map(list, (runs) => HttpServerResponse.jsonUnsafe({ store: name, runs } satisfies Runs))
     const run = Effect.gen(function* () {
-      const { path } = yield* HttpRouter.schemaParams(Schema.Struct({ path: Schema.String }))
-      return HttpServerResponse.jsonUnsafe(yield* details(root, yield* locate(path)))
+      return HttpServerResponse.jsonUnsafe(yield* details(root, yield* locate(yield* queriedPath("Which run?"))))
     })
     yield* router.add("GET", "/api/runs", runs)
-    yield* router.add(
-      "GET",
-      "/api/run",
-      Effect.catchTag(run, "SchemaError", () => Refusal.invalid("Which run?"))
-    )
+    yield* router.add("GET", "/api/run", run)
     yield* router.add("GET", "/api/choices", HttpServerResponse.jsonUnsafe(choices))
   })
 )

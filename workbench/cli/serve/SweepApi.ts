@@ -1,5 +1,5 @@
 /** The API of the pages for sweeps: the list, and the details of a sweep with the distributions of its figures. */
-import { Array, Cache, Duration, Effect, Exit, Option, Path, Schema } from "effect"
+import { Array, Cache, Duration, Effect, Exit, Option } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { faultNames } from "../../pages/report/ReportPage.ts"
 import type { Sweep, SweepDetails } from "../../pages/runs/Api.ts"
@@ -7,16 +7,15 @@ import { strategyOf } from "../../runner/TestPlan.ts"
 import * as SeedSet from "../../runner/SeedSet.ts"
 import * as SweepRecord from "../sweep/SweepRecord.ts"
 import * as Tally from "../../runner/Tally.ts"
-import { Refusal, Store } from "./Store.ts"
+import { queriedPath, Refusal, Store } from "./Store.ts"
+import { pathInStore } from "../output/Output.ts"
 
 /** `/api/sweeps` and `/api/sweep?path=`. */
 export const layer = HttpRouter.use(
   Effect.fnUntraced(function* (router) {
     const { locate, root } = yield* Store
-    const path = yield* Path.Path
     const read = Effect.fnUntraced(function* (folder: string) {
-      const name = path.relative(root, folder).replaceAll(path.sep, "/")
-      return Option.map(yield* SweepRecord.load(folder), (record) => summaryOf(name, record))
+      return Option.map(yield* SweepRecord.load(folder), (record) => summaryOf(pathInStore(root, folder), record))
     })
     const known = yield* Cache.makeWith(read, {
       capacity: Number.POSITIVE_INFINITY,
@@ -25,24 +24,19 @@ export const layer = HttpRouter.use(
         Exit.isSuccess(exit) && Option.exists(exit.value, ({ runs, seeds }) => runs === seeds) ? Duration.infinity : 0
     })
     const sweeps = Effect.gen(function* () {
-      const found = yield* Effect.forEach(yield* SweepRecord.folders(root), (folder) => Cache.get(known, folder), {
-        concurrency: 4
-      })
+      const folders = yield* SweepRecord.folders(root)
+      const found = yield* Effect.forEach(folders, (folder) => Cache.get(known, folder), { concurrency: 4 })
       return HttpServerResponse.jsonUnsafe(Array.getSomes(found))
     })
     const sweep = Effect.gen(function* () {
-      const { path } = yield* HttpRouter.schemaParams(Schema.Struct({ path: Schema.String }))
+      const path = yield* queriedPath("Which sweep?")
       const record = yield* Effect.flatMap(locate(path), SweepRecord.load)
       return Option.isSome(record)
         ? HttpServerResponse.jsonUnsafe(detailsOf(path, record.value))
         : yield* Refusal.notFound("sweep there")
     })
     yield* router.add("GET", "/api/sweeps", sweeps)
-    yield* router.add(
-      "GET",
-      "/api/sweep",
-      Effect.catchTag(sweep, "SchemaError", () => Refusal.invalid("Which sweep?"))
-    )
+    yield* router.add("GET", "/api/sweep", sweep)
   })
 )
 

@@ -1,25 +1,12 @@
 /**
  * The tests that pages start. They run one after another, each on its own thread, so that the server stays responsive.
  */
-import {
-  Cause,
-  Duration,
-  Effect,
-  Exit,
-  FiberMap,
-  Path,
-  Record,
-  Schema,
-  Semaphore,
-  Stream,
-  SubscriptionRef
-} from "effect"
+import { Cause, Duration, Effect, Exit, FiberMap, Record, Schema, Semaphore, Stream, SubscriptionRef } from "effect"
 import * as Sse from "effect/encoding/Sse"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import type { LiveTest } from "../../pages/runs/Api.ts"
 import { subject, type TestPlan } from "../../runner/TestPlan.ts"
-import * as TestReport from "../../runner/TestReport.ts"
-import { RunFailed, verdict } from "../../runner/TestReport.ts"
+import { planOf, RunFailed, type TestReport, verdict } from "../../runner/TestReport.ts"
 import { quoted } from "../../runner/Text.ts"
 import { notStarted } from "../../engine/run/TestProgram.ts"
 import * as ProgramFlags from "../flags/ProgramFlags.ts"
@@ -30,11 +17,11 @@ import { fromArguments, type Scenario } from "../../runner/Scenario.ts"
 import { plansOf } from "../../runner/ScenarioPlan.ts"
 import { ignoredFlags, nameOf } from "../../runner/TestFlags.ts"
 import { explicit } from "../process/Arguments.ts"
+import { pathInStore } from "../output/Output.ts"
 
 /** Runs tests as `glomers test` does, and stores the results in the served store. */
 const makeQueue = Effect.gen(function* () {
   const { name: directory } = yield* Store
-  const path = yield* Path.Path
   const tests = yield* SubscriptionRef.make<ReadonlyArray<LiveTest>>([])
   const fibers = yield* FiberMap.make<number>()
   const turn = yield* Semaphore.make(1)
@@ -55,11 +42,10 @@ const makeQueue = Effect.gen(function* () {
     return yield* thread.run(plan, { directory, keep: "all", shrink: true }, progress)
   }, Effect.scoped)
 
-  const ending = (exit: Exit.Exit<TestReport.TestReport, unknown>): Partial<LiveTest> => {
+  const ending = (exit: Exit.Exit<TestReport, unknown>): Partial<LiveTest> => {
     if (Exit.isSuccess(exit)) {
       const { stored = directory } = exit.value
-      const folder = path.relative(directory, stored).replaceAll(path.sep, "/")
-      return { state: "ended", run: { path: folder, verdict: verdict(exit.value) } }
+      return { state: "ended", run: { path: pathInStore(directory, stored), verdict: verdict(exit.value) } }
     }
     if (Cause.hasInterruptsOnly(exit.cause)) {
       return { state: "cancelled" }
@@ -73,22 +59,18 @@ const makeQueue = Effect.gen(function* () {
     /** Appends a test. `command` is its command line, for display. */
     add: Effect.fn("TestQueue.add")(function* (plan: TestPlan, command: string) {
       const id = ++last
-      const title = [subject(plan), ...("bin" in plan.nodes ? [plan.nodes.bin] : [plan.nodes.strategy])]
+      const tested = "bin" in plan.nodes ? plan.nodes.bin : plan.nodes.strategy
       const test: LiveTest = {
         id,
-        title: [...title, `seed ${plan.seed}`].join(", "),
+        title: `${subject(plan)}, ${tested}, seed ${plan.seed}`,
         command,
         state: "waiting",
         progress: notStarted,
         timeLimit: Duration.toSeconds(plan.options.timeLimit)
       }
       yield* SubscriptionRef.update(tests, (all) => [...all, test])
-      yield* turn
-        .withPermits(1)(run(id, plan))
-        .pipe(
-          Effect.onExit((exit) => change(id, ending(exit))),
-          FiberMap.run(fibers, id)
-        )
+      const recorded = Effect.onExit(turn.withPermit(run(id, plan)), (exit) => change(id, ending(exit)))
+      yield* FiberMap.run(fibers, id, recorded)
       return test
     }),
     /** Stops a running or waiting test. Removes a test that has ended. */
@@ -134,7 +116,7 @@ export const api = (isLocal: boolean) =>
           })
         }
         const report = yield* Effect.flatMap(locate(run), load)
-        const nodes = report._tag === "Some" ? TestReport.planOf(report.value)?.nodes : undefined
+        const nodes = report._tag === "Some" ? planOf(report.value)?.nodes : undefined
         return nodes !== undefined && "bin" in nodes
           ? yield* ProgramFlags.nodesOf(nodes.bin, nodes.args, nodes.kind === "guest")
           : yield* Refusal.notFound(`program of ${run}`)
@@ -162,24 +144,14 @@ export const api = (isLocal: boolean) =>
       })
 
       const events = queue.tests.pipe(
-        Stream.map((tests): Sse.Event => ({
-          _tag: "Event",
-          event: "tests",
-          id: undefined,
-          data: JSON.stringify(tests)
-        })),
+        Stream.map((tests) => JSON.stringify(tests)),
+        Stream.map((data): Sse.Event => ({ _tag: "Event", event: "tests", id: undefined, data })),
         Stream.pipeThroughChannel(Sse.encode()),
         Stream.encodeText
       )
       yield* router.add("POST", "/api/tests", add)
       yield* router.add("DELETE", "/api/tests/:id", cancel)
-      yield* router.add(
-        "GET",
-        "/api/tests",
-        HttpServerResponse.stream(events, {
-          contentType: "text/event-stream",
-          headers: { "Cache-Control": "no-store" }
-        })
-      )
+      const options = { contentType: "text/event-stream", headers: { "Cache-Control": "no-store" } }
+      yield* router.add("GET", "/api/tests", HttpServerResponse.stream(events, options))
     })
   )

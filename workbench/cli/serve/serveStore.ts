@@ -1,7 +1,7 @@
 /** Serves a store of runs over HTTP. */
 import { Console, Effect, ErrorReporter, FileSystem, Layer } from "effect"
-import { prepareFolder } from "../output/Output.ts"
-import { HttpRouter, HttpServer, HttpServerResponse } from "effect/http"
+import { prepareFolder, remark } from "../output/Output.ts"
+import { HttpRouter, HttpServerResponse } from "effect/http"
 import * as Crypto from "node:crypto"
 import { fileURLToPath } from "node:url"
 import * as Listener from "../http/Listener.ts"
@@ -24,33 +24,13 @@ export const serveStore = Effect.fn("serveStore")(function* ({ host, port, store
   // The default store is created if necessary, since the page can start the first run.
   yield* store === "store" ? prepareFolder(store) : Effect.void
   const isLocal = Listener.isLocal(host)
-  const routes = Layer.mergeAll(
-    appPage,
-    StoredRuns.api,
-    SweepApi.layer,
-    Tests.api(isLocal),
-    RunFiles.layer,
-    RunFiles.archive
-  )
-  const announcement = Effect.gen(function* () {
-    const { address } = yield* HttpServer.HttpServer
-    yield* Console.log(`${HttpServer.formatAddress(address)} shows the runs in ${store}. Ctrl-C ends it.`)
-    yield* isLocal
-      ? Effect.void
-      : Console.error("glomers: warning: anyone who can reach this machine can view runs and start tests.")
+  const routes = Layer.mergeAll(appPage, StoredRuns.api, SweepApi.layer, Tests.api(isLocal), RunFiles.layer)
+  const announce = Effect.fnUntraced(function* (url: string) {
+    yield* Console.log(`${url} shows the runs in ${store}. Ctrl-C ends it.`)
+    yield* remark(isLocal ? [] : ["warning: anyone who can reach this machine can view runs and start tests."])
   })
-  const served = HttpRouter.serve(Layer.merge(routes, Listener.access(host)), {
-    disableListenLog: true,
-    disableLogger: true
-  })
-  const server = Layer.effectDiscard(announcement).pipe(
-    // The address is printed last, when the server accepts requests.
-    Layer.provide(served),
-    Layer.provide(ErrorReporter.layer([reporter])),
-    Layer.provide(Store.layer(store)),
-    Layer.provide(Listener.layer(host, port, "--port 0"))
-  )
-  return yield* Layer.launch(server)
+  const server = Listener.serve(Layer.provide(routes, Store.layer(store)), { host, port }, "--port 0", announce)
+  return yield* Layer.launch(Layer.provide(server, ErrorReporter.layer([reporter])))
 })
 
 /**

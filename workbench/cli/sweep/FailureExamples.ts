@@ -8,7 +8,7 @@ import { Console, Effect, FiberSet, Path, Semaphore } from "effect"
 import * as ReportTable from "../../runner/ReportTable.ts"
 import { withSeed } from "../../runner/TestPlan.ts"
 import { quoted } from "../../runner/Text.ts"
-import type { Output } from "../output/Output.ts"
+import { type Output, pathInStore } from "../output/Output.ts"
 import * as ProgressLine from "../output/ProgressLine.ts"
 import * as Replay from "../output/Replay.ts"
 import type { SweepRecord } from "./SweepRecord.ts"
@@ -42,7 +42,7 @@ export const make = Effect.fn("FailureExamples.make")(function* (
     const report = yield* run(withSeed(plan, seed), output)
     if (report.stored !== undefined) {
       for (const name of findings) {
-        shown.set(name, path.relative(store, report.stored).replaceAll(path.sep, "/"))
+        shown.set(name, pathInStore(store, report.stored))
       }
     }
     yield* print(`${ReportTable.details(report)}\n  Again: ${commandOf(seed)}\n`)
@@ -58,13 +58,11 @@ export const make = Effect.fn("FailureExamples.make")(function* (
       for (const name of fresh) {
         shown.set(name, "")
       }
-      yield* turn
-        .withPermits(1)(runAgain(seed, fresh))
-        .pipe(
-          // No run is stored if a node failed. The message of the error describes the failure.
-          Effect.catch((error) => print(`${titleOf(seed)}: ${error.message}\n  Again: ${commandOf(seed)}\n`)),
-          FiberSet.run(fibers)
-        )
+      yield* turn.withPermit(runAgain(seed, fresh)).pipe(
+        // No run is stored if a node failed. The message of the error describes the failure.
+        Effect.catch((error) => print(`${titleOf(seed)}: ${error.message}\n  Again: ${commandOf(seed)}\n`)),
+        FiberSet.run(fibers)
+      )
     } else if (isPrinted) {
       const details = (text ?? findings.join(", ")).replaceAll("\n", "\n  ")
       yield* print(`${titleOf(seed)}:\n  ${details}\n  Again: ${commandOf(seed)}\n`)
