@@ -44,3 +44,9 @@ export class Invalid extends Schema.TaggedError<Invalid>()("Invalid", {}) {
   override readonly [Runtime.errorExitCode] = 1
   override readonly [Runtime.errorReported] = false
 }
+
+/** Ends a command whose stdout was closed, with the exit code that shells report for SIGPIPE. */
+export class OutputClosed extends Schema.TaggedError<OutputClosed>()("OutputClosed", {}) {
+  override readonly [Runtime.errorExitCode] = 141
+  override readonly [Runtime.errorReported] = false
+}

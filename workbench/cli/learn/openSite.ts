@@ -3,7 +3,7 @@ import { Console, Effect, FileSystem } from "effect"
 import { ChildProcess } from "effect/process"
 import { fileURLToPath } from "node:url"
 import { cannotRun } from "../../runner/CannotRun.ts"
-import { showPage } from "../open/showPage.ts"
+import { showPage, succeeds } from "../open/showPage.ts"
 
 const page = fileURLToPath(new URL("site/index.html", import.meta.url))
 const project = fileURLToPath(new URL("..", import.meta.url))
@@ -13,14 +13,9 @@ export const openSite = Effect.fn("openSite")(function* () {
   const fileSystem = yield* FileSystem.FileSystem
   if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
     yield* Console.error("glomers: building the site, which takes half a minute the first time")
-    const built = yield* ChildProcess.make("npm", ["run", "--silent", "build:site", "dist/site"], {
-      cwd: project
-    }).pipe(
-      Effect.flatMap(({ exitCode }) => exitCode),
-      Effect.orElseSucceed(() => 1),
-      Effect.scoped
-    )
-    if (built !== 0) {
+    if (
+      !(yield* succeeds(ChildProcess.make("npm", ["run", "--silent", "build:site", "dist/site"], { cwd: project })))
+    ) {
       return yield* cannotRun("the site could not be built; npm run build:site says why")
     }
   }

@@ -6,15 +6,17 @@ import { ChildProcess } from "effect/process"
 export const showPage = Effect.fn("showPage")(function* (page: string) {
   yield* Console.log(page)
   const [program, ...args] = openers[process.platform] ?? ["xdg-open"]
-  const exitCode = yield* ChildProcess.make(program!, [...args, page], { stdout: "ignore", stderr: "ignore" }).pipe(
-    Effect.flatMap((opened) => opened.exitCode),
-    Effect.orElseSucceed(() => 1),
-    Effect.scoped
-  )
-  if (exitCode !== 0) {
+  if (!(yield* succeeds(ChildProcess.make(program!, [...args, page], { stdout: "ignore", stderr: "ignore" })))) {
     yield* Console.error("glomers: found no browser to open it with")
   }
 })
+
+/** Runs a command, and returns whether it could be started and ended with exit code 0. */
+export const succeeds = (command: ChildProcess.StandardCommand) =>
+  Effect.flatMap(command, ({ exitCode }) => exitCode).pipe(
+    Effect.match({ onSuccess: (code) => code === 0, onFailure: () => false }),
+    Effect.scoped
+  )
 
 /** The commands that open a file with its default program. */
 const openers: { readonly [platform in NodeJS.Platform]?: ReadonlyArray<string> } = {

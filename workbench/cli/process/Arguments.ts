@@ -37,15 +37,16 @@ export const plainNode = (
 }
 
 /** The arguments in a form that effect/cli parses as Maelstrom would. */
-export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(passThrough(withHyphens(args))))
+export const parsable = (args: Arguments): Arguments => lastOfEach(explicit(passThrough(mapOwn(args, withHyphens))))
 
 /** Editors turn the hyphens of a flag into dashes, and command lines are copied from them: `–-nemesis`, `—rate`. */
-const withHyphens = (args: Arguments): Arguments => {
-  const end = args.includes("--") ? args.indexOf("--") : args.length
-  return args.map((arg, index) =>
-    index < end ? arg.replace(/^(?:[–—][-–]?|-[–—])(?=[a-z])/, arg.length === 2 ? "-" : "--") : arg
-  )
-}
+const withHyphens = (arg: string): string => arg.replace(/^(?:[–—][-–]?|-[–—])(?=[a-z])/, arg.length === 2 ? "-" : "--")
+
+/** Maps the arguments before `--`. */
+const mapOwn = (args: Arguments, change: (arg: string) => string): Arguments =>
+  args.map((arg, index) => (index < endOf(args) ? change(arg) : arg))
+
+const endOf = (args: Arguments): number => (args.includes("--") ? args.indexOf("--") : args.length)
 
 /** Splits the positional arguments found by effect/cli into those before `--` and those after it (`trailing`). */
 export const operands = (
@@ -84,10 +85,7 @@ export const passThrough = (args: Arguments): Arguments => {
  * `--no-json` becomes `--json=false`. `-wecho`, which Maelstrom accepts, becomes `-w=echo`. effect/cli would read any
  * other word with one dash as a flag for each letter; two more dashes make it a single unknown flag.
  */
-export const explicit = (args: Arguments): Arguments => {
-  const end = args.includes("--") ? args.indexOf("--") : args.length
-  return [...args.slice(0, end).map(withValue), ...args.slice(end)]
-}
+export const explicit = (args: Arguments): Arguments => mapOwn(args, withValue)
 
 const withValue = (arg: string): string => {
   if (/^-[a-z][^=]/i.test(arg)) {
@@ -163,7 +161,7 @@ const walk = (
   args: Arguments,
   takesValue: (flag: string) => boolean
 ): { readonly parts: ReadonlyArray<Part>; readonly trailing: ReadonlyArray<string> | undefined } => {
-  const end = args.includes("--") ? args.indexOf("--") : args.length
+  const end = endOf(args)
   const parts: Array<Part> = []
   for (let i = 0; i < end; i += parts.at(-1)!.words.length) {
     const word = args[i]!

@@ -8,21 +8,12 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const
  * only after the computation.
  */
 export const run = <A>(compute: () => A): Effect.Effect<A> =>
-  Effect.acquireUseRelease(
-    Effect.sync(() =>
-      signals.map((signal) => {
-        const listeners = process.rawListeners(signal) as Array<() => void>
-        process.removeAllListeners(signal)
-        return { signal, listeners }
-      })
-    ),
-    () => Effect.sync(compute),
-    (removed) =>
-      Effect.sync(() => {
-        for (const { listeners, signal } of removed) {
-          for (const listener of listeners) {
-            process.on(signal, listener)
-          }
-        }
-      })
-  )
+  Effect.sync(() => {
+    const removed = signals.map((signal) => ({ signal, listeners: process.rawListeners(signal) as Array<() => void> }))
+    signals.forEach((signal) => process.removeAllListeners(signal))
+    try {
+      return compute()
+    } finally {
+      removed.forEach(({ listeners, signal }) => listeners.forEach((listener) => process.on(signal, listener)))
+    }
+  })

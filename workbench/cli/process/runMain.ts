@@ -1,24 +1,10 @@
 /** Runs a command as the main program of this process: its logs, its errors and its exit code. */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import {
-  Cause,
-  Config,
-  Console,
-  Deferred,
-  Effect,
-  Exit,
-  Layer,
-  Logger,
-  Predicate,
-  References,
-  Runtime,
-  Schema,
-  String
-} from "effect"
+import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, References, Runtime, String } from "effect"
 import { printable } from "../../../src/protocol/Text.ts"
 import * as Tracing from "../../../src/services/Tracing.ts"
 import { isNode } from "./Arguments.ts"
-import { CannotRun, cannotRun, exitCode } from "../../runner/CannotRun.ts"
+import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../runner/CannotRun.ts"
 
 /**
  * Runs a command until it ends or is stopped by SIGINT, SIGTERM, SIGHUP or SIGQUIT. Logs and the reason of a failure go
@@ -44,7 +30,13 @@ export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
 
 /** Writes the logs of a command to stderr, and the reason if it fails. */
 export const reported = <A, E, R>(command: Effect.Effect<A, E, R>) =>
-  command.pipe(Effect.provide(layerLevel), Effect.tapCause(report), Effect.provide(layerStderr), escaping)
+  command.pipe(
+    Effect.provideServiceEffect(References.MinimumLogLevel, level),
+    Effect.tapCause(report),
+    Effect.provide(layerStderr),
+    // Text from nodes and files must not move the terminal's cursor.
+    Effect.updateService(Console.Console, makePrintable)
+  )
 
 const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> => {
   if (Cause.hasInterruptsOnly(cause)) {
@@ -55,12 +47,6 @@ const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> => {
     return Console.error(`glomers: ${error.text}`)
   }
   return Runtime.getErrorReported(error) ? Effect.logError("The command failed", cause) : Effect.void
-}
-
-/** Ends a command whose stdout was closed, with the exit code that shells report for SIGPIPE. */
-class OutputClosed extends Schema.TaggedError<OutputClosed>()("OutputClosed", {}) {
-  override readonly [Runtime.errorExitCode] = 141
-  override readonly [Runtime.errorReported] = false
 }
 
 /**
@@ -101,12 +87,6 @@ interface PrintableConsole extends Console.Console {
   readonly raw: Console.Console
 }
 
-/**
- * Escapes control characters in output and logs, so that text from nodes and files cannot move the terminal's cursor.
- */
-const escaping = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.updateService(effect, Console.Console, makePrintable)
-
 /** Prints the program's own text unescaped, as the help has colours. */
 export const asItIs = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.updateService(effect, Console.Console, (console) => (isPrintable(console) ? console.raw : console))
@@ -128,14 +108,11 @@ const levels = ["trace", "debug", "info", "warn", "error", "fatal", "none"] as c
 /** Writes logs to stderr, since the stdout of a node belongs to the protocol. */
 const layerStderr = Logger.layer([Tracing.whileRead(Logger.withConsoleError(Logger.formatLogFmt))])
 
-/** Sets the log level from the environment. Fails with `CannotRun` if it is unknown. */
-const layerLevel = Layer.effect(
-  References.MinimumLogLevel,
-  Config.Literals(levels, "GLOMERS_LOG").pipe(
-    Config.withDefault("info"),
-    Effect.map(String.capitalize),
-    Effect.mapError(() => cannotRun(`GLOMERS_LOG is not one of: ${levels.join(", ")}`))
-  )
+/** The log level from the environment. Fails with `CannotRun` if it is unknown. */
+const level = Config.Literals(levels, "GLOMERS_LOG").pipe(
+  Config.withDefault("info"),
+  Effect.map(String.capitalize),
+  Effect.mapError(() => cannotRun(`GLOMERS_LOG is not one of: ${levels.join(", ")}`))
 )
 
 /** Ends the process with the exit code for the result of its main effect. See `CommandLine.ts` for the codes. */

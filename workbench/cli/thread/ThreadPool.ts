@@ -3,29 +3,17 @@
  * if it never waits and blocks its thread.
  */
 import * as NodeWorker from "@effect/platform-node/NodeWorker"
-import {
-  Duration,
-  Effect,
-  FileSystem,
-  Layer,
-  Option,
-  Pool,
-  Predicate,
-  Schedule,
-  Schema,
-  Stream,
-  SubscriptionRef
-} from "effect"
+import { Duration, Effect, Layer, Option, Pool, Predicate, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import type { RpcClientError } from "effect/rpc/RpcClientError"
+import { realpathSync } from "node:fs"
 import { finished } from "node:stream/promises"
 import * as WorkerThreads from "node:worker_threads"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { maxBytes } from "../../engine/nodes/guest/Limits.ts"
 import { NodeFailed } from "../../engine/nodes/NodeHost.ts"
 import { TestPlan } from "../../runner/TestPlan.ts"
-import * as TestReport from "../../runner/TestReport.ts"
-import { RunFailed } from "../../runner/TestReport.ts"
+import { Line, RunFailed, type TestReport } from "../../runner/TestReport.ts"
 import { Future } from "../../engine/simulation/Seeds.ts"
 import { Progress } from "../../engine/run/TestProgram.ts"
 import { Output } from "../output/Output.ts"
@@ -45,7 +33,7 @@ export interface ThreadPool extends Effect.Success<ReturnType<typeof make>> {}
  * be made at once.
  */
 export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
-  const threads = yield* Pool.make({ acquire: start(yield* ownFile), size })
+  const threads = yield* Pool.make({ acquire: start, size })
 
   /** Makes a call that carries out `runs` runs of a plan. */
   const call = <A, E>(
@@ -96,7 +84,7 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
 
 const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
 
-const isReport = (next: Progress | TestReport.TestReport): next is TestReport.TestReport => "valid" in next
+const isReport = (next: Progress | TestReport): next is TestReport => "valid" in next
 
 const isExplored = (next: number | Explored): next is Explored => Predicate.isObject(next)
 
@@ -133,33 +121,29 @@ const flags = [
  * Starts a thread with the flags of this process, if threads accept them. Flags that apply to the whole process, such
  * as `--max-old-space-size`, are named in an error.
  */
-const startThread = (
-  file: string,
-  options: WorkerThreads.WorkerOptions,
-  inherited: ReadonlyArray<string> = process.execArgv
-): WorkerThreads.Worker => {
+const startThread = (options: WorkerThreads.WorkerOptions, inherited = process.execArgv): WorkerThreads.Worker => {
   try {
-    return new WorkerThreads.Worker(file, { ...options, execArgv: [...inherited, ...flags] })
+    return new WorkerThreads.Worker(ownFile(), { ...options, execArgv: [...inherited, ...flags] })
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     const left = inherited.filter((flag) => !message.includes(flag))
     if (code !== "ERR_WORKER_INVALID_EXEC_ARGV" || left.length === inherited.length) {
       throw error
     }
-    return startThread(file, options, left)
+    return startThread(options, left)
   }
 }
 
 /** The file of this program, which may have been started through a link. */
-const ownFile = FileSystem.FileSystem.use((fileSystem) => Effect.orDie(fileSystem.realPath(process.argv[1] ?? "")))
+const ownFile = (): string => realpathSync(process.argv[1] ?? "")
 
 /**
  * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
  * which could not even react to Ctrl-C itself.
  */
-export const continueOnThread: Effect.Effect<never, NodeFailed, FileSystem.FileSystem> = Effect.gen(function* () {
+export const continueOnThread: Effect.Effect<never, NodeFailed> = Effect.gen(function* () {
   const watched = newCounts()
-  const worker = startThread(yield* ownFile, {
+  const worker = startThread({
     argv: process.argv.slice(2),
     stdin: true,
     workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY }
@@ -196,14 +180,14 @@ interface Watched {
   readonly usage: ReturnType<typeof usageOf>
 }
 
-type Thread = Effect.Success<ReturnType<typeof start>>
+type Thread = Effect.Success<typeof start>
 
-const start = Effect.fnUntraced(function* (program: string) {
+const start = Effect.gen(function* () {
   const watched = newCounts()
   const workers: Array<WorkerThreads.Worker> = []
   let ranOutOfMemory = false
   const spawn = () => {
-    const worker = startThread(program, { argv: ["thread"], workerData: { watched: watched.buffer } })
+    const worker = startThread({ argv: ["thread"], workerData: { watched: watched.buffer } })
     worker.on("error", (error) => {
       ranOutOfMemory = isOutOfMemory(error)
     })
@@ -291,10 +275,10 @@ const runCall = { ...failing, payload: { plan: TestPlan, output: Output }, error
  * Runs one test. The report travels as text, because an exact number in it, see `ExactNumber`, cannot be cloned into
  * another thread.
  */
-export const Run = Rpc.make("run", { ...runCall, success: TestReport.Line })
+export const Run = Rpc.make("run", { ...runCall, success: Line })
 
 /** Runs one test and streams its progress; the report is the last element. */
-const Follow = Rpc.make("follow", { ...runCall, success: Schema.Union([Progress, TestReport.Line]), stream: true })
+const Follow = Rpc.make("follow", { ...runCall, success: Schema.Union([Progress, Line]), stream: true })
 
 const Count = Rpc.make("count", { ...failing, payload: { plan: TestPlan, seeds: Seeds }, success: Counted })
 
