@@ -1,9 +1,12 @@
 /** The JSON that the server of `glomers serve` sends to its pages. */
 import type { Progress } from "../../engine/run/TestProgram.ts"
+import type { Figure } from "../../runner/ReportTable.ts"
 import type { Entry } from "../../runner/Scenario.ts"
+import type { Tally } from "../../runner/Tally.ts"
+import type { VerdictWord } from "../../runner/TestReport.ts"
 
 /** How a run ended; `no verdict` if it is still running, was killed, had a node that failed, or is only a history. */
-export type Verdict = "valid" | "over limit" | "unknown" | "invalid" | "no verdict"
+export type Verdict = VerdictWord | "no verdict"
 
 /** A stored run in the list. Unknown fields are null. */
 export interface Run {
@@ -23,12 +26,7 @@ export interface Run {
   readonly nemesis: ReadonlyArray<string>
   /** The names of the anomalies that were found. */
   readonly found: ReadonlyArray<string>
-  readonly figures: ReadonlyArray<Figure>
-}
-
-export interface Figure {
-  readonly name: string
-  readonly text: string
+  readonly figures: ReadonlyArray<Pick<Figure, "name" | "text">>
 }
 
 /** All runs of a store, newest first. */
@@ -69,7 +67,7 @@ export interface LiveTest {
 }
 
 /** A sweep in the list: runs of one test with many seeds. */
-export interface Sweep {
+export interface Sweep extends Pick<Tally, "runs" | "valid" | "unjudged"> {
   /** Its folder within the store, with slashes. */
   readonly path: string
   /** When it began, in milliseconds since 1970. */
@@ -79,24 +77,16 @@ export interface Sweep {
   readonly strategy: string
   /** The faults that were injected. */
   readonly faults: ReadonlyArray<string>
-  /** The number of seeds, of those that were run, of valid runs, and of runs without a verdict. */
+  /** The number of seeds, including seeds that have not run yet. */
   readonly seeds: number
-  readonly runs: number
-  readonly valid: number
-  readonly unjudged: number
   readonly findings: ReadonlyArray<Finding>
   /** Messages between servers, the median of all runs; null if none were counted. */
   readonly messagesPerOperation: number | null
 }
 
 /** An anomaly of some runs of a sweep. */
-export interface Finding {
+export type Finding = Tally["findings"][string] & {
   readonly name: string
-  readonly runs: number
-  /** For each kind of fault, in how many of these runs it was in force. */
-  readonly faults: Readonly<Record<string, number>>
-  /** The lowest seeds with this anomaly. */
-  readonly seeds: ReadonlyArray<number>
   /** A stored run with this anomaly; null if there is none. */
   readonly run: string | null
 }

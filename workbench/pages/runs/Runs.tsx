@@ -113,13 +113,6 @@ export const RunsPage = () => {
   )
 }
 
-const names: { readonly [field in Field]: string } = {
-  verdict: "Verdict",
-  challenge: "Challenge",
-  workload: "Workload",
-  strategy: "Strategy"
-}
-
 const Filters = ({ all }: { readonly all: ReadonlyArray<Run> }) => {
   const set = (name: keyof Filter) => (event: Event) => {
     const { value } = event.currentTarget as HTMLInputElement | HTMLSelectElement
@@ -130,7 +123,7 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<Run> }) => {
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
       {fields.map((field) => (
         <label key={field}>
-          {names[field]}
+          {field[0]!.toUpperCase() + field.slice(1)}
           <select value={filter.value[field]} onChange={set(field)}>
             <option value="">all</option>
             {valuesOf(all, field).map((value) => (

@@ -19,13 +19,11 @@ const get = <A>(path: string): Promise<A> => fetch(path).then((response) => answ
 /** All stored runs, newest first. */
 export const runs = (): Promise<Runs> => get("/api/runs")
 
-/** One run. */
 export const run = (path: string): Promise<Details> => get(`/api/run?${new URLSearchParams({ path })}`)
 
 /** All sweeps of the store, newest first. */
 export const sweeps = (): Promise<ReadonlyArray<Sweep>> => get("/api/sweeps")
 
-/** One sweep. */
 export const sweep = (path: string): Promise<SweepDetails> => get(`/api/sweep?${new URLSearchParams({ path })}`)
 
 /** The challenges and faults that a test can have. */

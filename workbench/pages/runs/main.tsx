@@ -1,5 +1,5 @@
 /** The entry of the pages of `glomers serve`: shows the page of the address. */
-import { render } from "preact"
+import { render, type VNode } from "preact"
 import { NewTestPage } from "./NewTest.tsx"
 import { ComparePage, RunPage } from "./Run.tsx"
 import { RunsPage } from "./Runs.tsx"
@@ -7,22 +7,13 @@ import { SweepPage, SweepsPage } from "./Sweeps.tsx"
 
 const query = new URLSearchParams(location.search)
 
-const pageAt = (path: string) => {
-  switch (path) {
-    case "/run":
-      return <RunPage path={query.get("path") ?? ""} />
-    case "/compare":
-      return <ComparePage paths={query.getAll("path")} />
-    case "/new":
-      return <NewTestPage from={query.get("from")} command={query.get("command") ?? ""} />
-    case "/sweeps":
-      return <SweepsPage />
-    case "/sweep":
-      return <SweepPage path={query.get("path") ?? ""} />
-    default:
-      return <RunsPage />
-  }
+const pages: { readonly [path: string]: VNode } = {
+  "/run": <RunPage path={query.get("path") ?? ""} />,
+  "/compare": <ComparePage paths={query.getAll("path")} />,
+  "/new": <NewTestPage from={query.get("from")} command={query.get("command") ?? ""} />,
+  "/sweeps": <SweepsPage />,
+  "/sweep": <SweepPage path={query.get("path") ?? ""} />
 }
 
 document.querySelector(`.site nav [href="${location.pathname}"]`)?.setAttribute("aria-current", "page")
-render(pageAt(location.pathname), document.querySelector("main")!)
+render(pages[location.pathname] ?? <RunsPage />, document.querySelector("main")!)
