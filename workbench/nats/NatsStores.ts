@@ -15,15 +15,7 @@ import { createHash } from "node:crypto"
 import { Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
 import { Json } from "../../src/protocol/Json.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import {
-  Crash,
-  KeyDoesNotExist,
-  MalformedRequest,
-  PreconditionFailed,
-  type RpcError,
-  TemporarilyUnavailable,
-  Timeout
-} from "../../src/protocol/RpcError.ts"
+import * as RpcError from "../../src/protocol/RpcError.ts"
 import { RpcServer } from "../../src/protocol/Rpcs.ts"
 import { KeyValue, Timestamp } from "../../src/protocol/Services.ts"
 import * as Handlers from "../../src/services/Handlers.ts"
@@ -123,7 +115,7 @@ export const store = Effect.fn("NatsStores.store")(function* (
       return yield* absent
     }
     if (Option.isSome(current) && canonical(current.value.value) !== canonical(from)) {
-      return yield* new PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
+      return yield* new RpcError.PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
     }
     yield* values.update(key, to, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
   })
@@ -165,19 +157,19 @@ const open = (cluster: Cluster.ClusterName, name: (typeof names)[number], seen?:
     seen: name.startsWith("lin-") ? seen : undefined
   })
 
-const absent = new KeyDoesNotExist({ text: "key does not exist" })
+const absent = new RpcError.KeyDoesNotExist({ text: "key does not exist" })
 
-const toRpcError = (error: NatsError | Bucket.Conflict | RpcError): RpcError => {
+const toRpcError = (error: NatsError | Bucket.Conflict | RpcError.RpcError): RpcError.RpcError => {
   switch (error._tag) {
     case "Disconnected":
     case "Conflict":
-      return new TemporarilyUnavailable({ text: error.text })
+      return new RpcError.TemporarilyUnavailable({ text: error.text })
     case "NoAnswer":
-      return new Timeout({ text: error.text })
+      return new RpcError.Timeout({ text: error.text })
     case "Refused":
       return error.code === tooLong
-        ? new MalformedRequest({ text: `the value is longer than the server accepts: ${error.text}` })
-        : new Crash({ text: error.text })
+        ? new RpcError.MalformedRequest({ text: `the value is longer than the server accepts: ${error.text}` })
+        : new RpcError.Crash({ text: error.text })
     default:
       return error
   }

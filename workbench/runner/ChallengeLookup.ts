@@ -1,12 +1,7 @@
 /** Looks up challenges and strategies by name. Errors list the valid names. */
 import { Effect, Option } from "effect"
-import {
-  type Challenge,
-  defaultStrategy,
-  findStrategy,
-  type Strategy,
-  usesDurability
-} from "../../src/challenges/Challenge.ts"
+import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
+import { defaultStrategy, findStrategy, usesDurability } from "../../src/challenges/Challenge.ts"
 import { challenges, find, ids, officialChallenges } from "../../src/challenges/registry.ts"
 import type { DurabilityLevel } from "../../src/services/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
@@ -37,11 +32,7 @@ const unknown = (id: string): CannotRun => {
 
 /** Finds a challenge by id. Fails with `CannotRun` if it does not exist, or is missing. */
 export const challenge = Effect.fnUntraced(function* (id: string | null | undefined) {
-  if (id === null || id === undefined) {
-    return yield* missing
-  }
-  const found = find(id)
-  return found === undefined ? yield* unknown(id) : found
+  return id === null || id === undefined ? yield* missing : (find(id) ?? (yield* unknown(id)))
 })
 
 export interface NamedStrategy extends Strategy {

@@ -48,12 +48,8 @@ export interface Figure {
 }
 
 /** The key figures of a run, without those that its workload does not have. */
-export const figures = ({
-  limits,
-  results,
-  workload
-}: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
-  keyFigures(RunResults.figures(workload, results), limits)
+export const figures = (report: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
+  keyFigures(RunResults.figures(report.workload, report.results), report.limits)
 
 /** The same for a run whose workload may be unknown here. */
 export const keyFigures = (measured: RunResults.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>

@@ -45,13 +45,8 @@ export const plansOf = Effect.fn("ScenarioPlan.plansOf")(
           : `there is no flag --${unknown}${meant === undefined ? "" : `, did you mean --${meant}?`}`
       )
     }
-    const input = yield* Effect.mapError(
-      Flags.parse(
-        parameters,
-        Record.map(flags, (text) => [text])
-      ),
-      CannotRun.because
-    )
+    const texts = Record.map(flags, (text) => [text])
+    const input = yield* Effect.mapError(Flags.parse(parameters, texts), CannotRun.because)
     return yield* TestRequest.plans({
       ...input,
       challenge: challenge === "" ? undefined : challenge,

@@ -3,7 +3,7 @@
  *
  * Tallies can be added in any order with the same result.
  */
-import { Clock, Effect, Schema } from "effect"
+import { Clock, Effect, Record, Schema } from "effect"
 import type { Quantiles } from "../engine/checkers/Latency.ts"
 import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
 import * as ReportTable from "./ReportTable.ts"
@@ -91,32 +91,19 @@ const of = (outcome: Outcome): Tally => ({
     : {}
 })
 
+const sum = (left: number, right: number): number => left + right
+
 export const add = (left: Tally, right: Tally): Tally => ({
   runs: left.runs + right.runs,
   valid: left.valid + right.valid,
   unjudged: left.unjudged + right.unjudged,
-  findings: merge(left.findings, right.findings, (one, other) => ({
+  findings: Record.union(left.findings, right.findings, (one, other) => ({
     runs: one.runs + other.runs,
-    faults: merge(one.faults, other.faults, sum),
+    faults: Record.union(one.faults, other.faults, sum),
     seeds: [...one.seeds, ...other.seeds].toSorted((a, b) => a - b).slice(0, maxSeeds)
   })),
-  figures: merge(left.figures, right.figures, (one, other) => merge(one, other, sum))
+  figures: Record.union(left.figures, right.figures, (one, other) => Record.union(one, other, sum))
 })
-
-const sum = (left: number, right: number): number => left + right
-
-const merge = <A>(
-  left: { readonly [key: string]: A },
-  right: { readonly [key: string]: A },
-  both: (left: A, right: A) => A
-): { readonly [key: string]: A } => {
-  const merged: Record<string, A> = { ...left }
-  for (const [key, value] of Object.entries(right)) {
-    const other = merged[key]
-    merged[key] = other === undefined ? value : both(other, value)
-  }
-  return merged
-}
 
 /** The problems of an invalid run, each with the faults that may have caused it. */
 const findings = (
@@ -145,10 +132,8 @@ const findings = (
 export const messagesPerOperation = "messages between servers per operation"
 
 const figures = ({ options, results, workload }: TestReport): ReadonlyArray<readonly [name: string, value: number]> => {
-  const { okFraction, operationLatencyMillis, serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(
-    workload,
-    results
-  )
+  const measured = RunResults.figures(workload, results)
+  const { okFraction, operationLatencyMillis, serverMessagesPerOperation, stableLatencyMillis } = measured
   const latencies: ReadonlyArray<readonly [string, number | undefined]> = [
     ["ms until all nodes show a value, median", stableLatencyMillis?.median],
     ["ms until all nodes show a value, maximum", stableLatencyMillis?.maximum],
@@ -196,8 +181,7 @@ export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { f
     }
     tally = add(tally, of(outcome))
   }
-  const counted: Counted = { tally, failing, millis: (yield* Clock.currentTimeMillis) - beganMillis }
-  return counted
+  return { tally, failing, millis: (yield* Clock.currentTimeMillis) - beganMillis } satisfies Counted
 })
 
 const runSeed = (plan: TestPlan): Effect.Effect<Outcome, CannotRun> =>

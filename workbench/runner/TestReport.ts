@@ -127,15 +127,11 @@ export const idle = ({ idleFaults = [] }: TestReport): string | undefined =>
   idleFaults.length === 0 ? undefined : `${idleFaults.join(", ")} had no effect`
 
 /** What makes a run invalid: its anomalies, and with `strict` its warnings too. */
-export const problemsOf = <A>({
-  anomalies,
-  strict = false,
-  warnings
-}: {
+export const problemsOf = <A>(found: {
   readonly anomalies: ReadonlyArray<A>
   readonly strict?: boolean | undefined
   readonly warnings: ReadonlyArray<A>
-}): ReadonlyArray<A> => (strict ? [...anomalies, ...warnings] : anomalies)
+}): ReadonlyArray<A> => (found.strict === true ? [...found.anomalies, ...found.warnings] : found.anomalies)
 
 /** The first problem of an invalid run that its operations show, so that smaller or other runs may have it too. */
 export const mainProblem = ({ anomalies, results, strict, valid, warnings }: TestReport): Evidence | undefined =>
@@ -147,20 +143,17 @@ export const mainProblem = ({ anomalies, results, strict, valid, warnings }: Tes
 /** A verdict in a word. */
 export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"
 
+interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
+  readonly strict?: boolean
+  readonly warnings?: ReadonlyArray<{ readonly name: string }>
+}
+
 /**
  * The verdict in a word. It is also unknown if a strict judge only found something `undecided`, and invalid if this
  * judge found a bug where Maelstrom's has no verdict.
  */
-export const verdict = ({
-  limits,
-  results,
-  strict = false,
-  valid,
-  warnings = []
-}: Pick<TestReport, "limits" | "results" | "valid"> & {
-  readonly strict?: boolean
-  readonly warnings?: ReadonlyArray<{ readonly name: string }>
-}): VerdictWord => {
+export const verdict = (report: Judged): VerdictWord => {
+  const { limits, results, strict = false, valid, warnings = [] } = report
   if (valid) {
     return "valid"
   }

@@ -49,13 +49,8 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
 ) {
   const moments = momentsOf(times)
   const last = moments.length - 1
-  const earliest = Math.min(
-    last,
-    Math.max(
-      0,
-      moments.findLastIndex((time) => time <= sinceNanos)
-    ) + 1
-  )
+  const since = moments.findLastIndex((time) => time <= sinceNanos)
+  const earliest = Math.min(last, Math.max(0, since) + 1)
   // After the last event nothing can change.
   const tried = new Map<number, Tried>([[last, { moment: last, fails: batch, of: batch }]])
   for (let moment = 0; ;) {

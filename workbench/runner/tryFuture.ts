@@ -1,14 +1,8 @@
 /** Runs other futures of a failed run, and tells whether they fail in the same way. */
 import { Effect, Schema } from "effect"
 import type { Anomaly } from "../engine/checkers/Verdict.ts"
-import {
-  completions,
-  type History,
-  invocations,
-  isClientOperation,
-  nodeName,
-  type Operation
-} from "../engine/history/History.ts"
+import type { History, Operation } from "../engine/history/History.ts"
+import { completions, invocations, isClientOperation, nodeName } from "../engine/history/History.ts"
 import { canonical } from "../engine/json/JsonValue.ts"
 import { judge } from "../engine/run/TestResult.ts"
 import type { Future } from "../engine/simulation/Seeds.ts"

@@ -223,19 +223,15 @@ const fromFlags = Effect.fnUntraced(function* (file: string, words: ReadonlyArra
   const parameters = { ...checkFlags, ...NodeFlags.nodeFlags }
   const texts = Record.mapEntries(parameters, (_, key) => [nameOf(key), last(`--${nameOf(key)}`)])
   return yield* Effect.gen(function* () {
-    const { strict, ...flags } = yield* Flags.parse(parameters, {
-      ...texts,
-      node: all("--node", "-n"),
-      "nodes-file": []
-    })
+    const named = { ...texts, node: all("--node", "-n"), "nodes-file": [] }
+    const { strict, ...flags } = yield* Flags.parse(parameters, named)
     const names = yield* NodeFlags.names(flags)
-    const run: Settings = {
+    return {
       workload: last("--workload", "-w")[0] ?? defaultOfMaelstrom,
       nodeNames: Option.isNone(names) && Option.isNone(flags.nodeCount) ? Option.some(defaultNodes) : names,
       flags: Record.getSomes<string, unknown>(Struct.pick(flags, historyOptions)),
       strict
-    }
-    return run
+    } satisfies Settings
   }).pipe(Effect.mapError(({ message }) => CannotRun.because({ message: `the command line in ${file}: ${message}` })))
 })
 

@@ -83,12 +83,8 @@ const measure = ({ name, report }: Result, limits: { readonly [challenge: string
 const latencyOf = ({ operationLatencyMillis, stableLatencyMillis }: RunResults.Figures): LatencyMillis | null => {
   const [slowest] = Object.values(operationLatencyMillis).toSorted((left, right) => right.median - left.median)
   const quantiles = stableLatencyMillis ?? slowest
-  return quantiles === undefined
-    ? null
-    : {
-        kind: stableLatencyMillis === undefined ? "operation" : "stable",
-        ...Struct.pick(quantiles, ["median", "p99", "maximum"])
-      }
+  const kind = stableLatencyMillis === undefined ? "operation" : "stable"
+  return quantiles === undefined ? null : { kind, ...Struct.pick(quantiles, ["median", "p99", "maximum"]) }
 }
 
 /** Two figures, where less is better. */

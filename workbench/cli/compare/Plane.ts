@@ -67,16 +67,12 @@ interface Point {
   readonly at: readonly [messages: number, latencyMillis: number]
 }
 
-const pointOf = ({ frontier, latencyMillis, messagesPerOperation, strategy, verdict }: Measurement) =>
-  latencyMillis === null || messagesPerOperation === null
+const pointOf = ({ frontier, latencyMillis, messagesPerOperation, strategy: name, verdict }: Measurement) => {
+  const kind = frontier ? "frontier" : verdict === "valid" ? "valid" : "invalid"
+  return latencyMillis === null || messagesPerOperation === null
     ? []
-    : [
-        {
-          name: strategy,
-          at: [messagesPerOperation, latencyMillis.median] as const,
-          kind: frontier ? "frontier" : verdict === "valid" ? "valid" : "invalid"
-        }
-      ]
+    : [{ name, kind, at: [messagesPerOperation, latencyMillis.median] as const }]
+}
 
 /** The start of an axis: below the smallest positive figure. */
 const lowEnd = (figures: ReadonlyArray<number>): number => {
@@ -123,28 +119,18 @@ const apart = () => {
   const placed: Array<Rectangle> = []
   return ({ labelRect }: { readonly labelRect: Rectangle }) => {
     const dx = labelRect.x < left ? labelRect.width + 2 * labelDistance + symbolSize : 0
-    const dy = shifts.find((shift) => !placed.some((other) => overlap(other, moved(labelRect, dx, shift)))) ?? 0
-    placed.push(moved(labelRect, dx, dy))
+    const { height, width, x, y } = labelRect
+    // Some fonts are wider than the font that labels are measured with.
+    const moved = (dy: number): Rectangle => ({ x: x + dx, y: y + dy, width: width * 1.2, height })
+    const dy = shifts.find((shift) => !placed.some((other) => overlap(other, moved(shift)))) ?? 0
+    placed.push(moved(dy))
     return { dx, dy }
   }
 }
 
-interface Rectangle {
-  readonly x: number
-  readonly y: number
-  readonly width: number
-  readonly height: number
-}
+type Rectangle = Readonly<Record<"x" | "y" | "width" | "height", number>>
 
 const shifts = [0, ...[6, 12, 18, 24, 36, 48].flatMap((pixels) => [-pixels, pixels])]
-
-/** Some fonts are wider than the one that labels are measured by. */
-const moved = ({ height, width, x, y }: Rectangle, dx: number, dy: number): Rectangle => ({
-  x: x + dx,
-  y: y + dy,
-  width: width * 1.2,
-  height
-})
 
 const overlap = (a: Rectangle, b: Rectangle): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height

@@ -22,8 +22,7 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
   const programs = yield* Effect.forEach(new Set(input.bin), (bin) => nodesOf(bin, [], input.simulated))
   const plan = yield* makePlan({ id: input.challenge, flags: input, seed: input.seed, programs })
   if (Option.isSome(input.out)) {
-    const path = yield* Path.Path
-    yield* prepareFolder(path.dirname(input.out.value))
+    yield* prepareFolder((yield* Path.Path).dirname(input.out.value))
   }
   const measurements = yield* ThreadPool.makeFor(plan.contestants.length).pipe(
     Effect.flatMap(({ run }) => measure(plan, (task) => run(task, output))),
@@ -39,10 +38,8 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
     const title = `Challenge ${input.challenge}${setting}, seed ${input.seed}`
     const { svg } = yield* Effect.promise(() => import("./Plane.ts"))
     const fileSystem = yield* FileSystem.FileSystem
-    yield* Effect.mapError(
-      fileSystem.writeFileString(input.out.value, svg(title, measurements, published)),
-      CannotRun.because
-    )
+    const image = svg(title, measurements, published)
+    yield* Effect.mapError(fileSystem.writeFileString(input.out.value, image), CannotRun.because)
   }
   const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))
   return yield* measurements.every(({ strategy, verdict }) => verdict === "valid" || published.has(strategy))
@@ -66,49 +63,36 @@ const output: Output = { directory: "store", keep: "invalid", shrink: false }
 
 /** A table with a row per strategy. Strategies on the Pareto frontier are marked, and empty columns omitted. */
 export const render = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
-  const shown = columns.filter(({ cell }) => measurements.some((measurement) => cell(measurement) !== ""))
-  return [
-    Text.table(
-      shown.map(({ name }) => name),
-      measurements.map((measurement) => shown.map(({ cell }) => cell(measurement)))
-    ),
-    "",
-    legend(measurements)
-  ].join("\n")
-}
-
-interface Column {
-  readonly name: string
-  readonly cell: (measurement: Measurement.Measurement) => string
+  const shown = Record.filter(columns, (cell) => measurements.some((measurement) => cell(measurement) !== ""))
+  const rows = measurements.map((measurement) => Object.values(shown).map((cell) => cell(measurement)))
+  return `${Text.table(Object.keys(shown), rows)}\n\n${legend(measurements)}`
 }
 
 const decimals = (value: number | null | undefined, count: number): string =>
   value === null || value === undefined ? "-" : value.toFixed(count)
 
-const columns: ReadonlyArray<Column> = [
-  { name: "", cell: ({ frontier }) => (frontier ? mark : "") },
-  { name: "strategy", cell: ({ strategy }) => strategy },
-  { name: "msgs/op", cell: ({ messagesPerOperation }) => decimals(messagesPerOperation, 2) },
-  { name: "chars/op", cell: ({ charactersPerOperation }) => decimals(charactersPerOperation, 0) },
-  { name: "median ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.median, 0) },
-  { name: "p99 ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.p99, 0) },
-  { name: "max ms", cell: ({ latencyMillis }) => decimals(latencyMillis?.maximum, 0) },
-  { name: "available", cell: ({ availability }) => decimals(availability, 3) },
-  { name: "verdict", cell: ({ verdict }) => verdict },
-  { name: "limits kept", cell: ({ within }) => within.join(", ") }
-]
+const columns: { readonly [header: string]: (measurement: Measurement.Measurement) => string } = {
+  "": ({ frontier }) => (frontier ? mark : ""),
+  strategy: ({ strategy }) => strategy,
+  "msgs/op": ({ messagesPerOperation }) => decimals(messagesPerOperation, 2),
+  "chars/op": ({ charactersPerOperation }) => decimals(charactersPerOperation, 0),
+  "median ms": ({ latencyMillis }) => decimals(latencyMillis?.median, 0),
+  "p99 ms": ({ latencyMillis }) => decimals(latencyMillis?.p99, 0),
+  "max ms": ({ latencyMillis }) => decimals(latencyMillis?.maximum, 0),
+  available: ({ availability }) => decimals(availability, 3),
+  verdict: ({ verdict }) => verdict,
+  "limits kept": ({ within }) => within.join(", ")
+}
 
 const mark = "●"
 
 const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
-  const stable = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
+  const latency = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
+    ? "Latency runs from a value's acknowledgement until every node shows it."
+    : "Latency is that of the slowest type of successful operation."
   return [
     `${mark} on the Pareto frontier: no other strategy is better in messages or median latency without being worse in the other.`,
-    `Messages and characters are those between servers. ${
-      stable
-        ? "Latency runs from a value's acknowledgement until every node shows it."
-        : "Latency is that of the slowest type of successful operation."
-    }`
+    `Messages and characters are those between servers. ${latency}`
   ].join("\n")
 }
 

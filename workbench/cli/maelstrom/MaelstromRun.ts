@@ -57,7 +57,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
 
   const results = MaelstromResults.results(challenge.workload, written.value)
   const checked = limits === undefined ? [] : checkLimits(limits, figures(challenge.workload, results))
-  const report: TestReport = {
+  return {
     challenge: challenge.id,
     workload: challenge.workload,
     strategy: strategy.name,
@@ -71,8 +71,7 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
     anomalies: MaelstromResults.anomalies(written.value),
     ...build,
     stored
-  }
-  return report
+  } satisfies TestReport
 })
 
 /** Starts Maelstrom and reads its output until it ends. Interruption ends Maelstrom. */
@@ -155,8 +154,6 @@ const exceptionFollows = "Jepsen broke. Here's why:"
 const tailLength = 300
 
 const shownLines = 12
-
-export const notStarted: Progress = { ...empty, seconds: 0 }
 
 export interface MaelstromPlan extends ChallengeLookup.Chosen {
   /** The official limits; undefined if the challenge has none, or if other flags change the load or the network. */

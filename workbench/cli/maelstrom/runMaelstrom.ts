@@ -24,26 +24,19 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
   const printTable = Effect.suspend(() =>
     json || reports.length === 0 ? Effect.void : Console.log(ReportTable.table(reports))
   )
-  yield* Effect.forEach(
-    plans,
-    Effect.fnUntraced(function* (plan) {
-      const report = yield* ProgressLine.showing(
-        `challenge ${plan.challenge.id}`,
-        shown,
-        (progress) => MaelstromRun.run(plan, { maelstrom, nodes, directory: out, verbose, progress }),
-        json || verbose
-      )
-      reports.push(report)
-      const text = json ? TestReport.encode(report) : ReportTable.details(report)
-      if (text !== "") {
-        yield* Console.log(json ? text : `${text}\n`)
-      }
-    }),
-    { discard: true }
-  ).pipe(
-    // Keeps the reports of earlier runs, which took minutes.
-    Effect.tapError(() => printTable)
-  )
+  for (const plan of plans) {
+    const run = (progress: MaelstromRun.Options["progress"]) =>
+      MaelstromRun.run(plan, { maelstrom, nodes, directory: out, verbose, progress })
+    const report = yield* ProgressLine.showing(`challenge ${plan.challenge.id}`, shown, run, json || verbose).pipe(
+      // Keeps the reports of earlier runs, which took minutes.
+      Effect.tapError(() => printTable)
+    )
+    reports.push(report)
+    const text = json ? TestReport.encode(report) : ReportTable.details(report)
+    if (text !== "") {
+      yield* Console.log(json ? text : `${text}\n`)
+    }
+  }
   yield* printTable
   if (!json) {
     const path = yield* Path.Path
@@ -53,7 +46,7 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
 })
 
 const shown: ProgressLine.Shown<MaelstromRun.Progress> = {
-  initial: MaelstromRun.notStarted,
+  initial: { ...MaelstromRun.empty, seconds: 0 },
   describe: ({ operations, phase, seconds }) =>
     `${seconds.toFixed(1)} s, Maelstrom is ${phase}, ${operations} operations`
 }

@@ -72,15 +72,9 @@ export const send = Effect.fn("Otlp.send")(function* (url: string, title: string
   for (let begin = 0; begin < spans.length; begin += batch) {
     const part = spans.slice(begin, begin + batch).map((span, index) => ({ span, index: begin + index }))
     const services = Map.groupBy(part, ({ span: { place } }) => (isClient(place) ? "clients" : place))
-    yield* post(
-      url,
-      Array.fromIterable(services).map(([name, all]) =>
-        traceOf(
-          name,
-          all.map(({ index, span }) => encoded(span, index))
-        )
-      )
-    )
+    const encode = ({ index, span }: (typeof part)[number]) => encoded(span, index)
+    const traces = Array.fromIterable(services).map(([name, all]) => traceOf(name, all.map(encode)))
+    yield* post(url, traces)
   }
 })
 

@@ -41,11 +41,8 @@ export const parse = (
 ): Result.Result<Line, string> => {
   const [what = "", ...rest] = text.trim().split(/\s+/)
   if (nodes.includes(what)) {
-    return Result.map(bodyOf(text.trim().slice(what.length).trim(), calls), (body) => ({
-      what: "request",
-      node: what,
-      body
-    }))
+    const body = bodyOf(text.trim().slice(what.length).trim(), calls)
+    return Result.map(body, (body) => ({ what: "request", node: what, body }))
   }
   if (isKeyOf(ofNodes, what)) {
     const [least, most] = ofNodes[what]

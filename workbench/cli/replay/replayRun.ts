@@ -36,8 +36,14 @@ export const replayRun = Effect.fn("replayRun")(function* (
 
 /** Reads the report of a stored run, and the plan that repeats it. */
 export const read = Effect.fn("replayRun.read")(function* (run: string) {
-  const file = yield* resultsFile(run)
-  const report = yield* load(file)
+  const fileSystem = yield* FileSystem.FileSystem
+  const info = yield* fileSystem.stat(run).pipe(Effect.mapError(orMissing(`${run}: there is no such file or folder`)))
+  const file = info.type === "Directory" ? (yield* Path.Path).join(run, "results.json") : run
+  const missing = `${file}: there is no such file; expected the folder of one run, such as store/latest`
+  const text = yield* fileSystem.readFileString(file).pipe(Effect.mapError(orMissing(missing)))
+  const report = yield* Effect.catchTag(StoredRun.parse(file, text), "SchemaError", ({ message }) =>
+    Effect.fail(CannotRun.because({ message: `${file} is not a results.json of glomers: ${message}` }))
+  )
   const plan = TestReport.planOf(report)
   if (plan === undefined) {
     const { challenge, seed } = report
@@ -51,11 +57,9 @@ export const read = Effect.fn("replayRun.read")(function* (run: string) {
 })
 
 /** The current nodes of a stored run, and notes on the changes that may alter the run. */
-export const sinceThen = Effect.fn("replayRun.sinceThen")(function* ({
-  file,
-  plan: { nodes: then },
-  report
-}: Effect.Success<ReturnType<typeof read>>) {
+export const sinceThen = Effect.fn("replayRun.sinceThen")(function* (stored: Effect.Success<ReturnType<typeof read>>) {
+  const { file, plan, report } = stored
+  const then = plan.nodes
   const nodes: Nodes = then.kind === "guest" ? yield* ProgramFlags.nodesOf(then.bin, then.args, true) : then
   const [release, current] = [Version.name(report), Version.name(Version.build)]
   return {
@@ -67,21 +71,4 @@ export const sinceThen = Effect.fn("replayRun.sinceThen")(function* ({
         : [])
     ]
   }
-})
-
-/** The results in a run's folder, or the file itself. */
-const resultsFile = Effect.fnUntraced(function* (run: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const path = yield* Path.Path
-  const info = yield* fileSystem.stat(run).pipe(Effect.mapError(orMissing(`${run}: there is no such file or folder`)))
-  return info.type === "Directory" ? path.join(run, "results.json") : run
-})
-
-const load = Effect.fnUntraced(function* (file: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const missing = `${file}: there is no such file; expected the folder of one run, such as store/latest`
-  const text = yield* fileSystem.readFileString(file).pipe(Effect.mapError(orMissing(missing)))
-  return yield* Effect.catchTag(StoredRun.parse(file, text), "SchemaError", ({ message }) =>
-    Effect.fail(CannotRun.because({ message: `${file} is not a results.json of glomers: ${message}` }))
-  )
 })

@@ -4,7 +4,7 @@
  * The folder `<store>/sweeps/<time>-<challenge>/` contains the record in `sweep.json`, and a line for each failing seed
  * in `failing.jsonl`.
  */
-import { DateTime, Effect, FileSystem, Option, Path, Schema, Stream } from "effect"
+import { DateTime, Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
 import { makeFolders, textOf } from "../../../src/services/Files.ts"
 import * as StoredFormat from "../../../src/services/StoredFormat.ts"
 import { fromText } from "../../engine/json/ExactNumber.ts"
@@ -90,9 +90,7 @@ export const forgetUncounted = Effect.fn("SweepRecord.forgetUncounted")(function
   yield* fileSystem.stream(file).pipe(
     Stream.decodeText(),
     Stream.splitLines,
-    Stream.filter((line) =>
-      Option.exists(decodeFailing(line), ({ seed }: Pick<Tally.Failing, "seed">) => SeedSet.has(done, seed))
-    ),
+    Stream.filter((line) => Option.exists(decodeFailing(line), ({ seed }: Tally.Failing) => SeedSet.has(done, seed))),
     Stream.map((line) => `${line}\n`),
     Stream.encodeText,
     Stream.run(fileSystem.sink(`${file}.new`))
@@ -124,8 +122,5 @@ export const folders = Effect.fn("SweepRecord.folders")(function* (store: string
   const path = yield* Path.Path
   const folder = path.join(store, folderName)
   const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
-  return names
-    .toSorted()
-    .toReversed()
-    .map((name) => path.join(folder, name))
+  return names.toSorted(Order.flip(Order.String)).map((name) => path.join(folder, name))
 })

@@ -44,7 +44,7 @@ export const threads = Effect.fn("Workers.threads")(function* (plan: TestPlan, c
   const { count } = yield* ThreadPool.make(cores)
   const scope = yield* Effect.scope
   const results = yield* Queue.unbounded<RangeResult, CannotRun>()
-  const workers: Workers = {
+  return {
     capacity: () => 4 * cores,
     give: (seeds) =>
       count(plan, seeds).pipe(
@@ -56,8 +56,7 @@ export const threads = Effect.fn("Workers.threads")(function* (plan: TestPlan, c
     results: (limit) =>
       Effect.map(Queue.takeBetween(results, 1, limit), (results) => ({ results, confirmed: Effect.void })),
     finished: Effect.void
-  }
-  return workers
+  } satisfies Workers
 })
 
 /** The number of ranges in the queue or with a worker: those of the next few seconds, within these limits. */
@@ -126,10 +125,8 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
       counting = { fromMillis: nowMillis, results: 0 }
     }
     const results: Array<RangeResult> = []
-    for (const {
-      done,
-      value: { counted, seeds }
-    } of taken) {
+    for (const { done, value } of taken) {
+      const { counted, seeds } = value
       if ("problem" in counted) {
         // Confirmed, so that a resumed sweep runs the range again instead of reading this answer.
         yield* done
@@ -138,19 +135,16 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
       given.delete(nameOf({ sweep: id, seeds }))
       results.push({ seeds, counted })
     }
-    return {
-      results,
-      confirmed: Effect.forEach(taken, ({ done }) => done, { concurrency: "unbounded", discard: true })
-    }
+    const confirmed = Effect.forEach(taken, ({ done }) => done, { concurrency: "unbounded", discard: true })
+    return { results, confirmed }
   })
 
-  const workers: Workers = {
+  return {
     capacity: () => Math.min(Math.max(perSecond * capacity.seconds, capacity.min), capacity.max),
     give: (seeds) => Effect.provideContext(give(seeds), context),
     results: (limit) => Effect.provideContext(results(limit), context),
     finished: Effect.ignore(Effect.timeout(answers.close(id), "1 second"))
-  }
-  return workers
+  } satisfies Workers
 })
 
 /** Retries while the server is down. Fails if the server refuses the request, or the connection is closed for good. */

@@ -46,9 +46,10 @@ export const runSweep = Effect.fn("runSweep")(function* (input: SweepInput) {
       `--resume finds no sweep of this command line and build in ${input.out}: leave it out to start a new one`
     )
   }
+  const runAll = <R>(workersOf: WorkersOf<R>) => Effect.forEach(sweeps, (sweep) => run(sweep, input, workersOf))
   const records = yield* Option.match(input.transport, {
-    onNone: () => runAll(sweeps, input, ({ plan }) => Workers.threads(plan, input.cores)),
-    onSome: (server) => runAll(sweeps, input, Workers.remote).pipe(NatsFlags.connected(server, input.login))
+    onNone: () => runAll(({ plan }) => Workers.threads(plan, input.cores)),
+    onSome: (server) => runAll(Workers.remote).pipe(NatsFlags.connected(server, input.login))
   })
   const tally = records.map((record) => record.tally).reduce(Tally.add, Tally.none)
   if (tally.unjudged === tally.runs) {
@@ -105,23 +106,13 @@ const begin = Effect.fnUntraced(function* (plan: TestPlan, { out, resume, seeds 
   return { folder: undefined, record } satisfies Sweep
 }, Effect.mapError(CannotRun.because))
 
-const runAll = <R>(
-  sweeps: ReadonlyArray<Sweep>,
-  input: SweepInput,
-  workersOf: (record: SweepRecord.SweepRecord) => Effect.Effect<Workers.Workers, CannotRun, R>
-) =>
-  Effect.forEach(sweeps, (sweep) =>
-    sweep.folder !== undefined && SweepRecord.isComplete(sweep.record)
-      ? Effect.as(print(sweep.folder, sweep.record, input.json), sweep.record)
-      : run(sweep, input, workersOf)
-  )
+type WorkersOf<R> = (record: SweepRecord.SweepRecord) => Effect.Effect<Workers.Workers, CannotRun, R>
 
 const run = Effect.fnUntraced(
-  function* <R>(
-    { folder: begun, record }: Sweep,
-    { json, out, shrink }: SweepInput,
-    workersOf: (record: SweepRecord.SweepRecord) => Effect.Effect<Workers.Workers, CannotRun, R>
-  ) {
+  function* <R>({ folder: begun, record }: Sweep, { json, out, shrink }: SweepInput, workersOf: WorkersOf<R>) {
+    if (begun !== undefined && SweepRecord.isComplete(record)) {
+      return yield* Effect.as(print(begun, record, json), record)
+    }
     const workers = yield* workersOf(record)
     const folder = begun ?? (yield* Effect.tap(SweepRecord.makeFolder(out, record), lock))
     yield* SweepRecord.save(folder, record)
@@ -135,13 +126,10 @@ const run = Effect.fnUntraced(
             ? cannotRun(`none of the first ${record.tally.runs} runs came to a verdict`)
             : SubscriptionRef.set(progress, record)
       })
-    const shown = { initial: record, describe: progress }
-    const counted = yield* ProgressLine.showing(
-      ReportTable.titleOfPlan({ ...record.plan, seed: null }),
-      shown,
-      count,
-      json
-    ).pipe(Effect.onInterrupt(() => Console.error("glomers: to continue, repeat the command with --resume")))
+    const title = ReportTable.titleOfPlan({ ...record.plan, seed: null })
+    const counted = yield* ProgressLine.showing(title, { initial: record, describe: progress }, count, json).pipe(
+      Effect.onInterrupt(() => Console.error("glomers: to continue, repeat the command with --resume"))
+    )
     yield* examples.settled(counted)
     const whole = { ...counted, shown: examples.shown() }
     yield* SweepRecord.save(folder, whole)
@@ -187,33 +175,25 @@ const summary = (record: SweepRecord.SweepRecord): string => {
     `${rate(runs / seconds)}/s`
   ]
   const found = Object.entries(findings).toSorted(([, left], [, right]) => right.runs - left.runs)
-  const rows = Object.entries(figures).map(([name, distribution]) => {
+  const findingRows = found.map(([name, { faults, runs: times, seeds }]) => {
+    const frequent = Object.entries(faults).toSorted(([, left], [, right]) => right - left)
+    const inForce = frequent.map(([fault, times]) => `${fault} ${number(times)}`).join(", ")
+    return [name, number(times), Text.percent(times, runs), inForce, seeds.slice(0, 3).join(", ")]
+  })
+  const figureRows = Object.entries(figures).map(([name, distribution]) => {
     const { maximum, median, minimum, p95, p99 } = Tally.quantiles(distribution)
     return [name, `${minimum}`, `${median}`, `${p95}`, `${p99}`, `${maximum}`]
   })
   return [
     `${ReportTable.titleOfPlan({ ...record.plan, seed: null })}: ${counts.join(", ")}`,
-    ...(found.length === 0
-      ? []
-      : [
-          Text.table(
-            ["found", "runs", "share", "faults in force", "seeds such as"],
-            found.map(([name, { faults, runs: times, seeds }]) => [
-              name,
-              number(times),
-              Text.percent(times, runs),
-              Object.entries(faults)
-                .toSorted(([, left], [, right]) => right - left)
-                .map(([fault, times]) => `${fault} ${number(times)}`)
-                .join(", "),
-              seeds.slice(0, 3).join(", ")
-            ])
-          )
-        ]),
+    ...tableOf(["found", "runs", "share", "faults in force", "seeds such as"], findingRows),
     ...(record.plan.options.changePoints === undefined ? [] : [priorities]),
-    ...(rows.length === 0 ? [] : [Text.table(["figure of a run", "least", "median", "95 %", "99 %", "most"], rows)])
+    ...tableOf(["figure of a run", "least", "median", "95 %", "99 %", "most"], figureRows)
   ].join("\n\n")
 }
+
+const tableOf: (...table: Parameters<typeof Text.table>) => ReadonlyArray<string> = (header, rows) =>
+  rows.length === 0 ? [] : [Text.table(header, rows)]
 
 const number = (value: number): string => value.toLocaleString("en")
 

@@ -3,7 +3,7 @@
  *
  * Unlike `glomers sweep`, it makes a full report of every run, and can run processes.
  */
-import { Array, Clock, Console, Effect, Iterable, Option, Predicate } from "effect"
+import { Array, Clock, Console, Effect, Iterable, Option } from "effect"
 import { append, getOrInsert } from "../../engine/collections/MultiMap.ts"
 import * as EvidenceText from "../../engine/evidence/EvidenceText.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
@@ -94,10 +94,7 @@ export const withSeeds = (
   length: plans.length * size([seeds]),
   *[Symbol.iterator]() {
     for (const plan of plans) {
-      for (let seed = seeds.first; seed <= seeds.last; seed++) {
-        if (isGivenUp(plan)) {
-          break
-        }
+      for (let seed = seeds.first; seed <= seeds.last && !isGivenUp(plan); seed++) {
         yield withSeed(plan, seed)
       }
     }
@@ -174,11 +171,7 @@ const validCount = (outcomes: ReadonlyArray<Outcome>): number => outcomes.filter
 const countLine = (outcomes: ReadonlyArray<Outcome>): string => `${validCount(outcomes)} of ${outcomes.length} valid`
 
 const ranges = (outcomes: ReadonlyArray<Outcome>): ReadonlyArray<string> =>
-  [...Map.groupBy(outcomes.filter(isJudged).flatMap(ReportTable.figures), ({ name }) => name)].flatMap(
-    ([name, figures]) => {
-      const values = figures.map(({ value }) => value).filter(Predicate.isNotUndefined)
-      return values.length === 0
-        ? []
-        : [`${name} ${ReportTable.number(Math.min(...values))} to ${ReportTable.number(Math.max(...values))}`]
-    }
-  )
+  [...Map.groupBy(outcomes.filter(isJudged).flatMap(ReportTable.figures), ({ name }) => name)].map(([name, alike]) => {
+    const values = alike.map(({ value }) => value)
+    return `${name} ${ReportTable.number(Math.min(...values))} to ${ReportTable.number(Math.max(...values))}`
+  })

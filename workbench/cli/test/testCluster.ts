@@ -5,7 +5,7 @@ import * as Cluster from "../../nats/Cluster.ts"
 import * as Settings from "../../nats/Settings.ts"
 import type { ClusterNodes, TestPlan } from "../../runner/TestPlan.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
-import { excluding, problemOf, testOptions } from "../../runner/TestFlags.ts"
+import { excluding, nameOf, problemOf, testOptions } from "../../runner/TestFlags.ts"
 import { type CannotRun, cannotRun } from "../../runner/CannotRun.ts"
 import type { Request } from "../../runner/TestRequest.ts"
 import type { TestInput } from "./TestInput.ts"
@@ -90,14 +90,10 @@ export const plan = (
 
 /** The first given flag that is fixed by the cluster or requires a simulation. */
 const refused = (input: TestInput): string | undefined => {
-  const flags: ReadonlyArray<readonly [string, Option.Option<unknown> | boolean]> = [
-    ["--bin", input.bin],
-    ["--search", input.search],
-    ["--node", input.node.length > 0],
-    ["--nodes", input.nodes],
-    ["--nodes-file", input.nodesFile],
-    ["--log-stderr", input.logStderr]
-  ]
-  const found = flags.find(([, given]) => (Option.isOption(given) ? Option.isSome(given) : given))
-  return found?.[0] ?? excluding("cluster", input)
+  const { bin, logStderr, node, nodes, nodesFile, search } = input
+  const flags = { bin, search, node: node.length > 0, nodes, nodesFile, logStderr }
+  const found = Object.entries(flags).find(([, given]) =>
+    Option.isOption(given) ? Option.isSome<unknown>(given) : given
+  )
+  return found === undefined ? excluding("cluster", input) : `--${nameOf(found[0])}`
 }
