@@ -52,9 +52,9 @@ export default defineConfig({
   test: {
     // Vitest leaves a core alone; half of the tests wait for processes that they have started.
     maxWorkers: "100%",
-    // Ends a test that hangs. Tests take seconds, but the compilers that some start need minutes on a busy machine.
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
+    // Ends a test that hangs. Most tests take seconds, but sweeps and compilers need minutes on a slow machine.
+    testTimeout: 600_000,
+    hookTimeout: 600_000,
     // For guests in JavaScript, see `JavaScript.flags`.
     execArgv: ["--experimental-vm-modules", "--experimental-import-meta-resolve"],
     // Tests share no state, and a worker per file would load Effect 120 times.

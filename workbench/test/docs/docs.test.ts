@@ -120,7 +120,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
           assert.deepStrictEqual(problems, [])
         }).pipe(Effect.scoped),
       // A page waits for the commands of all others, since these share the cores.
-      { concurrent: true, timeout: 900_000 }
+      { concurrent: true, timeout: 2_400_000 }
     )
   }
 })

@@ -103,6 +103,6 @@ describe("Journal", () => {
           }
         })
       ),
-    { arbitrary: { runs: sweep(100, 15).length }, timeout: 120_000 }
+    { arbitrary: { runs: sweep(100, 15).length } }
   )
 })

@@ -270,6 +270,6 @@ describe("Replication, when a node crashes", () => {
           }
         })
       ),
-    { arbitrary: { runs: 60 }, timeout: 100_000 }
+    { arbitrary: { runs: 60 } }
   )
 })

@@ -77,7 +77,7 @@ describe("step", () => {
         Machines.isWhole(cluster)
         Machines.keepsConfirmed(cluster, [...confirmed, ...cluster.machines.flatMap((machine) => machine.confirmed)])
       }),
-    { arbitrary: { runs: 500 }, timeout: 60_000 }
+    { arbitrary: { runs: 500 } }
   )
 
   it.effect.prop(
@@ -95,7 +95,7 @@ describe("step", () => {
           )
         }
       }),
-    { arbitrary: { runs: 200 }, timeout: 60_000 }
+    { arbitrary: { runs: 200 } }
   )
 
   it("recovers if a restarted node had announced items that it never sent", () => {

@@ -79,7 +79,7 @@ describe("Replication", () => {
             )
           })
       ),
-    { arbitrary: { runs: sweep(100).length }, timeout: 100_000 }
+    { arbitrary: { runs: sweep(100).length } }
   )
 
   it.effect("exchanges the missed items between two halves within seconds of each partition", () =>
