@@ -32,7 +32,8 @@ const longProjects = [
   { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
   { name: "slow", include: [slow], globalSetup },
   { name: "docs", include: [docs], globalSetup },
-  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup }
+  // Node loads these files itself. Vite turns every import into a getter, which costs a fifth of the time.
+  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup, experimental: { viteModuleRunner: false } }
 ]
 
 /** The project of `npm test`: tests that run within one process, in seconds. */

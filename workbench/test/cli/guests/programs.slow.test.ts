@@ -70,57 +70,53 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       it.effect.skip(`${title}: ${missing}`, () => Effect.void)
       continue
     }
-    it.effect(
-      title,
-      () =>
-        Effect.gen(function* () {
-          const { executable } = yield* Bundle
-          const cwd = yield* temporaryDirectory
-          const glomers = (...args: ReadonlyArray<string>) => {
-            const { status, stderr, stdout } = spawnSync("node", [executable, ...args], { cwd, encoding: "utf8" })
-            return { status, printed: stdout + stderr }
-          }
-          glomers("init", "3b", "--lang", language)
-          make(cwd)
+    it.effect(title, () =>
+      Effect.gen(function* () {
+        const { executable } = yield* Bundle
+        const cwd = yield* temporaryDirectory
+        const glomers = (...args: ReadonlyArray<string>) => {
+          const { status, stderr, stdout } = spawnSync("node", [executable, ...args], { cwd, encoding: "utf8" })
+          return { status, printed: stdout + stderr }
+        }
+        glomers("init", "3b", "--lang", language)
+        make(cwd)
 
-          const messagesOf = (out: string, nodeCount: number, ...args: ReadonlyArray<string>) => {
-            const { printed, status } = glomers(...small(nodeCount), ...args, "--out", out)
-            assert.strictEqual(status, 0, printed)
-            return readFileSync(join(cwd, out, "latest/messages.jsonl"), "utf8")
-          }
-          const first = messagesOf("first", 3, ...simulated)
-          assert.include(first, '"type":"share"')
-          assert.strictEqual(messagesOf("second", 3, ...simulated), first)
+        const messagesOf = (out: string, nodeCount: number, ...args: ReadonlyArray<string>) => {
+          const { printed, status } = glomers(...small(nodeCount), ...args, "--out", out)
+          assert.strictEqual(status, 0, printed)
+          return readFileSync(join(cwd, out, "latest/messages.jsonl"), "utf8")
+        }
+        const first = messagesOf("first", 3, ...simulated)
+        assert.include(first, '"type":"share"')
+        assert.strictEqual(messagesOf("second", 3, ...simulated), first)
 
-          // A node on its own loses nothing, and one that crashes forgets what it knew. In real time, more nodes might
-          // show the race.
-          const crash = ["--interventions", "2.5 crash n0, 2.8 restart n0", "--no-shrink", "--strict"]
-          for (const bin of [simulated, ["--bin", process]]) {
-            messagesOf("alone", 1, ...bin)
-            const { printed, status } = glomers(...small(3), ...bin, ...crash)
-            assert.strictEqual(status, 1, printed)
-            // Which of the two it is depends on the node that is read last.
-            assert.match(printed, /^ {2}(lost|final-reads-disagree): /m)
-          }
+        // A node on its own loses nothing, and one that crashes forgets what it knew. In real time, more nodes might
+        // show the race.
+        const crash = ["--interventions", "2.5 crash n0, 2.8 restart n0", "--no-shrink", "--strict"]
+        for (const bin of [simulated, ["--bin", process]]) {
+          messagesOf("alone", 1, ...bin)
+          const { printed, status } = glomers(...small(3), ...bin, ...crash)
+          assert.strictEqual(status, 1, printed)
+          // Which of the two it is depends on the node that is read last.
+          assert.match(printed, /^ {2}(lost|final-reads-disagree): /m)
+        }
 
-          const found = glomers(...small(3), ...simulated, "--seeds", "1..20")
-          assert.strictEqual(found.status, 1, found.printed)
-          const [, seed] = /seed (\d+), invalid/.exec(found.printed)!
-          const shrunk = glomers(...small(3), ...simulated, "--seed", seed!, "--search", "pct", "--out", "shrunk")
-          // How small it gets depends on how many runs this computer tries in 20 seconds.
-          assert.match(
-            shrunk.printed,
-            /The smallest run (so far )?with lost has [23] nodes, \d+ operations? and (no|\d+) faults?/
-          )
-          const replayed = glomers("replay", "shrunk/latest/smallest")
-          assert.match(replayed.printed, /^ {2}lost/m)
+        const found = glomers(...small(3), ...simulated, "--seeds", "1..20")
+        assert.strictEqual(found.status, 1, found.printed)
+        const [, seed] = /seed (\d+), invalid/.exec(found.printed)!
+        const shrunk = glomers(...small(3), ...simulated, "--seed", seed!, "--search", "pct", "--out", "shrunk")
+        // How small it gets depends on how many runs this computer tries in 20 seconds.
+        assert.match(
+          shrunk.printed,
+          /The smallest run (so far )?with lost has [23] nodes, \d+ operations? and (no|\d+) faults?/
+        )
+        const replayed = glomers("replay", "shrunk/latest/smallest")
+        assert.match(replayed.printed, /^ {2}lost/m)
 
-          if (browserPath !== undefined) {
-            assert.deepStrictEqual(yield* messagesInBrowser(cwd, simulated[1]!), messagesIn(first))
-          }
-        }),
-      // Compilers take most of it.
-      300_000
+        if (browserPath !== undefined) {
+          assert.deepStrictEqual(yield* messagesInBrowser(cwd, simulated[1]!), messagesIn(first))
+        }
+      })
     )
   }
 })
