@@ -10,8 +10,7 @@
  * `since` is the first release that reads this version. An older release names it when it refuses the data. Data
  * without the field is from release 0.1.0 or earlier.
  *
- * A release that changes a format so that older ones would misread it raises `version`, sets `since` to itself, and
- * still reads the earlier versions.
+ * A release that changes a format raises `version`, sets `since` to itself, and still reads the earlier versions.
  */
 import { Effect, Option, Schema, SchemaGetter, SchemaIssue } from "effect"
 

@@ -48,7 +48,7 @@ export interface TurningPoint extends Schema.Schema.Type<typeof TurningPoint> {}
 
 /** The file beside a run that holds the result. */
 export const fileName = "pinpoint.json"
-const Stored = fromText(StoredFormat.versioned({ name: "pinpoint", version: 1, since: "0.3.0" }, TurningPoint))
+const Stored = fromText(StoredFormat.versioned({ name: "pinpoint", version: 2, since: "0.3.0" }, TurningPoint))
 export const encode = Schema.encodeSync(Stored)
 export const decode = Schema.decodeOption(Stored)
 

@@ -10,7 +10,7 @@ import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
 
 /** The format of `results.json`, and of the files beside it. */
-export const format: StoredFormat = { name: "run", version: 1, since: "0.2.0" }
+export const format: StoredFormat = { name: "run", version: 2, since: "0.3.0" }
 
 /** The results of each checker, by name. */
 export type RunResults = ResultsOf<WorkloadResults>

@@ -8,15 +8,22 @@ import { invoke } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
 import { run } from "../Process.ts"
 
-/** Runs that commits of release 0.1.0 stored. The earlier commit stored neither flags nor nodes. */
-const released = (commit: "07a3ef0" | "638ccb9", workload: string) =>
+/** Runs that earlier commits stored. The first two are of release 0.1.0; 07a3ef0 stored neither flags nor nodes. */
+const released = (commit: "07a3ef0" | "638ccb9" | "2b49091a", workload: string) =>
   new URL(`../../fixtures/released/runs/${commit}/${workload}`, import.meta.url).pathname
+
+/** The summary in the report page of a run. */
+const summaryIn = Effect.fnUntraced(function* (folder: string) {
+  const page = yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/report.html`)
+  const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(page)!
+  return readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString()).summary
+})
 
 const valid = "txn-rw-register"
 const invalid = "broadcast"
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
-  "a run of release 0.1.0",
+  "a run of an earlier release",
   (it) => {
     it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s has the same verdict when it is checked", (commit) =>
       Effect.gen(function* () {
@@ -41,13 +48,23 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const { code, stderr, stdout } = yield* run(["open", folder], { PATH: "" })
         assert.deepStrictEqual([code, stdout], [0, `${folder}/report.html`])
         assert.notMatch(stderr, /replay|shrink/)
-        const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(
-          yield* fs.readFileString(`${folder}/report.html`)
-        )!
-        const { summary } = readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString())
+        const summary = yield* summaryIn(folder)
         assert.strictEqual(summary.again, commit === "638ccb9" ? `npx glomers replay ${folder}` : undefined)
         // The stored report has no facts, so the run was judged again.
         assert.strictEqual(summary.anomalies[0]?.finding?.kind, "lost")
+      })
+    )
+
+    it.effect("in the formats run 1 and pinpoint 1 opens with its smallest run and its moment", () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = `${yield* temporaryDirectory}/run`
+        yield* fs.copy(released("2b49091a", invalid), folder)
+        assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
+        const { anomalies, pinpoint, smallest } = yield* summaryIn(folder)
+        assert.strictEqual(anomalies[0]?.finding?.kind, "lost")
+        assert.isDefined(smallest)
+        assert.deepInclude(pinpoint, { verdict: "stretch", from: 0, to: 20_000_000 })
       })
     )
 
