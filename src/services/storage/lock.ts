@@ -42,9 +42,8 @@ export const lock = Effect.fn("Storage.lock")(function* (
       return yield* inUse(Number(pid), `if that is another program, remove ${pidFile}`)
     }
     yield* fileSystem.makeDirectory(own)
-    server = yield* Effect.catch(listen(own, name), () =>
-      Effect.as(fileSystem.writeFileString(`${own}/${name}`, ""), undefined)
-    )
+    const writeFile = Effect.as(fileSystem.writeFileString(`${own}/${name}`, ""), undefined)
+    server = yield* Effect.catch(listen(own, name), () => writeFile)
     yield* Effect.retry(Effect.andThen(removeDeadOwner, fileSystem.rename(own, owners)), {
       // Another process was faster.
       while: (error) => error._tag === "PlatformError" && ["ENOTEMPTY", "EEXIST"].includes(codeOf(error.reason.cause))
@@ -60,10 +59,8 @@ export const lock = Effect.fn("Storage.lock")(function* (
     yield* fileSystem.remove(own, { recursive: true })
   }).pipe(Effect.ignore, Effect.ensuring(Effect.sync(() => server?.close())))
 
-  yield* Effect.acquireRelease(
-    Effect.onError(acquire, () => release),
-    () => release
-  )
+  const acquireOrCleanUp = Effect.onError(acquire, () => release)
+  yield* Effect.acquireRelease(acquireOrCleanUp, () => release)
 })
 
 const listen = (folder: string, name: string): Effect.Effect<{ close(): void }, unknown> =>
