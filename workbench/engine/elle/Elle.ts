@@ -33,8 +33,8 @@
  * - `Visibility.ts` and `SessionGuarantees.ts`: anomalies of atomic visibility, causal consistency and session
  *   guarantees. Elle only knows the names of these models.
  * - `Warnings.ts`: bugs that Elle accepts and strict judges do not.
- * - `StrictSerializability.ts`: in most histories of a single node, the order of the replies explains every read.
- *   That proves that there is no anomaly, and the search for anomalies is skipped.
+ * - `StrictSerializability.ts`: most histories of correct systems have a serial order that explains every read. Finding
+ *   it proves that there is no anomaly, and the search for anomalies is skipped.
  */
 import { Schema } from "effect"
 import * as Verdict from "../checkers/Verdict.ts"

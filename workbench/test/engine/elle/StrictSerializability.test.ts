@@ -45,18 +45,17 @@ const saysTheSameOfListsWithoutProof = (history: History) => {
 const runs = (await Effect.runPromise(recordedRuns)).filter((name) => name.startsWith("rw-"))
 
 describe("strict serializability", () => {
-  it.prop("is proved for a store that commits each transaction when it begins", [Steps], ([steps]) => {
-    assert.isTrue(
-      isProved(clientRuns(steps.map((step) => Object.assign({}, step, { late: false, outcome: "ok" as const }))))
-    )
+  it.prop("is proved for every history of a serial store", [Steps], ([steps]) => {
+    assert.isTrue(isProved(clientRuns(steps)))
   })
 
-  it("is proved for a store that commits each transaction when it ends", () => {
-    assert.isTrue(isProved(registerHistory("0 begins r x _", "1 runs w x 1", "0 commits r x 1")))
+  it.each(sweep(200))("is proved if many writes could have come first, seed %s", (seed) => {
+    assert.isTrue(isProved(storeRuns({ seed, transactions: 2000, clients: 3 + (Number(seed) % 30) })))
   })
 
-  it.each(["registers", "lists"] as const)("is proved for the %s of a single client", (over) => {
-    assert.isTrue(isProved(storeRuns({ seed: "1", transactions: 2000, clients: 1, over }), over))
+  it.each(sweep(200))("is proved for lists to which many clients append concurrently, seed %s", (seed) => {
+    const clients = 3 + (Number(seed) % 30)
+    assert.isTrue(isProved(storeRuns({ seed, transactions: 2000, clients, over: "lists" }), "lists"))
   })
 
   it.each<{ readonly what: string; readonly history: History }>([
@@ -82,8 +81,8 @@ describe("strict serializability", () => {
     assert.isFalse(isProved(history))
   })
 
-  it("is not proved if one wrong read follows a correct history", () => {
-    const history = storeRuns({ seed: "1", transactions: 2000, clients: 1 })
+  it("is abandoned quickly if one wrong read follows a correct history", () => {
+    const history = storeRuns({ seed: "1", transactions: 40_000, clients: 10 })
     const wrong = serial("w x 1", "w x 2", "r x 1").map((entry) =>
       Object.assign({}, entry, { index: history.length + entry.index, process: 1e6 + Number(entry.process) })
     )
@@ -91,9 +90,9 @@ describe("strict serializability", () => {
     assert.isFalse(isProved([...history, ...wrong]))
   })
 
-  it("counts a transaction of unknown outcome as committed once a read observed it", () => {
+  it("orders transactions of unknown outcome by the reads that observed them", () => {
     const crashed = ["0 begins w x 1", "0 crashes w x 1"]
-    assert.isTrue(isProved(registerHistory(...crashed, "1 runs w y 1", "1 runs r x 1, r y 1")))
+    assert.isTrue(isProved(registerHistory(...crashed, "1 runs r x _", "1 runs w y 1", "1 runs r x 1, r y 1")))
     assert.isFalse(isProved(registerHistory(...crashed, "1 runs r x 1, w y 1", "1 runs r x _, r y 1")))
   })
 })
@@ -108,13 +107,13 @@ describe("a proof of strict serializability", () => {
   })
 
   it.each(sweep(200))("hides no anomaly if a read may be stale, seed %s", (seed) => {
-    for (const clients of [1, 2, 5, 20]) {
+    for (const clients of [2, 5, 20]) {
       saysTheSameWithoutProof(storeRuns({ seed, transactions: 50, clients, stale: 0.02 }))
     }
   })
 
   it.each(sweep(200))("hides no anomaly if a list may be stale, seed %s", (seed) => {
-    for (const clients of [1, 2, 5, 20]) {
+    for (const clients of [2, 5, 20]) {
       saysTheSameOfListsWithoutProof(storeRuns({ seed, transactions: 50, clients, stale: 0.02, over: "lists" }))
     }
   })
