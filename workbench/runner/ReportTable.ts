@@ -26,13 +26,13 @@ const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   String(outcome.seed ?? "-")
 ]
 
-/** What was run, in a few words. */
+/** A short title for a run. */
 export const title = (run: Pick<TestReport, "challenge" | "seed" | "strategy" | "workload">): string => {
   const { seed, strategy } = run
   return [subject(run), ...(strategy === null ? [] : [strategy]), ...(seed === null ? [] : [`seed ${seed}`])].join(", ")
 }
 
-/** The same for a plan, with `null` in place of the seed for all seeds. */
+/** The title of a plan. A seed of `null` stands for all seeds. */
 export const titleOfPlan = ({ nodes, ...plan }: Omit<TestPlan, "seed"> & Pick<TestReport, "seed">): string =>
   title({ ...plan, strategy: strategyOf(nodes) })
 
@@ -41,7 +41,7 @@ export interface Figure {
   readonly name: string
   readonly value: number
   readonly unit: "messages" | "ms" | "share"
-  /** The value must stay below it. */
+  /** The value must stay below this limit. */
   readonly limit?: number
   /** The value, compared with its limit if it has one. */
   readonly text: string
@@ -51,7 +51,7 @@ export interface Figure {
 export const figures = (report: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
   keyFigures(RunResults.figures(report.workload, report.results), report.limits)
 
-/** The same for a run whose workload may be unknown here. */
+/** The key figures of a run whose workload may be unknown here. */
 export const keyFigures = (measured: RunResults.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>
   allFigures(measured, limits).filter((figure): figure is Figure => figure.value !== undefined)
 
@@ -85,8 +85,8 @@ export const failure = (failed: RunFailed): string =>
   [`${title(failed)}, could not run: ${failed.message}`, ...failed.logLines.map((line) => `  ${line}`)].join("\n")
 
 /**
- * Why a run is not valid, and the warnings of a valid one; empty if there are none. `program` are the words that start
- * glomers in a shell.
+ * Why a run is not valid, and the warnings of a valid run; empty if there are none. `program` is the command that
+ * starts glomers in a shell.
  */
 export const details = (report: TestReport, program: ReadonlyArray<string> = ["npx", "glomers"]): string => {
   const { anomalies, warnings, limits, stored, strict, traffic, valid } = report

@@ -11,7 +11,7 @@ export interface Flags {
 }
 
 export interface Scenario {
-  /** Its id; empty for a workload that is run without a challenge. */
+  /** The challenge's id; empty for a workload that is run without a challenge. */
   readonly challenge: string
   readonly flags: Flags
 }
@@ -60,13 +60,11 @@ export const fromCommand = (line: string): Scenario | undefined => {
   return npx === "npx" && glomers === "glomers" && test === "test" && scenario.challenge !== "" ? scenario : undefined
 }
 
-/** The scenario as the fragment of a URL, the part behind `#`. */
+/** The scenario as the fragment of a URL, the part after `#`. */
 export const toLink = ({ challenge, flags }: Scenario): string =>
   new URLSearchParams({ challenge, ...flags }).toString()
 
-/**
- * What a form offers for a challenge, so that a page need not load the challenges. The first strategy is the default.
- */
+/** A form's options for a challenge, so that a page need not load the challenges. The first strategy is the default. */
 export interface Entry {
   readonly id: string
   readonly title: string

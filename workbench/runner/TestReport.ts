@@ -20,7 +20,7 @@ import { Build } from "./Version.ts"
  * - `name`: the anomaly that both runs have.
  * - `tried`: how many runs the search tried.
  * - `isMinimal`: whether nothing more can be left out; false if the search ran out of time.
- * - `fails`: how often it failed when repeated; present where the same test does not always run the same way.
+ * - `fails`: how often it failed when repeated; present if the same test does not always run the same way.
  * - `steps`: what was done to the cluster, in words and in order.
  * - `evidence`: its proof of the anomaly; absent if its report has another headline than that of the whole run.
  */
@@ -35,7 +35,7 @@ export const SmallestRun = Schema.Struct({
 })
 export interface SmallestRun extends Schema.Schema.Type<typeof SmallestRun> {}
 
-/** The folder of the smallest run, inside that of the run that it was found for. */
+/** The folder of the smallest run, inside the folder of the original run. */
 export const smallestFolder = "smallest"
 
 /** The size of a run in words, as in "2 nodes, 1 operation and no faults". */
@@ -65,7 +65,7 @@ const reportOf = (workload: WorkloadName) =>
     warnings: Schema.Array(Evidence),
     /** Why the run is invalid. */
     anomalies: Schema.Array(Evidence),
-    /** Which messages the nodes sent, if they exceeded the limit. */
+    /** A breakdown of the nodes' messages, if they exceeded the limit. */
     traffic: Schema.optionalKey(Evidence),
     /** The smallest run that fails in the same way, stored in `smallestFolder`; absent if none was searched for. */
     smallest: Schema.optionalKey(SmallestRun),
@@ -93,7 +93,7 @@ export type TestReport = typeof TestReport.Type
 
 /**
  * Early reports of 0.1.0 have other names for warnings and anomalies, and lack the build, the nodes and the options.
- * Those of its `it.simulate` lack the build.
+ * Reports of its `it.simulate` lack the build.
  */
 const upgrade = (stored: unknown): unknown => {
   if (!Predicate.isObject(stored)) {
@@ -126,7 +126,7 @@ export const planOf = (report: TestReport): TestPlan | undefined => {
 export const idle = ({ idleFaults = [] }: TestReport): string | undefined =>
   idleFaults.length === 0 ? undefined : `${idleFaults.join(", ")} had no effect`
 
-/** What makes a run invalid: its anomalies, and with `strict` its warnings too. */
+/** The problems that make a run invalid: its anomalies, and with `strict` its warnings too. */
 export const problemsOf = <A>(found: {
   readonly anomalies: ReadonlyArray<A>
   readonly strict?: boolean | undefined
@@ -150,7 +150,7 @@ interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
 
 /**
  * The verdict in a word. It is also unknown if a strict judge only found something `undecided`, and invalid if this
- * judge found a bug where Maelstrom's has no verdict.
+ * judge found a bug where Maelstrom's checker has no verdict.
  */
 export const verdict = (report: Judged): VerdictWord => {
   const { limits, results, strict = false, valid, warnings = [] } = report
@@ -189,7 +189,7 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
   override readonly [Runtime.errorExitCode] = 2
   override readonly message = `${this.node} ${this.problem}`
 
-  /** The failure of a planned run, from that of its node. */
+  /** The failure of a planned run, derived from its node's failure. */
   static readonly because = (
     { challenge, nodes, seed, workload }: TestPlan,
     { log, node, text: problem }: NodeFailed

@@ -161,4 +161,14 @@ describe("the sources", () => {
       []
     )
   })
+
+  it("of pages quote no operation of a workload, except for the workshop's tasks and its advice", () => {
+    const shared = new Set(["read", "write", "cas", "send", "crash"])
+    const words = Object.values(workloads).flatMap(({ functions }) => functions.filter((word) => !shared.has(word)))
+    const pages = files.filter(({ file }) => /^pages\/(?!workshop\/(tasks|advice)\.ts)/.test(file))
+    const quoting = pages.flatMap(({ file, text }) =>
+      words.filter((word) => text.includes(`"${word}"`)).map((word) => `${file}: ${word}`)
+    )
+    assert.deepStrictEqual(quoting, [])
+  })
 })

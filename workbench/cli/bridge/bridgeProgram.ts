@@ -13,7 +13,7 @@ import { cannotRun } from "../../runner/CannotRun.ts"
 export const bridgeProgram = (input: Input<typeof parameters>) =>
   Effect.gen(function* () {
     const { args, bin, challenge, cluster, node } = input
-    // The messages between its nodes are up to the program, so any two builds of it may talk to each other.
+    // The program defines the messages between its nodes, so any two builds of it may talk to each other.
     const own = { challenge: challenge.id, strategy: (yield* Path.Path).basename(bin), build: "of its own" }
     const candidate = yield* NatsFlags.candidate(own, input)
     const { lost, transport } = yield* NatsNode.join({ cluster, candidate, node: Option.getOrUndefined(node) })

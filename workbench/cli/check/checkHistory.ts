@@ -51,8 +51,8 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
 })
 
 /**
- * Judges a stored run, of ours or of Maelstrom, with its own settings unless others are given. Also returns the
- * history, and the messages if there are problems. Fails with `CannotRun` if there is no history, or one of another
+ * Judges a stored run, ours or Maelstrom's, with its own settings unless others are given. Also returns the history,
+ * and the messages if there are problems. Fails with `CannotRun` if there is no history, or if it belongs to another
  * workload.
  */
 export const judge = Effect.fn("checkHistory.judge")(function* (
@@ -123,8 +123,8 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
 })
 
 /**
- * Adds what operations returned, if the history lacks it, from the `history.txt` beside it. Older versions of Maelstrom
- * have it only there.
+ * Adds missing results of operations from the `history.txt` beside the history. Older versions of Maelstrom store them
+ * only there.
  */
 const complete = Effect.fnUntraced(function* (
   { isUnrecorded = () => false }: AnyWorkload,
@@ -215,8 +215,8 @@ const requireNoEndedNode = Effect.fnUntraced(function* (history: string) {
 })
 
 /**
- * Compares the verdict with the one in Maelstrom's `results.edn` beside the history. Undefined if they agree, or if
- * there is none.
+ * Compares the verdict with the verdict in Maelstrom's `results.edn` beside the history. Undefined if they agree, or if
+ * the file is missing.
  */
 const disagreement = Effect.fnUntraced(function* (history: string, validity: Validity) {
   const path = yield* Path.Path

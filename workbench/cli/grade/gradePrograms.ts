@@ -1,4 +1,4 @@
-/** `glomers grade`: tests programs with the same seeds, and prints a row for each with what failed first. */
+/** `glomers grade`: tests programs with the same seeds, and prints a row for each with its first failure. */
 import { Console, Effect, FileSystem, Option, Path } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import * as PageData from "../../pages/report/PageData.ts"
@@ -22,7 +22,7 @@ interface Grade {
   readonly program: string
   readonly valid: number
   readonly seeds: number
-  /** What the first test that is not valid found, or why the program could not be tested; null if all are valid. */
+  /** The findings of the first invalid test, or why the program could not be tested; null if all tests are valid. */
   readonly problem: string | null
   /** The page with the report of that test. */
   readonly report: string | null
@@ -79,7 +79,7 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
   yield* input.json ? Effect.void : Console.log(table(grades, names))
 }, Effect.scoped)
 
-/** The names of all that a test found, or why there is no verdict. */
+/** The names of a test's findings, or why there is no verdict. */
 const problemOf = (failed: Outcome.Outcome): string => {
   if (!Outcome.isJudged(failed)) {
     // As Node, Ruby and Python name a place in a program.
@@ -104,11 +104,11 @@ const table = (grades: ReadonlyArray<Grade>, names: ReadonlyArray<string>): stri
     ])
   )
 
-/** The paths without the folders and file names that all have in common: `ada` for `submissions/ada/node.mjs`. */
+/** The paths without the folders and file names that they all share: `ada` for `submissions/ada/node.mjs`. */
 const distinctParts = (paths: ReadonlyArray<string>, separator: string): ReadonlyArray<string> =>
   withoutShared(withoutShared(paths.map((path) => path.split(separator)))).map((parts) => parts.join("-"))
 
-/** Drops the first parts that all have in common, but for the last part of each, and reverses the others. */
+/** Drops the leading parts that all paths share, except for each path's last part, and reverses the rest. */
 const withoutShared = (all: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<ReadonlyArray<string>> => {
   const isShared = (part: string, at: number) => all.every((parts) => parts.length > at + 1 && parts[at] === part)
   const start = all[0]!.findIndex((part, at) => all.length === 1 || !isShared(part, at))

@@ -19,7 +19,7 @@ import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 const manifest = "package.json"
-/** What a node in TypeScript and its test need besides this package. */
+/** The dependencies of a TypeScript node and its test, besides this package. */
 const peers = ["effect", "@effect/platform-node", "@effect/vitest", "vitest"]
 
 /** The templates, which the build copies next to the program. */

@@ -11,7 +11,7 @@ import { showPage } from "./showPage.ts"
 import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** Makes the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
+/** Creates the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
 export const openReport = Effect.fn("openReport")(function* ({ run }: Input<typeof parameters>) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.realPath(run).pipe(Effect.mapError(orMissing(`${run}: there is no such run`)))
@@ -33,7 +33,7 @@ export const openReport = Effect.fn("openReport")(function* ({ run }: Input<type
 })
 
 /**
- * Makes the drawings of a valid run, which are not made with the run. Errors are ignored, as the page works without.
+ * Creates the drawings of a valid run, which are not stored with it. Errors are ignored: the page works without them.
  */
 const drawn = Effect.fnUntraced(
   function* (folder: string) {

@@ -58,7 +58,7 @@ export const run = Effect.fn("TestRun.run")(
     }
     const stored = begun ?? (yield* makeFolder)
     let soFar: Smallest | undefined
-    // If the search is interrupted, the run is stored all the same.
+    // If the search is interrupted, the run is stored anyway.
     const keep = Effect.gen(function* () {
       yield* ProgressLine.clear
       yield* storeWhole(plan, stored, report, record, soFar)
@@ -116,7 +116,7 @@ const storeWhole = Effect.fnUntraced(function* (
   return whole
 })
 
-/** Stores a run with its report page, if that was built, and its drawings. */
+/** Stores a run with its report page, if the page was built, and its drawings. */
 const store = Effect.fnUntraced(function* (
   folder: string,
   report: TestReport.TestReport,
@@ -133,7 +133,7 @@ const store = Effect.fnUntraced(function* (
   yield* report.valid ? Effect.void : Drawings.write(folder, report, record.history)
 })
 
-/** Prints what nodes logged, unless they have done so themselves, and their messages. */
+/** Prints the nodes' messages, and their logs unless the nodes have printed them already. */
 const printLogs = Effect.fnUntraced(function* ({ journal, logs }: TestRecord, output: Output) {
   for (const [node, lines] of output.logStderr ? Object.entries(logs) : []) {
     for (const line of lines) {

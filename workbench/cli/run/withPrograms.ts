@@ -9,7 +9,7 @@ import * as ProcessTest from "../../engine/run/ProcessTest.ts"
 import * as SimulatedTest from "../../engine/run/SimulatedTest.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
 
-/** Where the stderr of processes goes. Otherwise it is a part of the record. */
+/** Where the stderr of processes goes. Otherwise it is part of the record. */
 type Logs = Pick<ProcessTest.Program, "logDirectory" | "logStderr">
 
 const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>, logs: Logs) {

@@ -47,7 +47,7 @@ const markIn = (ink: string, known: string, paper: string): string =>
 
 const mark = markIn("currentColor", "var(--known)", "var(--paper)")
 
-/** The same as an icon, which knows no styles of a page. */
+/** The logo as an icon, with fixed colours because page styles do not apply to icons. */
 export const icon = markIn("#555", "#ffc917", "#fff")
 
 /** A page that the header leads to. */

@@ -52,7 +52,7 @@ export interface Editor {
   annotate(marks: ReadonlyArray<Mark>, tested: string): void
 }
 
-/** Makes the editor. Tab leaves it, so that nobody who uses the keyboard is caught in it. */
+/** Makes the editor. Tab moves the focus on, so keyboard users are not trapped. */
 export const make = ({ onChange, onRun }: { readonly onChange: () => void; readonly onRun: () => void }): Editor => {
   const extensions = [
     lineNumbers(),

@@ -41,7 +41,7 @@ const violations = Effect.fnUntraced(function* (url: string, ready: string, pres
   return found
 })
 
-describe.skipIf(browserPath === undefined)("what axe objects to", () => {
+describe.skipIf(browserPath === undefined)("axe", () => {
   layer(Site.layer.pipe(Layer.provideMerge(NodeServices.layer)), { excludeTestServices: true, timeout: "5 minutes" })(
     (it) => {
       it.effect.each([
@@ -53,13 +53,13 @@ describe.skipIf(browserPath === undefined)("what axe objects to", () => {
         { file: "workshop.html#challenge=1&time-limit=3", ready: ".traffic", pressed: "The whole run" },
         { file: "docs/learn/broadcast.html", ready: ".run .strip" },
         { file: "docs/4-counter.html", ready: "h1" }
-      ])("is nothing in $file, $ready", ({ file, pressed, ready }) =>
+      ])("finds no violations in $file, $ready", ({ file, pressed, ready }) =>
         Effect.gen(function* () {
           assert.deepStrictEqual(yield* violations(`file://${yield* Site}/${file}`, ready, pressed), [])
         }).pipe(Effect.scoped)
       )
 
-      it.effect("is nothing in the report of a run that failed", () =>
+      it.effect("finds no violations in the report of a failed run", () =>
         Effect.gen(function* () {
           const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
           const args = ["test", "3b", "--strategy", "flood", "--loss", "0.2", "--time-limit", "5", "--out", out]

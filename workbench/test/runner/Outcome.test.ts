@@ -33,7 +33,7 @@ const lost = (faults: number): TestReport => {
 }
 
 describe("the outcome of a run", () => {
-  it("names its smallest by the command that was started, in a folder of any name", () => {
+  it("refers to its smallest run with the command that was typed, in a folder of any name", () => {
     assert.include(
       Outcome.details(lost(1), ["node", "dist/glomers.mjs"]),
       "\n    node dist/glomers.mjs replay 'my runs/echo/smallest'\n"
@@ -56,20 +56,20 @@ describe("the outcome of a run", () => {
     ])
   })
 
-  it("offers to find the moment at which it went wrong, unless one operation without faults goes wrong", () => {
+  it("suggests finding the moment at which it went wrong, unless a single operation fails without faults", () => {
     assert.include(Outcome.details(lost(1)), "When it went wrong: ")
     assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")
   })
 })
 
 describe("the outcomes of several runs", () => {
-  it("are hopeless once five have failed alike, whichever node it was and whatever it said", () => {
+  it("are hopeless once five runs have failed the same way, regardless of node and message", () => {
     const alike = times(5, (i) => failed(`printed a line that is not JSON: ${i}`, `n${i}`))
     assert.isFalse(Outcome.isHopeless(alike.slice(1)))
     assert.isTrue(Outcome.isHopeless(alike))
   })
 
-  it("are not hopeless where runs fail in several ways, or where one came to a verdict", () => {
+  it("are not hopeless if runs fail in different ways, or if one run reached a verdict", () => {
     assert.isFalse(Outcome.isHopeless([...times(9, () => failed("exited with code 1")), failed("exited with code 2")]))
     assert.isFalse(Outcome.isHopeless([judged(false), ...times(9, () => failed("exited with code 1"))]))
   })
@@ -83,7 +83,7 @@ describe("the outcomes of several runs", () => {
       outcomes: [failed("ended"), failed("ended", "n1")],
       end: "CannotRun no run came to a verdict: n0 ended"
     }
-  ])("end a command as they deserve: $what", ({ end, outcomes }) =>
+  ])("determine the command's exit code: $what", ({ end, outcomes }) =>
     Outcome.requireValid(outcomes).pipe(
       Effect.as(""),
       Effect.catchTags({

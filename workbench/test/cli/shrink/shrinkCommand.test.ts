@@ -11,7 +11,7 @@ import { run } from "../Process.ts"
 const bin = `${import.meta.dirname}/../../fixtures/nodes/counts-alone.mjs`
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) => {
-  it.effect("shrinks the first run that fails of those that flags describe", () =>
+  it.effect("shrinks the first failing run that the flags describe", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const flags = ["--strategy", "flood", "--loss", "0.1", "--time-limit", "5", "--seeds", "1..100"]
@@ -37,7 +37,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     }).pipe(Effect.provide(Bundle.layer))
   )
 
-  it.effect("is named where a run of processes is not valid, which is not shrunk by itself", () =>
+  it.effect("is suggested after an invalid run of processes, which is not shrunk automatically", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const { stdout } = yield* invoke(["test", "2", "--bin", bin, "--time-limit", "1", "--rate", "20", "--out", out])
@@ -45,7 +45,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     })
   )
 
-  it.effect("says that it wants a run or a challenge where it is given neither", () =>
+  it.effect("asks for a run or a challenge if it is given neither", () =>
     Effect.gen(function* () {
       const { code, stderr } = yield* invoke(["shrink"])
       assert.deepStrictEqual(
@@ -55,7 +55,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     })
   )
 
-  it.effect("says so where no run fails, and where a stored run is given flags", () =>
+  it.effect("reports that no run fails, and refuses flags for a stored run", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const passed = yield* invoke(["shrink", "1", "--time-limit", "1", "--json", "--out", out])

@@ -12,7 +12,7 @@ const saying =
     Verdict.make({ validity })
 
 describe("Checkers", () => {
-  it("joins the parts of a verdict under Maelstrom's names", () => {
+  it("combines the parts of a verdict under Maelstrom's names", () => {
     const history = tinyHistory([0, "invoke", "generate"], [0, "ok", "generate", 1])
     const { results, validity } = check("unique-ids", history)
     assert.isTrue(validity)
@@ -39,7 +39,7 @@ describe("Checkers", () => {
     assert.deepStrictEqual([validity, results.validity], [overall, overall])
   })
 
-  it("merges validity so that false outweighs unknown, and unknown true", () => {
+  it("ranks false above unknown, and unknown above true, when it merges validity", () => {
     assert.strictEqual(worst([]), true)
     assert.strictEqual(worst([true, "unknown", true]), "unknown")
     assert.strictEqual(worst(["unknown", false, true]), false)
@@ -51,7 +51,7 @@ const checkStats = (...entries: ReadonlyArray<TinyEntry>) => Composite.checkStat
 const refusedBy = (error: string): TinyEntry => [0, "fail", "cas", null, { error: [error, ""] }]
 
 describe("Stats", () => {
-  it("counts completions of clients, in all and by function", () => {
+  it("counts the completions of clients, in total and by function", () => {
     const { results } = checkStats(
       ["nemesis", "info", "start"],
       [0, "invoke", "read"],
@@ -86,7 +86,7 @@ describe("Stats", () => {
     )
   })
 
-  it("names what was wrong with all replies to a function", () => {
+  it("names the problem that all replies to a function share", () => {
     const malformed = { exception: true, error: ["malformed-rpc-response", "echo_ok of n0: note is unknown"] }
     const entry: TinyEntry = [0, "info", "echo", null, malformed]
     const messages = [checkStats(entry, entry), checkStats(entry, [0, "fail", "echo"])].map(
@@ -98,7 +98,7 @@ describe("Stats", () => {
     ])
   })
 
-  it("does not know of a function that was only tried during a fault", () => {
+  it("returns unknown for a function that was only tried during a fault", () => {
     const crash: ReadonlyArray<TinyEntry> = [
       ["nemesis", "info", "start-crash"],
       ["nemesis", "info", "start-crash", ["crashed", ["n0"]]]
@@ -119,7 +119,7 @@ describe("Stats", () => {
     assert.isFalse(checkStats(...failed, [0, "ok", "read"], ...crash, ...failed).validity)
   })
 
-  it("does not know of a function that a right node may have refused a few times", () => {
+  it("returns unknown after a few legitimate refusals", () => {
     const values = refusedBy("precondition-failed")
     const { anomalies, validity } = checkStats([0, "ok", "read"], values, refusedBy("key-does-not-exist"))
     assert.strictEqual(validity, "unknown")
@@ -132,14 +132,14 @@ describe("Stats", () => {
     assert.isFalse(checkStats(...Array.from({ length: 30 }, () => values)).validity)
   })
 
-  it("lets fail what never succeeds by its nature", () => {
+  it("accepts operations that can never succeed, such as a crash", () => {
     const history = tinyHistory([0, "ok", "poll"], [1, "info", "crash"], [2, "info", "debug"])
     assert.isTrue(Composite.checkStats(history, ["crash", "debug"]).validity)
     assert.isFalse(Composite.checkStats(history, ["crash"]).validity)
     assert.isTrue(Composite.checkStats(tinyHistory([0, "info", "crash"]), ["crash"]).validity)
   })
 
-  it("accepts a history in which nothing was done, and warns that it shows nothing", () => {
+  it("accepts a history without operations, and warns that it proves nothing", () => {
     const { validity, warnings } = checkStats(["nemesis", "info", "start"], [0, "invoke", "read"])
     assert.isTrue(validity)
     assert.deepStrictEqual(
@@ -160,24 +160,24 @@ const history = (succeeding: number, total: number) =>
   )
 
 describe("Availability", () => {
-  it("is the fraction of client operations that succeeded, as a single", () => {
+  it("is the fraction of client operations that succeeded, in single precision", () => {
     const { results } = Composite.checkAvailability(history(75, 79), { availability: null })
     assert.deepStrictEqual(results, { validity: true, okFraction: 0.9493671 })
   })
 
-  it("counts an operation that did not end as one that did not succeed", () => {
+  it("counts an unfinished operation as unsuccessful", () => {
     const unfinished = tinyHistory([0, "invoke", "read"], [0, "ok", "read"], [1, "invoke", "read"])
     assert.strictEqual(Composite.checkAvailability(unfinished, { availability: null }).results.okFraction, 0.5)
   })
 
-  it("is one if nothing was asked", () => {
+  it("is 1 if there were no requests", () => {
     assert.deepStrictEqual(Composite.checkAvailability([], { availability: "total" }).results, {
       validity: true,
       okFraction: 1
     })
   })
 
-  it("breaks total availability by a single failure, and shows it", () => {
+  it("violates total availability after a single failure, and shows that failure", () => {
     const verdict = Composite.checkAvailability(history(3, 5), { availability: "total" })
     assert.isFalse(verdict.validity)
     assert.deepStrictEqual(
@@ -203,7 +203,7 @@ describe("Availability", () => {
     )
   })
 
-  it("takes a fraction for a lower bound, which rounding to a single may miss", () => {
+  it("treats a fraction as a lower bound, which single-precision rounding may miss", () => {
     assert.isTrue(Composite.checkAvailability(history(3, 4), { availability: 0.75 }).validity)
     assert.isFalse(Composite.checkAvailability(history(2, 4), { availability: 0.75 }).validity)
     assert.isFalse(Composite.checkAvailability(history(9, 10), { availability: 0.9 }).validity)
@@ -219,7 +219,7 @@ const checkExceptions = (...entries: ReadonlyArray<TinyEntry>) =>
   Composite.checkExceptions(tinyHistory(...entries), defaultOptions)
 
 describe("Exceptions", () => {
-  it("says nothing where there are none", () => {
+  it("reports nothing if there are no exceptions", () => {
     const { results } = checkExceptions([0, "invoke", "add"], [0, "info", "add", null, { error: "net-timeout" }])
     assert.deepStrictEqual(results, { validity: true })
   })
@@ -298,7 +298,7 @@ describe("Refusals", () => {
     ])
   })
 
-  it("are reported for clients that take every error for an exception, as Maelstrom's do for counters", () => {
+  it("are reported for clients that treat every error as an exception, like Maelstrom's counter clients", () => {
     const maelstrom =
       "indeterminate: throw+: {:type :rpc-error, :code 11, :name :temporarily-unavailable, :definite? true}"
     for (const error of [maelstrom, "indeterminate: temporarily-unavailable: busy"]) {
@@ -307,7 +307,7 @@ describe("Refusals", () => {
     assert.deepStrictEqual(refusals(...answered, [0, "invoke", "add", 1], exception("indeterminate: crash: no")), [])
   })
 
-  it("have a cause while a node starts, and during a fault and shortly after it", () => {
+  it("are excused while a node starts, and during and shortly after a fault", () => {
     assert.deepStrictEqual(refusals(...refused), [])
     const fault: ReadonlyArray<TinyEntry> = [
       ["nemesis", "info", "start-partition", "majority"],
@@ -323,13 +323,13 @@ describe("Refusals", () => {
     assert.lengthOf(refusals(...answered, ...fault, ...end, ...later, ...refused), 1)
   })
 
-  it("have a cause while three other requests wait, and not while two do", () => {
+  it("are excused while three other requests are pending, but not two", () => {
     const others = [1, 2, 3].map((client): TinyEntry => [client, "invoke", "send", client])
     assert.deepStrictEqual(refusals(...answered, ...others, ...refused), [])
     assert.lengthOf(refusals(...answered, ...others.slice(1), ...refused), 1)
   })
 
-  it("are right answers where they depend on the value of a key", () => {
+  it("are correct replies if they depend on the value of a key", () => {
     const history = tinyHistory(
       ...answered,
       [0, "invoke", "cas"],
@@ -375,7 +375,7 @@ describe("Unknown outcomes", () => {
     ])
   })
 
-  it("are neither refusals nor the crashes that clients of logs simulate", () => {
+  it("exclude refusals and the simulated crashes of log clients", () => {
     assert.deepStrictEqual(unknownOutcomes(...answered, ...refused, [0, "invoke", "crash"], [0, "info", "crash"]), [])
   })
 
@@ -387,7 +387,7 @@ describe("Unknown outcomes", () => {
     assert.isFalse(isFound(completion!.time))
   })
 
-  it("have a cause during a fault", () => {
+  it("are excused during a fault", () => {
     const fault: ReadonlyArray<TinyEntry> = [
       ["nemesis", "info", "start-pause", "all"],
       ["nemesis", "info", "start-pause", ["paused", ["n1"]]]

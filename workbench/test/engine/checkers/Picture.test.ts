@@ -28,7 +28,7 @@ const record = (value: number, isAbout = false) => ({
 })
 
 describe("the picture of an anomaly", () => {
-  it("of a cycle has each transaction's reason to come before the next", () => {
+  it("of a cycle shows why each transaction precedes the next", () => {
     const verdict = TxnRwRegister.check(concurrent("r x _, w y 1", "r y _, w x 1"), {
       consistencyModels: ["serializable"],
       concurrency: 5,
@@ -43,7 +43,7 @@ describe("the picture of an anomaly", () => {
     })
   })
 
-  it("of a lost update has both transactions read what the other replaced", () => {
+  it("of a lost update shows that each transaction read the value that the other replaced", () => {
     const history = serial("w x 1", "r x 1, w x 2", "r x 1, w x 3")
     const verdict = TxnRwRegister.check(history, {
       consistencyModels: ["snapshot-isolation"],
@@ -59,7 +59,7 @@ describe("the picture of an anomaly", () => {
     })
   })
 
-  it("of a lost record has its neighbours in the log, and the polls that passed over it", () => {
+  it("of a lost record shows its neighbours in the log, and the polls that skipped it", () => {
     const send = (offset: number, value: number) =>
       runs(0, "send", [["send", "a", value]], [["send", "a", [offset, value]]])
     const verdict = Kafka.check(
@@ -110,7 +110,7 @@ describe("the picture of an anomaly", () => {
     })
   })
 
-  it("of an operation that fits nowhere has the longest order before it, and what the register held", () => {
+  it("of a non-linearizable operation shows the longest valid order before it, and the register's value", () => {
     const verdict = LinKv.check(
       tinyHistory(...runs(0, "write", [1, 7]), ...runs(1, "cas", [1, [7, 8]]), ...runs(2, "read", [1, null], [1, 7])),
       defaultOptions

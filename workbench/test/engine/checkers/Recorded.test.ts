@@ -44,7 +44,7 @@ describe("recorded runs", () => {
   })
 
   describe.each(compared)("%s", (name) => {
-    it.effect("is judged as by Maelstrom, unless Maelstrom did not come to a verdict", () =>
+    it.effect("gets Maelstrom's verdict, unless Maelstrom reached none", () =>
       Effect.gen(function* () {
         const { encoded, expected, verdict } = yield* checkRun(name)
         if (expected.valid === "unknown") {

@@ -24,7 +24,7 @@ describe("Kafka, on recorded runs of Maelstrom", () => {
     })
   )
 
-  it.effect("finds the values that nobody sent in kafka-wrongmsg-1, where Maelstrom's checker throws", () =>
+  it.effect("finds the values that no client sent in kafka-wrongmsg-1, on which Maelstrom's checker throws", () =>
     Effect.gen(function* () {
       const { expected, history, options } = yield* loadRun("kafka-wrongmsg-1")
       const { results, validity } = Kafka.check(history, options)

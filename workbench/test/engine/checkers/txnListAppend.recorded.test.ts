@@ -44,14 +44,16 @@ describe("TxnListAppend, on recorded runs of Maelstrom", () => {
       })
   )
 
-  it.effect.each(Object.entries(undecided))("%s has the same but for what Elle leaves to chance", ([name, { only }]) =>
-    Effect.gen(function* () {
-      const { expected, verdict } = yield* checkRun(name)
-      assert.deepStrictEqual([verdict.validity, expected.valid], [false, false])
-      const { alsoNot, anomalyTypes, not } = verdict.results
-      assert.deepStrictEqual([not, alsoNot], [expected.workload["not"], expected.workload["also-not"]])
-      assert.deepStrictEqual([...anomalyTypes!, ...only].toSorted(), expected.workload["anomaly-types"])
-    })
+  it.effect.each(Object.entries(undecided))(
+    "%s has the same results, except for those that Elle leaves to chance",
+    ([name, { only }]) =>
+      Effect.gen(function* () {
+        const { expected, verdict } = yield* checkRun(name)
+        assert.deepStrictEqual([verdict.validity, expected.valid], [false, false])
+        const { alsoNot, anomalyTypes, not } = verdict.results
+        assert.deepStrictEqual([not, alsoNot], [expected.workload["not"], expected.workload["also-not"]])
+        assert.deepStrictEqual([...anomalyTypes!, ...only].toSorted(), expected.workload["anomaly-types"])
+      })
   )
 
   it.effect.each(runs)("%s shows an example of each anomaly with entries of the history", (name) =>

@@ -93,7 +93,7 @@ describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
     })
   )
 
-  it.effect.each(["rw-phantom-1", "rw-phantom-2"])("%s has values that nobody wrote", (name) =>
+  it.effect.each(["rw-phantom-1", "rw-phantom-2"])("%s has values that no transaction wrote", (name) =>
     Effect.gen(function* () {
       const { verdict } = yield* checkRun(name)
       assert.deepStrictEqual(kinds(verdict), ["garbage-read"])

@@ -79,8 +79,8 @@ const fault = (name: string, from: number, to: number, value: unknown) => [
 const forward = (sent: number, value: number, arrives: boolean) =>
   message("n0", "n2", "forward", sent, arrives, { value })
 
-describe("anomalies", () => {
-  it("are stored with messages of any form", () => {
+describe("the evidence of an anomaly", () => {
+  it("is stored with messages of any form", () => {
     const odd = { ...journal[0]!.message, body: { in_reply_to: "1", ratio: JSON.rawJSON("1.0") } as never }
     const [evidence] = Evidence.select([lost], {
       ...setting,
@@ -91,7 +91,7 @@ describe("anomalies", () => {
     assert.include(JSON.stringify(stored), '"body":{"in_reply_to":"1","ratio":1.0}')
   })
 
-  it("is the smallest proof of each kind, with the number of all, the smallest first", () => {
+  it("is the smallest proof of each kind, with a count of that kind, smallest first", () => {
     const other = { name: "stale", message: "A value is stale.", operations: [readOk] }
     const larger = { ...lost, operations: [broadcastOk, broadcastOk, read, readOk] }
     const selected = Evidence.select([larger, other, lost], { ...setting, history: [] })
@@ -104,7 +104,7 @@ describe("anomalies", () => {
     )
   })
 
-  it("has the requests and replies of its operations, and every message that carried the value from its request on", () => {
+  it("includes the requests and replies of its operations, and every message that carried the value", () => {
     const [anomalies] = Evidence.select([lost], setting)
     assert.deepStrictEqual(
       anomalies?.messages.map(({ message: { body, dest, src }, received, sent }) => [
@@ -125,7 +125,7 @@ describe("anomalies", () => {
     )
   })
 
-  it("has the same messages if a journal is not in the order of time, as one of Maelstrom may be", () => {
+  it("includes the same messages if the journal is not sorted by time, as Maelstrom's may not be", () => {
     const entries = [...journal, ...[11, 12, 100].flatMap((sent) => message("n0", "lin-kv", "read", sent))]
     const byMessage = [...Map.groupBy(entries, ({ message }) => message.id).values()]
     const [expected] = Evidence.select([lost], { ...setting, journal: entries })
@@ -133,7 +133,7 @@ describe("anomalies", () => {
     assert.deepStrictEqual(found?.messages, expected?.messages)
   })
 
-  it("leaves out what is in the middle of many messages, and says so", () => {
+  it("omits the middle of a long list of messages, and says so", () => {
     const many = Array.from({ length: 100 }, (_, i) =>
       message("n0", "n1", "gossip", 15 + i / 100, true, { value: 0 })
     ).flat()
@@ -145,7 +145,7 @@ describe("anomalies", () => {
     assert.isBelow(text.length, 40)
   })
 
-  it("keeps the requests and replies of the operations themselves, and what was said of their value, where there are many", () => {
+  it("keeps the operations' own requests and replies, and messages about their value, if there are many messages", () => {
     const many = Array.from({ length: 100 }, (_, i) => [
       ...message("n0", "n1", "gossip", 15 + i / 100),
       ...forward(15 + i / 100, 7, true)
@@ -182,7 +182,7 @@ describe("anomalies", () => {
     assert.strictEqual(shown.length, 30)
   })
 
-  it("has the requests to other nodes that its node waited for in vain", () => {
+  it("includes the node's unanswered requests to other nodes", () => {
     const unanswered = { name: "unavailable", message: "An operation failed.", operations: [read] }
     const requests = [
       ...message("n1", "n0", "ticket", 31, false, { msg_id: 1 }),
@@ -211,7 +211,7 @@ describe("anomalies", () => {
     assert.deepStrictEqual(shownOf({ ...readOk, time: 40 }), ["c3 n1 read arrived"])
   })
 
-  it("comes after the others if it has no operations", () => {
+  it("is listed last if it has no operations", () => {
     const untested = { name: "never-read", message: "Nothing was tested.", operations: [] }
     assert.deepStrictEqual(
       Evidence.select([untested, lost], setting).map(({ name }) => name),
@@ -219,7 +219,7 @@ describe("anomalies", () => {
     )
   })
 
-  it("does not say of a node that crashed with the value that it never had it", () => {
+  it("does not claim that a node never received a value that it lost in a crash", () => {
     const lastWords = (...carriers: ReadonlyArray<JournalEntry>) => {
       const [evidence] = Evidence.select([lost], {
         ...setting,
@@ -250,7 +250,7 @@ describe("anomalies", () => {
     ])
   })
 
-  it("does not take the length of a list for a value", () => {
+  it("does not mistake the length of a list for a value", () => {
     const broadcasts = [0, 1, 2, 3, 4].flatMap((value) =>
       message("c2", "n0", "broadcast", 10, true, { message: value })
     )
@@ -269,17 +269,17 @@ describe("anomalies", () => {
     assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 never sent 4 to another node.")
   })
 
-  it("does not speak of every node if there is one", () => {
+  it("does not mention every node if there is only one node", () => {
     const [evidence] = Evidence.select([lost], { ...setting, nodeCount: 1 })
     assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 was sent 0 0.000 s after the test began.")
   })
 
-  it("is told in a sentence of readable length, whatever values it quotes", () => {
+  it("is a sentence of readable length, whatever values it quotes", () => {
     const [evidence] = Evidence.select([{ ...lost, message: `The value ${"x".repeat(1e6)} is lost.` }], setting)
     assert.isBelow(EvidenceText.lines(evidence!)[0]!.length, 1020)
   })
 
-  it("has the faults that were in force meanwhile, those that struck a node concerned before the others", () => {
+  it("includes the active faults, starting with those that hit an affected node", () => {
     const others = Array.from({ length: 6 }, (_, i) => fault("pause", 1 + i, 2 + i, ["paused", ["n7"]])).flat()
     const faulty = [
       ...others,
@@ -303,7 +303,7 @@ describe("anomalies", () => {
     assert.strictEqual(EvidenceText.background(undisturbed!), " n2 never received 0.")
   })
 
-  it("has no partition that lost other messages than those about the value", () => {
+  it("omits partitions that dropped only unrelated messages", () => {
     const cut = fault("partition", 1, 22, ["isolated", { n0: ["n1", "n2"], n1: ["n0"], n2: ["n0"] }])
     const backgrounds = [0, 7].map((value) => {
       const sent = [...journal.slice(0, 10), ...message("n0", "n2", "gossip", 15, false, { value })]
@@ -316,7 +316,7 @@ describe("anomalies", () => {
     ])
   })
 
-  it("has the faults of any time before where all operations are of the final phase", () => {
+  it("includes all earlier faults if all operations belong to the final phase", () => {
     const operations = lost.operations.map((operation) => ({ ...operation, final: true as const }))
     const [begin] = operations
     const faulty = fault("crash", -9, -8, ["crashed", ["n1"]])

@@ -22,7 +22,7 @@ const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.
 })
 
 describe("the reason for an anomaly", () => {
-  it.effect("is the request that a node repeats without end, with its answer", () =>
+  it.effect("is a request that a node repeats endlessly, with its reply", () =>
     Effect.gen(function* () {
       const { message, name, shown } = yield* explain("cas-loop", {
         workload: "g-counter",
@@ -41,7 +41,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is the message that nodes send back and forth without end", () =>
+  it.effect("is a message that nodes send back and forth endlessly", () =>
     Effect.gen(function* () {
       const { message, name } = yield* explain("pingpong", { workload: "broadcast", timeLimit: "2 seconds" })
       assert.strictEqual(name, "endless-messages")
@@ -52,7 +52,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is a request, where its replies are what repeats", () =>
+  it.effect("names the request if its replies repeat endlessly", () =>
     Effect.gen(function* () {
       const { message, name } = yield* explain("replies", {
         workload: "broadcast",
@@ -67,7 +67,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is an older write that reached a store after a newer one, and no healed partition", () =>
+  it.effect("is an older write that reached a store after a newer write, rather than a healed partition", () =>
     Effect.gen(function* () {
       // The first message whose delay matters is a write that changes the total.
       const late = Effect.fnUntraced(function* (nth: number) {
@@ -96,7 +96,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is an older write that took as much from a store as the total lacks", () =>
+  it.effect("is an older write that reduced the stored total by exactly the missing amount", () =>
     Effect.gen(function* () {
       const { anomalies } = yield* JudgedTest.run(
         { ...programOf("late-write"), args: ["seq-kv"] },
@@ -125,7 +125,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is a node that has stopped answering, and since when", () =>
+  it.effect("is a node that stopped answering, with the time at which it stopped", () =>
     Effect.gen(function* () {
       const { message } = yield* explain("hang", {
         workload: "broadcast",
@@ -140,7 +140,7 @@ describe("the reason for an anomaly", () => {
     })
   )
 
-  it.effect("is an error with which a node answered another, if no operation succeeded", () =>
+  it.effect("is an error that one node sent to another, if no operation succeeded", () =>
     Effect.gen(function* () {
       const { message, name, shown } = yield* explain("failed-handler", {
         workload: "g-counter",

@@ -31,7 +31,7 @@ const told = (journal: Journal) =>
   ])
 
 describe("the spans of a journal", () => {
-  it("put what a node asks under the request that it is handling, until it has answered", () => {
+  it("nest a node's calls under the request that it is handling, until it replies", () => {
     const messages = [
       ["c1", "n0", { type: "add", msg_id: 1 }],
       ["n0", "lin-kv", { type: "read", msg_id: 7 }],
@@ -67,7 +67,7 @@ describe("the spans of a journal", () => {
     ])
   })
 
-  it("follow what a message without a reply sets off, and tell who never got an answer", () => {
+  it("follow the effects of a one-way message, and mark unanswered requests", () => {
     const messages = [
       ["c1", "n0", { type: "broadcast", msg_id: 1 }],
       ["n0", "n1", { type: "news" }],

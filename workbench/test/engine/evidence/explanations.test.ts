@@ -57,7 +57,7 @@ describe("the explanation of a loss", () => {
   it.effect.each([
     { what: "values", workload: "broadcast" as const, layer: once },
     { what: "records", workload: "kafka" as const, layer: Kafka.layer }
-  ])("names the crash of a node that took acknowledged $what with it", ({ layer, workload }) =>
+  ])("names the crash in which a node lost acknowledged $what", ({ layer, workload }) =>
     Effect.gen(function* () {
       const all = (yield* Effect.forEach(seeds, (seed) => explain(layer, workload, ["crash"], seed))).flat()
       assert.isAbove(all.length, 2)
@@ -74,7 +74,7 @@ describe("the explanation of a loss", () => {
     })
   )
 
-  it.effect("names no fault where there was none", () =>
+  it.effect("names no fault if there was none", () =>
     Effect.gen(function* () {
       const all = (yield* Effect.forEach(seeds, (seed) => explain(forgetful, "broadcast", [], seed))).flat()
       assert.isNotEmpty(all)
@@ -86,7 +86,7 @@ describe("the explanation of a loss", () => {
 })
 
 describe("the explanation of an offset that is one too high", () => {
-  it.effect("shows the send, its reply with the offset, and the poll with another", () =>
+  it.effect("shows the send, the offset in its reply, and the poll with a different offset", () =>
     Effect.gen(function* () {
       const layer = Kafka.make((broker) => ({
         ...broker,

@@ -53,7 +53,7 @@ const linesOf = ({ life, messages }: Evidence.Evidence) => [
 ]
 
 describe("the messages that explain an anomaly", () => {
-  it.effect("are those that carried a value which a partition stopped, and none was sent again", () =>
+  it.effect("are the messages with the value that a partition dropped and that were never resent", () =>
     Effect.gen(function* () {
       const once = Broadcast.make({ repeat: () => Effect.void })
       assert.deepStrictEqual(yield* tell(once, "broadcast", "lost", { nemesis: ["partition"] }), [
@@ -68,7 +68,7 @@ describe("the messages that explain an anomaly", () => {
     })
   )
 
-  it.effect("come with the faults that stopped the others of the kind", () =>
+  it.effect("come with the faults that caused the other anomalies of the same kind", () =>
     Effect.gen(function* () {
       const once = Broadcast.make({ repeat: () => Effect.void })
       const { causes, count } = yield* find(once, "broadcast", "lost", {
@@ -105,7 +105,7 @@ describe("the messages that explain an anomaly", () => {
     })
   )
 
-  it.effect("are what a node asked of its store where a counter is wrong", () =>
+  it.effect("are a node's requests to its store if a counter is wrong", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(
         yield* tell(storedCounter.broken[0]!.layer, "g-counter", storedCounter.broken[0]!.finds, storedCounter.options),
@@ -125,7 +125,7 @@ describe("the messages that explain an anomaly", () => {
     })
   )
 
-  it.effect("are the requests, the replies and what carried the writes where transactions are wrong", () =>
+  it.effect("are the requests, replies and replication messages if transactions are wrong", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(
         yield* tell(copies.broken[0]!.layer, "txn-rw-register", copies.broken[0]!.finds, copies.options),

@@ -14,7 +14,7 @@ const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings
 
 describe("a program in simulated time, as under Maelstrom", () => {
   it.effect.each(["deaf-first-node", "strings-at-last-node"])(
-    "loses values only if its wrong node gets the last read: %s",
+    "loses values only if its faulty node gets the last read: %s",
     (name) =>
       Effect.gen(function* () {
         const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const

@@ -17,7 +17,7 @@ const broadcastNode = () => {
 }
 
 describe("Broadcast", () => {
-  it("broadcasts 0, 1, 2, … and reads, one as often as the other", () => {
+  it("broadcasts 0, 1, 2, … and reads equally often", () => {
     const operations = take(broadcast, 2000)
     const values = operations.filter(({ f }) => f === "broadcast").map(({ value }) => value)
     assert.deepStrictEqual(
@@ -31,7 +31,7 @@ describe("Broadcast", () => {
     )
   })
 
-  it.effect("tells a node its topology before the test", () =>
+  it.effect("sends each node the topology before the test", () =>
     Effect.gen(function* () {
       const node = broadcastNode()
       const topology = { n0: [NodeId.make("n1")], n1: [NodeId.make("n0")] }
@@ -41,7 +41,7 @@ describe("Broadcast", () => {
     })
   )
 
-  it.effect("ends with one read of every client that is marked as final", () =>
+  it.effect("ends with one read per client, marked as final", () =>
     Effect.gen(function* () {
       const node = broadcastNode()
       const { final, history } = yield* run({ workload: broadcast, connection: node.connection, operations: 200 })
@@ -58,7 +58,7 @@ describe("Broadcast", () => {
     })
   )
 
-  it.effect("takes a read that fails for one that changed nothing, but not a broadcast", () =>
+  it.effect("treats a failed read as having no effect, but not a failed broadcast", () =>
     Effect.gen(function* () {
       const node = testNode(
         answering(Broadcast.broadcast, () => Effect.fail(new Crash({ text: "oops" }))),

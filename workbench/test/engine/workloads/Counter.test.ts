@@ -53,7 +53,7 @@ describe.each([
 )
 
 describe("Counter", () => {
-  it.effect("leaves open whether an add took place that was answered with an error, definite or not", () =>
+  it.effect("treats the outcome of an add as unknown after any error, definite or not", () =>
     Effect.gen(function* () {
       const node = testNode(answering(Counter.add, () => Effect.fail(new TemporarilyUnavailable({ text: "busy" }))))
       const [completion] = yield* invokeAll(pnCounter, node.connection, [{ f: "add", value: -3 }])
@@ -87,7 +87,7 @@ const found = (...entries: ReadonlyArray<TinyEntry>) => {
 }
 
 describe("Counter", () => {
-  it("accepts final reads of the sum of what was acknowledged", () => {
+  it("accepts final reads that equal the sum of acknowledged additions", () => {
     assert.deepStrictEqual(check(...add(3), ...add(-5), ...finalRead(0, -2), ...finalRead(1, -2)), {
       validity: true,
       results: { validity: true, errors: null, finalReads: [-2, -2], acceptable: [[-2, -2]] },
@@ -96,7 +96,7 @@ describe("Counter", () => {
     })
   })
 
-  it("lets additions of unknown outcome take place or not, and failed ones not", () => {
+  it("allows additions of unknown outcome to count, but not failed additions", () => {
     const additions = [...add(1), ...add(4, "info"), ...add(4, "info"), ...add(100, "fail")]
     assert.deepStrictEqual(check(...additions).results.acceptable, [
       [1, 1],
@@ -108,7 +108,7 @@ describe("Counter", () => {
     assert.isFalse(check(...additions, ...finalRead(0, 101)).validity)
   })
 
-  it("shows a final read that is no acceptable sum", () => {
+  it("shows a final read that is not an acceptable sum", () => {
     const verdict = check(...add(1), ...add(4, "info"), ...finalRead(2, 3))
     assert.deepStrictEqual(verdict.results.errors, [
       { index: 5, time: 5_000_000_000, type: "ok", process: 2, f: "read", value: 3, final: true }
@@ -124,12 +124,12 @@ describe("Counter", () => {
     assert.isFalse(check(...add(1), ...finalRead(0, parse("1.0"))).validity)
   })
 
-  it("takes thousands of additions of unknown outcome", () => {
+  it("handles thousands of additions of unknown outcome", () => {
     const additions = Array.from({ length: 5000 }, (_, place) => add((place % 10) - 5, "info")).flat()
     assert.deepStrictEqual(check(...additions).results.acceptable, [[-7500, 5000]])
   })
 
-  it("finds a read that no additions begun by then sum up to", () => {
+  it("finds a read that the additions started by then cannot explain", () => {
     const entries = [...add(2), ...read(0, 1), ...read(1, 2), ...read(2, 5), ...add(3), ...finalRead(0, 5)]
     assert.deepStrictEqual(found(...entries), [
       ["impossible-read", [3]],
@@ -137,19 +137,19 @@ describe("Counter", () => {
     ])
   })
 
-  it("counts an addition as begun from its invocation, but not if it failed", () => {
+  it("counts an addition as started from its invocation, unless it failed", () => {
     const pending: TinyEntry = [0, "invoke", "add", 2]
     assert.deepStrictEqual(found(pending, ...read(1, 2), [0, "ok", "add", 2]), [])
     assert.deepStrictEqual(found(pending, ...read(1, 2), [0, "fail", "add", 2]), [["impossible-read", [2]]])
   })
 
-  it("finds a node whose counter goes back, unless something may have been subtracted", () => {
+  it("finds a node whose counter decreases, unless a subtraction may explain it", () => {
     const entries = [...add(1), ...add(2), ...read(1, 3), ...read(2, 1), ...read(1, 1), ...finalRead(1, 3)]
     assert.deepStrictEqual(found(...entries), [["went-back", [5, 8, 9]]])
     assert.deepStrictEqual(found(...entries, ...add(-1, "fail")), [])
   })
 
-  it("does not compare reads of a node that overlap", () => {
+  it("does not compare overlapping reads of a node", () => {
     const overlapping: ReadonlyArray<TinyEntry> = [
       [1, "invoke", "read"],
       [6, "invoke", "read"],
@@ -159,7 +159,7 @@ describe("Counter", () => {
     assert.deepStrictEqual(found(...add(1), ...add(2), ...overlapping), [])
   })
 
-  it("finds final reads that are acceptable but not the same", () => {
+  it("finds final reads that are acceptable but differ", () => {
     assert.deepStrictEqual(found(...add(4, "info"), ...finalRead(1, 4), ...finalRead(2, 0), ...finalRead(3, 4)), [
       ["final-reads-disagree", [3, 5]]
     ])

@@ -56,15 +56,15 @@ const workload = CustomWorkload.make({
 
 const settings = { nodeCount: 3, rate: 50, timeLimit: "10 seconds", latency: "10 millis" } as const
 
-describe("a workload of one's own", () => {
-  it.effect("finds nothing where its invariant holds", () =>
+describe("a custom workload", () => {
+  it.effect("finds no anomaly if its invariant holds", () =>
     Effect.gen(function* () {
       const { anomalies, result } = yield* JudgedTest.run(atomic, { ...settings, workload, nemesis: ["loss"] })
       assert.deepStrictEqual([result.valid, anomalies], [true, []])
     })
   )
 
-  it.effect("proves where it does not, with the operations and the messages between them", () =>
+  it.effect("proves a violation with the operations and the messages between them", () =>
     Effect.gen(function* () {
       const { anomalies, result } = yield* JudgedTest.run(racy, { ...settings, workload })
       assert.isFalse(result.valid)
@@ -74,7 +74,7 @@ describe("a workload of one's own", () => {
     })
   )
 
-  it.effect("made of a model finds two clients with one lock", () =>
+  it.effect("that is defined by a model finds two clients that hold the same lock", () =>
     Effect.gen(function* () {
       const lonely = Lock.toLayer({
         acquire: () => Effect.succeed({ acquired: true }),

@@ -29,7 +29,7 @@ describe("Echo", () => {
     })
   )
 
-  it.effect("leaves open what became of a request without a reply", () =>
+  it.effect("treats the outcome of an unanswered request as unknown", () =>
     Effect.gen(function* () {
       const node = testNode(answering(Echo.echo, () => Effect.fail(new Timeout({ text: "no reply" }))))
       const [completion] = yield* invokeAll(workload, node.connection, [{ f: "echo", value: "Please echo 7" }])
@@ -41,7 +41,7 @@ describe("Echo", () => {
 const check = (...entries: ReadonlyArray<TinyEntry>) => workload.check(tinyHistory(...entries), defaultOptions)
 
 describe("Echo", () => {
-  it("accepts replies that hold what was sent, of any JSON type", () => {
+  it("accepts replies that contain the sent value, of any JSON type", () => {
     const verdict = check(
       [0, "invoke", "echo", "hello"],
       [1, "invoke", "echo", { a: [1, 2], b: null }],
@@ -56,7 +56,7 @@ describe("Echo", () => {
     })
   })
 
-  it("shows a reply that differs with its request", () => {
+  it("shows a wrong reply next to its request", () => {
     const verdict = check([1, "invoke", "echo", "hello"], [1, "ok", "echo", { type: "echo_ok", echo: "hullo" }])
     assert.isFalse(verdict.validity)
     assert.deepStrictEqual(verdict.results.errors, [
@@ -69,7 +69,7 @@ describe("Echo", () => {
     )
   })
 
-  it("takes a definite error for a wrong reply, as Maelstrom does", () => {
+  it("treats a definite error as a wrong reply, as Maelstrom does", () => {
     const verdict = check([0, "invoke", "echo", "a"], [0, "fail", "echo", "a", { error: ["abort", "no"] }])
     assert.isFalse(verdict.validity)
     assert.deepStrictEqual(

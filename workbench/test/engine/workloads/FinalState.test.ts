@@ -28,11 +28,11 @@ const found = (transactions: ReadonlyArray<string>, reads: ReadonlyArray<string>
 const heard = ["0 runs w x 1", "1 runs r x 1, w y 1", "0 runs r y 1"]
 
 describe("final reads of registers", () => {
-  it("are right if all nodes say the same", () => {
+  it("are valid if all nodes agree", () => {
     assert.deepStrictEqual(found([...heard, "0 runs w x 2"], ["0 runs r x 2, r y 1", "1 runs r x 2, r y 1"]), [])
   })
 
-  it("may show that nodes never come to agree", () => {
+  it("may show that nodes never converge", () => {
     const history = ending(
       [...heard, "0 runs w x 2", "1 runs w x 3"],
       ["0 runs r x 2", "1 runs r x 3", "0 runs r y 1", "1 runs r y 1"]
@@ -47,7 +47,7 @@ describe("final reads of registers", () => {
     assert.deepStrictEqual(indices(warning!.operations), [7, 9, 11, 13])
   })
 
-  it("may differ in a write of unknown outcome that appears only then", () => {
+  it("may differ by a write of unknown outcome that appears only then", () => {
     const unknown = [...heard, "0 begins w x 2", "0 crashes w x 2"]
     const ends = ["0 runs r x 2", "1 runs r x 1"]
     assert.deepStrictEqual(found(unknown, ends), [])
@@ -82,7 +82,7 @@ describe("final reads of registers", () => {
     )
   })
 
-  it("may show a node that never hears of what others write", () => {
+  it("may show a node that never receives other nodes' writes", () => {
     const transactions = ["0 runs w x 1", "1 runs w y 1", "0 runs r y 1"]
     const history = ending(transactions, ["0 runs r x 1, r y 1", "1 runs r x _, r y 1"])
     const warnings = judged(history)
@@ -100,16 +100,16 @@ describe("final reads of registers", () => {
     )
   })
 
-  it("say nothing of a node whose writes came last", () => {
+  it("do not blame a node whose writes came last", () => {
     assert.deepStrictEqual(found(["0 runs w x 1", "1 runs w x 2"], ["0 runs r x 2", "1 runs r x 2"]), [])
   })
 
-  it("are missing where a node does not answer", () => {
+  it("are missing if a node does not answer", () => {
     const [warning] = judged(ending(["0 runs w x 1"], ["1 begins r x", "1 crashes r x", "0 runs r x 1"]))
     assert.deepInclude(warning, { name: "unanswered-final-read", message: "The final read of n1 did not succeed." })
   })
 
-  it("are not what is read before the end", () => {
+  it("do not include reads before the final phase", () => {
     assert.deepStrictEqual(judged(registerHistory(...heard, "0 runs w x 2", "1 runs r x 1", "0 runs r x 2")), [])
   })
 })
@@ -123,13 +123,13 @@ const unlost = (...transactions: ReadonlyArray<string>) =>
   assert.deepStrictEqual(judged(registerHistory(...visible, ...transactions)), [])
 
 describe("an acknowledged write", () => {
-  it("is lost where nobody has anything in the end", () => {
+  it("is lost if no node has any value in the end", () => {
     assert.deepStrictEqual(lost([...visible, "0 runs w x 1"], ["0 runs r x _", "1 runs r x _"]), [
       ["lost-write", "In the end key x is null, though T1 (entry 5) wrote key x = 1 and was acknowledged.", [5, 7]]
     ])
   })
 
-  it("is lost where all have what it had replaced at the same node", () => {
+  it("is lost if all nodes end with the value that it replaced on the same node", () => {
     assert.deepStrictEqual(lost([...visible, "0 runs w x 1", "2 runs w x 2"], ["0 runs r x 1", "1 runs r x 1"]), [
       [
         "lost-write",
@@ -139,14 +139,14 @@ describe("an acknowledged write", () => {
     ])
   })
 
-  it("may give way to one that another node took, that was under way at the same time, or that may have come last", () => {
+  it("may be replaced by a write on another node, a concurrent write, or a write that may have come last", () => {
     const ends = ["0 runs r x 1", "1 runs r x 1"]
     assert.deepStrictEqual(lost([...visible, "0 runs w x 1", "1 runs w x 2"], ends), [])
     assert.deepStrictEqual(lost([...visible, "0 begins w x 1", "2 runs w x 2", "0 commits w x 1"], ends), [])
     assert.deepStrictEqual(lost([...visible, "0 begins w x 1", "0 crashes w x 1", "2 runs w x 2"], ends), [])
   })
 
-  it("is lost without final reads, if its own node shows later writes and not this one", () => {
+  it("is lost even without final reads if its own node shows later writes but not this write", () => {
     const warnings = judged(registerHistory("0 runs w x 1", "1 runs w y 1", "0 runs r x _, r y 1", "1 runs r y 1"))
     assert.deepStrictEqual(
       warnings.map(({ message, name, operations }) => [name, message, indices(operations)]),
@@ -161,7 +161,7 @@ describe("an acknowledged write", () => {
     )
   })
 
-  it("may be invisible for a while, and at other nodes", () => {
+  it("may be invisible for a while, and on other nodes", () => {
     unlost("0 runs w x 1", "1 runs w z 1", "1 runs r x _, r z 1")
     unlost("0 runs w x 1", "0 runs r x _, r y 1")
     unlost("0 runs w x 1", "1 runs w z 1", "0 runs r x _, r z 1", "1 runs r x 1")

@@ -18,7 +18,7 @@ const take = (options: UniqueWritesOptions, count: number, seed: string) => {
 
 describe("UniqueWrites", () => {
   it.prop(
-    "writes 1, 2, 3, … to each key, up to the maximum, and uses so many keys at a time",
+    "writes 1, 2, 3, … to each key up to the maximum, and uses the given number of keys at a time",
     [Small, Small, Schema.String],
     ([keyCount, maxWritesPerKey, seed]) => {
       const written = new Map<number, number>()
@@ -37,7 +37,7 @@ describe("UniqueWrites", () => {
     }
   )
 
-  it("uses ten keys unless told otherwise, the last of them most", () => {
+  it("uses ten keys by default, and the last key most often", () => {
     const operations = take({ keyCount: undefined, maxWritesPerKey: 1_000_000 }, 20_000, "0")
     const share = (key: number) => operations.filter((operation) => operation.key === key).length / operations.length
     assert.strictEqual(Math.max(...operations.map(({ key }) => key)), 9)
@@ -82,7 +82,7 @@ const read = (process: number, type: "ok" | "fail"): ReadonlyArray<TinyEntry> =>
 ]
 
 describe("A final read", () => {
-  it("is repeated where no reply came, three times in all, and not where an error did that stays", () => {
+  it("is tried up to three times without a reply, but is not retried after a permanent error", () => {
     assert.strictEqual(readsWith(), 1)
     assert.strictEqual(readsWith(["not-supported", ""]), 1)
     assert.strictEqual(readsWith("net-timeout"), 2)
@@ -92,7 +92,7 @@ describe("A final read", () => {
     assert.strictEqual(readsWith("net-timeout", "net-timeout", "net-timeout", "net-timeout"), 3)
   })
 
-  it("is repeated where it was refused for now, ten times in all, after ever longer pauses", () => {
+  it("is tried up to ten times with growing pauses if the node is temporarily unavailable", () => {
     assert.strictEqual(readsWith(["txn-conflict", "locked by another transaction"]), 2)
     assert.strictEqual(readsWith("indeterminate: temporarily-unavailable: busy"), 2)
     assert.strictEqual(readsWith(...Array.from({ length: 20 }, () => ["abort", ""])), 10)
@@ -111,7 +111,7 @@ describe("A final read", () => {
     ])
   })
 
-  it("is repeated for each key, too", () => {
+  it("is also retried for each key", () => {
     const options = { nodeIds: ["n0"], maxTxnLength: 1, finalReads: true } as unknown as WorkloadOptions
     const main = { next: () => undefined, keys: () => [7, 8], writtenKeys: new Set([7, 8]) }
     assert.deepStrictEqual(askedWith(LinKv.workload.finalGenerator!(options, main, null!)), [
@@ -126,12 +126,12 @@ describe("A final read", () => {
     ])
   })
 
-  it("is answered where the process that took the place of its own was", () => {
+  it("counts as answered if the successor of its process got a reply", () => {
     const history = tinyHistory(...read(1, "fail"), ...read(3, "ok"))
     assert.deepStrictEqual(unansweredFinalReads(history, { concurrency: 2, nodeCount: 2 }), [])
   })
 
-  it("is unanswered where the same client never got an answer", () => {
+  it("counts as unanswered if its client never got a reply", () => {
     const history = tinyHistory(...read(0, "fail"), ...read(0, "ok"), ...read(1, "fail"), ...read(1, "fail"))
     const found = unansweredFinalReads(history, { concurrency: 2, nodeCount: 2 })
     assert.deepStrictEqual(

@@ -28,7 +28,7 @@ const onRegister = (...operations: ReadonlyArray<readonly [f: string, value: unk
   ])
 
 describe("LinKv", () => {
-  it("judges each key by itself, and names those that are not linearizable", () => {
+  it("checks each key separately, and names the keys that are not linearizable", () => {
     const { anomalies, results, validity } = judged(
       ...write,
       ...runs(1, "read", [1, null], 7),
@@ -61,7 +61,7 @@ describe("LinKv", () => {
     )
   })
 
-  it("decides a key with many concurrent operations where every write has a value of its own", () => {
+  it("decides a key with many concurrent operations if all written values are unique", () => {
     // Fourteen writes are under way during all reads, so there are far too many orders to try.
     const clients = Array.from({ length: 14 }, (_, client) => client)
     const all = clients.flatMap((client): ReadonlyArray<TinyEntry> => [[client, "invoke", "write", [1, client]]])
@@ -82,7 +82,7 @@ describe("LinKv", () => {
     )
   })
 
-  it("says which values a key may have held, and who wrote them", () => {
+  it("reports which values a key may have held, and which operations wrote them", () => {
     const { anomalies } = judged(
       ...write,
       [1, "invoke", "write", [1, 3]],
@@ -111,7 +111,7 @@ describe("LinKv", () => {
     assert.strictEqual(anomaly?.message, `On key 1, a read of 5 fits nowhere (${after.length + 1}): ${message}`)
   })
 
-  it("takes operations without keys for those of a single register", () => {
+  it("treats operations without keys as operations on a single register", () => {
     assert.isTrue(judged(...onRegister(["write", 1], ["cas", [1, 2]], ["read", 2])).validity)
     const { anomalies, validity } = judged(...onRegister(["write", 1], ["write", 2], ["read", 1]))
     assert.isFalse(validity)
@@ -127,7 +127,7 @@ describe("LinKv", () => {
     assert.isFalse(judged(...write, ...runs(0, "write", [1, 8]), ...read).validity)
   })
 
-  it("lets an operation take place that nobody heard of, and none that failed", () => {
+  it("lets an unanswered operation take effect, but not a failed operation", () => {
     const lost: ReadonlyArray<TinyEntry> = [[0, "invoke", "write", [1, 5]]]
     const reads = runs(1, "read", [1, null], 5)
     assert.isTrue(judged(...lost, ...reads).validity)
@@ -137,17 +137,17 @@ describe("LinKv", () => {
 
   it.each([
     {
-      what: "a cas refused though it fits",
+      what: "a cas that is refused although its value matches",
       refusal: refused(1, "cas", [1, [7, 8]], "precondition-failed"),
       message: "a cas from 7 to 8, which was refused, fits nowhere"
     },
     {
-      what: "a key not found that is there",
+      what: "an existing key that is not found",
       refusal: refused(1, "read", [1, null], "key-does-not-exist"),
       message: "a read that found nothing fits nowhere"
     },
     { what: "null for a value", refusal: runs(1, "read", [1, null]), message: "a read that found nothing fits nowhere" }
-  ])("warns of $what, which Maelstrom lets through", ({ message, refusal }) => {
+  ])("warns of $what, which Maelstrom accepts", ({ message, refusal }) => {
     const { validity, warnings } = judged(...write, ...refusal)
     assert.isTrue(validity)
     assert.deepStrictEqual(
@@ -157,7 +157,7 @@ describe("LinKv", () => {
     assert.include(warnings[0]!.message, message)
   })
 
-  it("takes refusals for right that are", () => {
+  it("accepts legitimate refusals", () => {
     const { validity, warnings } = judged(
       ...refused(1, "read", [1, null], "key-does-not-exist"),
       ...refused(1, "cas", [1, [7, 8]], "key-does-not-exist"),

@@ -24,13 +24,13 @@ const results = (...entries: ReadonlyArray<TinyEntry>) => {
 const all = (value: number) => ({ minimum: value, median: value, p95: value, p99: value, maximum: value })
 
 describe("SetFull", () => {
-  it("calls an element stable that the last read holds, at once if every later read does", () => {
+  it("calls an element stable if the last read contains it, with no latency if every later read does", () => {
     const { validity, stableCount, stableLatencies } = results(...add(1), ...read(1))
     assert.deepStrictEqual([validity, stableCount], [true, 1])
     assert.deepStrictEqual(stableLatencies, all(0))
   })
 
-  it("calls an element stale by the time from its acknowledgement to the last read without it", () => {
+  it("measures staleness from an element's acknowledgement to the last read without it", () => {
     const result = results(...add(1), ...read(), ...read(), ...read(1))
     assert.deepStrictEqual([result.validity, result.staleCount, result.stale], [true, 1, [1]])
     assert.deepStrictEqual(result.stableLatencies, all(3000))
@@ -47,13 +47,13 @@ describe("SetFull", () => {
     assert.strictEqual(result.stableLatencies?.maximum, 1000)
   })
 
-  it("calls an element lost that was known before the last read without it began", () => {
+  it("calls an element lost if it was known before the last read without it began", () => {
     const result = results(...add(1), ...add(2), ...read(1, 2), ...read(2), ...read(2))
     assert.deepStrictEqual([result.validity, result.lostCount, result.lost], [false, 1, [1]])
     assert.deepStrictEqual(result.lostLatencies, all(3000))
   })
 
-  it("takes the reads in the order of their invocations, not of their ends", () => {
+  it("orders reads by invocation, not by completion", () => {
     const overlapping: ReadonlyArray<TinyEntry> = [
       [1, "invoke", "read"],
       [2, "invoke", "read"],
@@ -72,7 +72,7 @@ describe("SetFull", () => {
     assert.strictEqual(results(...add(1), ...interleaved).lostCount, 1)
   })
 
-  it("calls an element never read that no read began after, or that nobody knows to exist", () => {
+  it("calls an element never read if no read began after it, or if it is not known to exist", () => {
     const concurrent: ReadonlyArray<TinyEntry> = [
       [1, "invoke", "read"],
       [0, "ok", "add", 1],
@@ -88,7 +88,7 @@ describe("SetFull", () => {
     assert.deepStrictEqual([later.neverRead, later.stableCount, later.validity], [[2], 1, true])
   })
 
-  it("does not know whether a history without a stable element is valid", () => {
+  it("returns unknown for a history without a stable element", () => {
     assert.strictEqual(results(...add(1)).validity, "unknown")
     assert.strictEqual(results().validity, "unknown")
   })

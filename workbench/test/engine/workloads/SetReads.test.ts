@@ -55,7 +55,7 @@ const messagesOf = (value: unknown) => {
 }
 
 describe("Broadcast", () => {
-  it("shows a lost value with its acknowledgement and the read without it, and finds nothing besides", () => {
+  it("shows a lost value with its acknowledgement and the read without it, and no other anomaly", () => {
     const verdict = check(...broadcast(7), ...broadcast(8), ...read(1, 7, 8), ...finalRead(1, 8))
     assert.isFalse(verdict.validity)
     assert.deepStrictEqual(verdict.warnings, [])
@@ -65,7 +65,7 @@ describe("Broadcast", () => {
     )
   })
 
-  it("says of a lost value that came in another kind that it did", () => {
+  it("reports that a lost value was returned with another type", () => {
     assert.deepStrictEqual(messagesOf("0"), [
       'The value 0 was acknowledged (1), but the last read (6) has "0" for it: a string for an integer.',
       'A read of n1 holds "0", which was sent as 0: a string for an integer.'
@@ -95,13 +95,13 @@ describe("Broadcast", () => {
     ])
   })
 
-  it("knows the processes of one node", () => {
+  it("groups the processes that belong to the same node", () => {
     // Processes 1, 3 and 5 belong to node 1: threads 1 and 3, and the successor of thread 1.
     const reads = [...read(3, 1), ...read(5), ...read(0, 1)]
     assert.deepStrictEqual(found(...broadcast(1), ...reads), [["forgotten", [3, 4, 5]]])
   })
 
-  it("does not take a read that began before another ended for a later one", () => {
+  it("does not order overlapping reads", () => {
     const overlapping: ReadonlyArray<TinyEntry> = [
       [1, "invoke", "read"],
       [3, "invoke", "read"],
@@ -133,17 +133,17 @@ describe("Broadcast", () => {
     assert.deepStrictEqual(found(...unacknowledged, ...firstShownAtTheEnd), [])
   })
 
-  it("finds that a node lacks such a value if an earlier read had shown it", () => {
+  it("finds that a node lacks an unacknowledged value that an earlier read returned", () => {
     assert.deepStrictEqual(found(...unacknowledged, ...read(2, 1), ...firstShownAtTheEnd), [
       ["final-reads-disagree", [6, 7]]
     ])
   })
 
-  it("finds a value twice in a read", () => {
+  it("finds a duplicate value in a read", () => {
     assert.deepStrictEqual(found(...broadcast(1), ...read(0, 1, 1), ...read(0, 1, 1)), [["duplicated", [3]]])
   })
 
-  it("finds a value that nobody sent, or that was read before it was sent", () => {
+  it("finds a value that no client sent, or that was read before it was sent", () => {
     assert.deepStrictEqual(found(...broadcast(1), ...read(0, 1, 2, 99), ...broadcast(2), ...read(0, 1, 2)), [
       ["phantom", [3]],
       ["phantom", [3]]

@@ -158,19 +158,19 @@ describe("TxnListAppend", () => {
     }
   })
 
-  it("finds nothing in transactions that took place one after another", () => {
+  it("finds no anomaly in serial transactions", () => {
     const history = serial("append x 1", "r x 1, append x 2, r x 12", "r y _, append y 1, append y 2", "r x 12, r y 12")
     const { anomalies, validity, warnings } = under("strict-serializable", history)
     assert.deepStrictEqual([validity, anomalies, warnings], [true, [], []])
   })
 
-  it("takes an append of unknown outcome for committed once it was read, and else for neither", () => {
+  it("treats an append of unknown outcome as committed only once it was read", () => {
     assert.isTrue(under("strict-serializable", later("r x 2", "r x 21")).validity)
     assert.isTrue(under("strict-serializable", later("r x 2", "r x 2")).validity)
     assert.isFalse(under("strict-serializable", later("r x 21", "r x 2")).validity)
   })
 
-  it("comes to no verdict where the test appended an element twice", () => {
+  it("returns unknown if the test appended an element twice", () => {
     const { anomalies, validity } = under("serializable", serial("append x 1", "append x 1", "r x 1"))
     assert.strictEqual(validity, "unknown")
     assert.strictEqual(
@@ -179,7 +179,7 @@ describe("TxnListAppend", () => {
     )
   })
 
-  it("takes no read after the first of two equal appends for one from the future", () => {
+  it("does not report a future read between two equal appends", () => {
     assert.deepStrictEqual(lost(serial("append x 1", "r x 1", "append x 1")), [])
   })
 
@@ -243,7 +243,7 @@ describe("TxnListAppend", () => {
     })
   })
 
-  it("warns of elements that nobody appended", () => {
+  it("warns of elements that no transaction appended", () => {
     const { validity, warnings } = under("serializable", serial("append x 1", "r x 1", "r x 17", "r x 17"))
     assert.isTrue(validity)
     assert.deepStrictEqual(

@@ -62,7 +62,7 @@ describe("TxnRwRegister", () => {
     { name: "rw-ok-strict-1", settings: { keyCount: 5 } },
     { name: "rw-ok-goA6c-1", settings: {} },
     { name: "rw-writeskew-si-1", settings: { keyCount: 4 } }
-  ])("asks for transactions like those of $name", ({ name, settings }) =>
+  ])("generates transactions like those of $name", ({ name, settings }) =>
     Effect.gen(function* () {
       const { history } = yield* loadRun(name)
       const recorded = transactionsOf(history.filter(({ f, type }) => f === "txn" && type === "invoke"))
@@ -78,12 +78,12 @@ describe("TxnRwRegister", () => {
     })
   )
 
-  it("keeps to the longest transaction that it is allowed", () => {
+  it("respects the maximum transaction length", () => {
     assert.strictEqual(longest(1), 1)
     assert.strictEqual(longest(8), 8)
   })
 
-  it.effect("completes with what the node answers", () =>
+  it.effect("completes with the node's reply", () =>
     Effect.gen(function* () {
       const { history } = yield* run({ workload, connection: registerNode().connection, operations: 500 })
       const value = [
@@ -106,7 +106,7 @@ describe("TxnRwRegister", () => {
     })
   )
 
-  it.effect("reads all that was written at every node in the end, if asked to", () =>
+  it.effect("reads all written keys on every node in the end, if asked to", () =>
     Effect.gen(function* () {
       const settings = { nodeIds: [NodeId.make("n0"), NodeId.make("n1")], finalReads: true }
       const { connection } = registerNode()
@@ -125,7 +125,7 @@ describe("TxnRwRegister", () => {
     })
   )
 
-  it.effect("gives up reading in the end where a node does not answer", () =>
+  it.effect("abandons the final reads if a node does not answer", () =>
     Effect.gen(function* () {
       const { connection } = testNode(answering(Txn.txn, () => Effect.fail(new NotSupported({ text: "sorry" }))))
       const { final } = yield* run({ workload, connection, operations: 100, settings: { finalReads: true } })
@@ -133,7 +133,7 @@ describe("TxnRwRegister", () => {
     })
   )
 
-  it.effect("fails when the node gives the transaction up", () =>
+  it.effect("fails when the node aborts the transaction", () =>
     Effect.gen(function* () {
       const node = testNode(answering(Txn.txn, () => Effect.fail(new TxnConflict({ text: "sorry" }))))
       assert.deepStrictEqual(yield* invokeAll(workload, node.connection, take(workload, 1)), [
@@ -273,7 +273,7 @@ describe("TxnRwRegister", () => {
     assert.isTrue(under("serializable", future).validity)
   })
 
-  it("explains a cycle step by step with all that proves it", () => {
+  it("explains a cycle step by step, with the evidence for each step", () => {
     const [example] = under("serializable", readSkew).anomalies
     assert.strictEqual(
       example?.message,
@@ -318,12 +318,12 @@ describe("TxnRwRegister", () => {
     ])
   })
 
-  it("takes a write after a read for the next version", () => {
+  it("treats a write after a read as the next version", () => {
     const history = concurrent("r y 1, w x 1, w y 2", "r x 1, r y 1")
     assert.deepStrictEqual(anomalies("serializable", history), ["G-single-item"])
   })
 
-  it("names a cycle of writes by the reads among them, and says that there is one where these are allowed", () => {
+  it("names a write cycle by its reads, and still reports the cycle if the model allows those reads", () => {
     const history = concurrent("w x 1, r y 1, w y 2", "w y 1, r x 1, w x 2")
     assert.deepStrictEqual(anomalies("read-committed", history), ["G1c", "PL-1-cycle-exists"])
     assert.deepStrictEqual(anomalies("read-uncommitted", history), ["PL-1-cycle-exists"])
@@ -333,7 +333,7 @@ describe("TxnRwRegister", () => {
     assert.deepStrictEqual(indices(example?.operations ?? []), [2, 3])
   })
 
-  it("takes the versions of each key in the order of sessions if the model promises it", () => {
+  it("orders the versions of each key by session if the model guarantees that order", () => {
     const crossed = registerHistory(
       "0 begins w x 1, w y 2",
       "1 begins w x 2, w y 1",
@@ -346,7 +346,7 @@ describe("TxnRwRegister", () => {
     assert.isNotEmpty(under("strong-session-serializable", crossed).warnings)
   })
 
-  it("counts a crashed transaction's writes as possible, but its reads as nothing", () => {
+  it("treats a crashed transaction's writes as possible, and ignores its reads", () => {
     const history = registerHistory(
       "0 begins r x _, w y 1",
       "0 crashes r x _, w y 1",
@@ -357,7 +357,7 @@ describe("TxnRwRegister", () => {
     assert.isTrue(under("strict-serializable", history).validity)
   })
 
-  it("does not know whether a history is right in which nothing depends on anything", () => {
+  it("returns unknown for a history without dependencies", () => {
     const { anomalies, validity } = under("serializable", serial("w x 1", "w y 1"))
     assert.strictEqual(validity, "unknown")
     assert.deepStrictEqual(
@@ -372,13 +372,13 @@ describe("TxnRwRegister", () => {
     assert.isTrue(under("serializable", serial("r x _, w x 1")).validity)
   })
 
-  it("does not let a value pass that two transactions claim to have written and somebody read", () => {
+  it("returns unknown if a value that two transactions wrote is read", () => {
     const { anomalies, results, validity } = under("read-committed", serial("w x 1", "w x 1", "r x 1"))
     assert.deepStrictEqual([validity, results.validity], ["unknown", "unknown"])
     assert.deepStrictEqual(indices(anomalies[0]?.operations ?? []), [1, 3])
   })
 
-  it("takes a value for an intermediate one that only the request overwrites, even for the transaction itself", () => {
+  it("treats a value as intermediate if the request overwrites it, even for a read in the same transaction", () => {
     const byAnother = registerHistory("0 begins w x 1, w x 2", "0 commits w x 7, w x 2", "1 runs r x 1")
     assert.include(anomalies("read-committed", byAnother), "G1b")
     const byItself = registerHistory("0 begins w x 1, r x _, w x 2", "0 commits w x 7, r x 1, w x 2")
@@ -392,7 +392,7 @@ describe("TxnRwRegister", () => {
     assert.notInclude(anomalies("read-committed", unchanged), "G1b")
   })
 
-  describe("finds beyond Maelstrom", () => {
+  describe("finds anomalies that Maelstrom misses:", () => {
     it("a write that came back with another value", () => {
       const history = tinyHistory([0, "invoke", "txn", [["w", "x", 1]]], [0, "ok", "txn", [["w", "x", 5]]])
       assert.deepStrictEqual(warnings("read-committed", history), [["changed-write", [0, 1]]])
@@ -409,7 +409,7 @@ describe("TxnRwRegister", () => {
       }
     })
 
-    it("a value that nobody wrote, once", () => {
+    it("a value that no transaction wrote, reported once", () => {
       const history = serial("w x 1", "r x 7", "r x 7", "r x 1")
       assert.deepStrictEqual(warnings("read-committed", history), [["garbage-read", [3]]])
     })
@@ -441,7 +441,7 @@ describe("TxnRwRegister", () => {
       )
     })
 
-    it("a key that was null and then not within a transaction, if the model forbids it", () => {
+    it("a key that changes from null to a value within a transaction, if the model forbids it", () => {
       const history = concurrent("w x 1", "r x _, r x 1")
       assert.deepStrictEqual(warnings("snapshot-isolation", history), [["internal", [3]]])
       assert.deepStrictEqual(warnings("read-committed", history), [])
@@ -463,8 +463,8 @@ describe("TxnRwRegister", () => {
       assert.deepStrictEqual(warnings("read-uncommitted", changed), [["changed-write", [0, 1]]])
     })
 
-    describe("with all that can be inferred", () => {
-      it("writes that were interleaved, from the versions which transactions saw in between", () => {
+    describe("with all inferable dependencies", () => {
+      it("interleaved writes, from the intermediate versions that transactions read", () => {
         const history = registerHistory(
           "0 begins w x 1, r x _, w x 3",
           "1 begins r x _, w x 2, r x _, w x 4",
@@ -480,18 +480,18 @@ describe("TxnRwRegister", () => {
         )
       })
 
-      it("writes that were not interleaved, though others saw them in between", () => {
+      it("no anomaly if writes were not interleaved, even if intermediate versions were read", () => {
         const history = concurrent("w x 1, w x 2", "r x 1, r x 2, w x 3", "r x 3, r x 1")
         assert.deepStrictEqual(warnings("read-uncommitted", history), [])
       })
 
-      it("information that flows in a circle, through reads after a transaction's own writes", () => {
+      it("circular information flow through reads after a transaction's own writes", () => {
         const history = concurrent("w x 1, r x 2, w x 3", "w x 2, r x 3", "r x 3")
         assert.deepStrictEqual(anomalies("read-committed", history), [])
         assert.deepStrictEqual(warnings("read-committed", history), [["G1c", [3, 4]]])
       })
 
-      it("a stale read, where the model takes each key for linearizable, or sequentially consistent", () => {
+      it("a stale read, if the model makes each key linearizable or sequentially consistent", () => {
         const stale = serial("w x 1", "w x 2", "r x 1")
         assert.deepStrictEqual(anomalies("strict-serializable", stale), [])
         assert.deepStrictEqual(warnings("strict-serializable", stale), [["cyclic-versions", [1, 3, 5]]])
@@ -519,7 +519,7 @@ describe("TxnRwRegister", () => {
         "3 runs r y 2"
       ]
 
-      it("of which one stayed for one key and the other for another key", () => {
+      it("if different writers win on different keys", () => {
         const history = registerHistory(...regularReads, ...crossed)
         const [anomaly, ...others] = under("read-uncommitted", history, oneNode).warnings
         assert.deepStrictEqual([anomaly?.name, others], ["G0", []])
@@ -569,7 +569,7 @@ describe("TxnRwRegister", () => {
     })
   })
 
-  it.prop("accepts whatever one serial store does, under every model", [Steps], ([steps]) => {
+  it.prop("accepts every history of a serial store, under every model", [Steps], ([steps]) => {
     const { anomalies, validity, warnings } = under("strict-serializable", clientRuns(steps))
     assert.deepStrictEqual([validity, anomalies, warnings], [true, [], []])
   })
@@ -581,21 +581,25 @@ describe("TxnRwRegister", () => {
     assert.isFalse(under("strict-serializable", history).validity)
   })
 
-  it.prop("judges no stronger model milder", [Steps, Schema.Boolean], ([steps, delayed]) => {
-    const history = clientRuns(steps, { delayed })
-    const models = [
-      "strict-serializable",
-      "serializable",
-      "snapshot-isolation",
-      "read-committed",
-      "read-uncommitted"
-    ] as const
-    const verdicts = models.map((model) => under(model, history).validity)
-    assert.deepStrictEqual(
-      verdicts,
-      verdicts.toSorted((left, right) => Number(left) - Number(right))
-    )
-  })
+  it.prop(
+    "never accepts under a stronger model a history that a weaker model rejects",
+    [Steps, Schema.Boolean],
+    ([steps, delayed]) => {
+      const history = clientRuns(steps, { delayed })
+      const models = [
+        "strict-serializable",
+        "serializable",
+        "snapshot-isolation",
+        "read-committed",
+        "read-uncommitted"
+      ] as const
+      const verdicts = models.map((model) => under(model, history).validity)
+      assert.deepStrictEqual(
+        verdicts,
+        verdicts.toSorted((left, right) => Number(left) - Number(right))
+      )
+    }
+  )
 })
 
 /** What a history shows that Maelstrom calls valid. */

@@ -9,7 +9,7 @@ import { type TinyEntry, tinyHistory } from "../history/tinyHistory.ts"
 import { answering, invokeAll, take, testNode } from "./testRun.ts"
 
 describe("UniqueIds", () => {
-  it.effect("asks for ids and completes with them, of whatever kind they are", () =>
+  it.effect("requests ids, and completes with ids of any type", () =>
     Effect.gen(function* () {
       const ids = ["a", 1, ["n1", 2]]
       const node = testNode(answering(UniqueIds.generate, () => Effect.sync(() => ({ id: ids.shift()! }))))
@@ -46,7 +46,7 @@ const given = (process: number, id: unknown): ReadonlyArray<TinyEntry> => [
 const check = (...entries: ReadonlyArray<TinyEntry>) => workload.check(tinyHistory(...entries), defaultOptions)
 
 describe("UniqueIds", () => {
-  it("takes ids of different JSON types for different ids", () => {
+  it("treats ids of different JSON types as different", () => {
     const ids = [1, parse("1.0"), "1", [1], { id: 1 }, true, parse("12345678901234567890")]
     const verdict = check(...ids.flatMap((id) => given(0, id)))
     assert.isTrue(verdict.validity)
@@ -54,14 +54,14 @@ describe("UniqueIds", () => {
     assert.deepStrictEqual(verdict.results.range, [true, { id: 1 }])
   })
 
-  it("tells large integers apart that are one JavaScript number", () => {
+  it("distinguishes large integers that round to the same JavaScript number", () => {
     const [first, second] = ["9007199254740992", "9007199254740993"]
     assert.strictEqual(Number(first), Number(second))
     assert.isTrue(check(...given(0, parse(first)), ...given(0, parse(second))).validity)
     assert.isFalse(check(...given(0, parse(first)), ...given(1, parse(first))).validity)
   })
 
-  it("shows a duplicate with the two operations that were given it first", () => {
+  it("shows a duplicate with the first two operations that received it", () => {
     const verdict = check(...given(0, "x"), ...given(1, ["a", 1]), ...given(2, ["a", 1]), ...given(3, ["a", 1]))
     assert.isFalse(verdict.validity)
     assert.strictEqual(verdict.results.duplicatedCount, 1)
@@ -85,7 +85,7 @@ describe("UniqueIds", () => {
     })
   })
 
-  it("lists the 48 most frequent duplicates, of equally frequent ones the greatest", () => {
+  it("lists the 48 most frequent duplicates, and prefers greater ids on a tie", () => {
     const twice = Array.from({ length: 60 }, (_, id) => [...given(0, id), ...given(0, id)]).flat()
     const verdict = check(...given(0, 0), ...twice)
     const listed = Object.keys(verdict.results.duplicated).map(Number)
@@ -93,7 +93,7 @@ describe("UniqueIds", () => {
     assert.deepStrictEqual(listed, [0, ...Array.from({ length: 47 }, (_, place) => 13 + place)])
   })
 
-  it("finds a null given out for an id", () => {
+  it("finds a null id", () => {
     assert.deepStrictEqual(
       check(...given(0, null)).warnings.map(({ name }) => name),
       ["null-id"]

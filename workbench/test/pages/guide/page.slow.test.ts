@@ -24,7 +24,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("breaks the commands of its guide between arguments where a phone is too narrow for them", () =>
+      it.effect("wraps the commands of its guide between arguments on a narrow phone", () =>
         Effect.gen(function* () {
           const { page } = yield* open(`file://${join(yield* Site, "docs/4-counter.html")}`)
           yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
@@ -40,7 +40,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("has every page and picture that its pages lead to", () =>
+      it.effect("includes every page and picture that its pages link to", () =>
         Effect.gen(function* () {
           const site = yield* Site
           const pages = readdirSync(site, { recursive: true, encoding: "utf8" }).filter((file) =>

@@ -15,7 +15,7 @@ const drawing = Effect.fnUntraced(function* (out: string, name: string) {
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "drawings of a run",
   (it) => {
-    it.effect("are beside the page of one that is not valid, with the messages of its proof", () =>
+    it.effect("are stored beside the page of an invalid run, with the messages of its proof", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* fileSystem.makeTempDirectoryScoped()
@@ -28,7 +28,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("are made of a valid one when it is opened", () =>
+    it.effect("are created for a valid run when it is opened", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const out = yield* fileSystem.makeTempDirectoryScoped()

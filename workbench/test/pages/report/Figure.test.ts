@@ -4,7 +4,7 @@ import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
 import * as Figure from "../../../pages/report/Figure.ts"
 
 describe("the figures of a run", () => {
-  it.effect("do not count clients of a log that crash as requests", () =>
+  it.effect("do not count the crashes of log clients as requests", () =>
     Effect.gen(function* () {
       const { data } = yield* NodeRun.run({ challenge: "5a", flags: { "time-limit": "1" } })
       assert.include(data.operations.f, "crash")

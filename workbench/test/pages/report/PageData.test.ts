@@ -4,7 +4,7 @@ import * as PageData from "../../../pages/report/PageData.ts"
 import * as RunData from "../../../pages/report/RunData.ts"
 
 describe("the text of a page", () => {
-  it("reads back the data of a page, bodies with line breaks among them", () => {
+  it("reads back the data of a page, including bodies with line breaks", () => {
     const [src, dest] = [NodeId.make("c0"), NodeId.make("n0")]
     const summary = { title: "t", settings: [], verdict: "valid", isValid: true, again: "" }
     const data = RunData.make(
@@ -26,7 +26,7 @@ describe("the text of a page", () => {
     assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
   })
 
-  it("needs no character beyond Latin-1 for a body that is cut, which would double the memory for all", () => {
+  it("uses only Latin-1 for a truncated body, because other characters would double the page's memory", () => {
     const [src, dest] = [NodeId.make("c0"), NodeId.make("n0")]
     const summary = { title: "t", settings: [], verdict: "valid", isValid: true, again: "" }
     const message = { id: 0, src, dest, body: { type: "echo", echo: "a".repeat(1000) } }

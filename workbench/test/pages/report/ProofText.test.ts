@@ -28,7 +28,7 @@ const evidence: Evidence = {
 }
 
 describe("the log for ShiViz", () => {
-  it("is one that its parser takes, with vector clocks that count each host's events and those it has heard of", () => {
+  it("is accepted by ShiViz's parser, with vector clocks that count each host's own and observed events", () => {
     const events = [...shivizLog(evidence).matchAll(parser)].map(({ groups }) => ({
       host: groups!["host"]!,
       clock: JSON.parse(groups!["clock"]!) as { readonly [host: string]: number },

@@ -4,8 +4,8 @@ import { labelsInRow, line, make } from "../../../pages/report/Scene.ts"
 const cut = (text: string, width: number) => text.slice(0, Math.max(0, width))
 const place = (...spans: Parameters<typeof labelsInRow>[0]) => labelsInRow(spans, cut, (text) => text.length)
 
-describe("the texts of faults", () => {
-  it("stand where their faults begin, and none upon another", () => {
+describe("the labels of faults", () => {
+  it("are placed at the start of their faults, without overlapping", () => {
     const [first, second, third] = place(
       { text: "partition", begin: 0, end: 100 },
       { text: "loss", begin: 0, end: 100 },
@@ -16,7 +16,7 @@ describe("the texts of faults", () => {
     assert.strictEqual(third!.x, 200)
   })
 
-  it("are cut with their faults, or left out where others take all of the room", () => {
+  it("are clipped with their faults, or omitted if other labels take all the space", () => {
     const texts = place({ text: "partition", begin: 0, end: 6 }, { text: "loss", begin: 0, end: 6 })
     assert.deepStrictEqual(texts, [{ text: "partit", x: 0 }])
   })

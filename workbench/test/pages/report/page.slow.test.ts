@@ -21,7 +21,7 @@ const openReport = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
 const textOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
 
 describe.skipIf(browserPath === undefined)("the report page", () => {
-  it.live("shows the life of a value that a partition stopped, and its messages in the diagram", () =>
+  it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)

@@ -88,7 +88,7 @@ node.run()`
     })
   )
 
-  it.effect("names the requests that never succeed, where others do", () =>
+  it.effect("names the requests that never succeed while others do", () =>
     Effect.gen(function* () {
       const program = nodeOf("remember").replace("seen.add(message)", "$&\n  return new Promise(() => {})")
       const files = { "node.mjs": program, "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs") }
@@ -97,7 +97,7 @@ node.run()`
     })
   )
 
-  it.effect("tells that a value reached all nodes, however late", () =>
+  it.effect("says that a value reached all nodes, however late", () =>
     Effect.gen(function* () {
       const patient = nodeOf("hub").replace("}, 300)", "}, 1500)")
       const { headline } = yield* tell("3e", 3, patient)
@@ -108,7 +108,7 @@ node.run()`
     })
   )
 
-  it.effect("of a counter names what a total has too much", () =>
+  it.effect("of a counter names the surplus of a total", () =>
     Effect.gen(function* () {
       const add = JSON.stringify([{ time: 0, client: 0, f: "add", value: 4 }])
       const flags = `--nemesis '' --interventions 'lose n1 n0 1' --operations '${add}'`
@@ -124,7 +124,7 @@ node.run()`
     })
   )
 
-  it.effect("of a log ends with the poll that passed over a record", () =>
+  it.effect("of a log ends with the poll that skipped a record", () =>
     Effect.gen(function* () {
       const forgetful = nodeOf("log").replace("return { msgs }", "for (const key in msgs) msgs[key].splice(1, 1)\n  $&")
       const { headline, steps } = yield* tell("5a", 0.5, forgetful)
@@ -156,7 +156,7 @@ node.run()`
     },
     { challenge: "6a", type: "txn", answer: "{ txn: [null, 3] }", missing: /txn\[0\] is null, expected / }
   ])(
-    "names what is wrong with the form of an answer, whatever follows from it: $answer",
+    "names the problem with a malformed answer, regardless of its consequences: $answer",
     ({ answer, missing, ...test }) =>
       Effect.gen(function* () {
         const handler = `node.on("${test.type}", () => (${answer}))\n\nnode.run()`
@@ -181,7 +181,7 @@ node.run()`
     })
   )
 
-  it.effect("shows the error that a client got for a value, and not a yes", () =>
+  it.effect("shows the error that a client got for a value, not an acknowledgement", () =>
     Effect.gen(function* () {
       const handler = `node.on("broadcast", async (src, { message }) => {
   seen.add(message)
@@ -243,7 +243,7 @@ node.run()`
     })
   )
 
-  it.effect("that is an example has the answer to each request", () =>
+  it.effect("that serves as an example shows the answer to each request", () =>
     Effect.gen(function* () {
       const program = readFileSync(join(import.meta.dirname, "../../fixtures/workshop/5c-store.mjs"), "utf8")
       const { steps } = yield* tell("5c", 3, program)
@@ -253,7 +253,7 @@ node.run()`
     })
   )
 
-  it("of a test that failed by itself is its error", () => {
+  it("of a test that failed with an error is that error", () => {
     const lead = "AssertionError: expected 1 to equal 2"
     const summary = { title: "", settings: [], verdict: "failed", isValid: false, error: lead, files: [] }
     const run = { history: [], journal: [], originNanos: 0, logs: {}, nodeCount: 2, concurrency: 2 }

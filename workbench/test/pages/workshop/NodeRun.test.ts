@@ -8,7 +8,7 @@ import { playgroundLinks } from "./playgroundLinks.ts"
 const scenarioOf = (hash: string) => fromLink(hash.replace(/step=\d+&/, ""))!
 
 describe("a link to a step of the playground", () => {
-  it.effect.each([...playgroundLinks])("leads to a run with what the step was about: $hash", ({ finding, hash }) =>
+  it.effect.each([...playgroundLinks])("leads to a run that shows the step's finding: $hash", ({ finding, hash }) =>
     Effect.gen(function* () {
       const { data } = yield* NodeRun.run(scenarioOf(hash))
       assert.strictEqual(data.summary.anomalies[0]?.name, finding)
@@ -18,7 +18,7 @@ describe("a link to a step of the playground", () => {
 })
 
 describe("a scenario", () => {
-  it.effect("is shrunk to the smallest that fails in the same way, if it asks for that", () =>
+  it.effect("is shrunk on request to the smallest scenario that fails in the same way", () =>
     Effect.gen(function* () {
       const { hash } = playgroundLinks.find(({ finding }) => finding === "lost")!
       const { data, scenario } = yield* NodeRun.run(scenarioOf(`${hash}&shrink=true`))
@@ -28,7 +28,7 @@ describe("a scenario", () => {
     })
   )
 
-  it.effect("is what the smallest run can be opened as, which runs the same, to the byte, until it is changed", () =>
+  it.effect("reproduces the smallest run byte for byte until it is edited", () =>
     Effect.gen(function* () {
       for (const { hash } of playgroundLinks.filter(({ finding }) => finding !== undefined)) {
         const { data, scenario } = yield* NodeRun.run(scenarioOf(`${hash}&shrink=true`))

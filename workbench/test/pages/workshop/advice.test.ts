@@ -51,13 +51,13 @@ describe("the advice after a run that failed", () => {
       advice: /^The function for “echo” returns no object\. Is “return” missing\?/
     },
     {
-      mistake: "the sender taken for the body",
+      mistake: "the sender mistaken for the body",
       challenge: "1",
       program: 'node.on("echo", (body) => ({ echo: body.echo }))',
       advice: /^The answer to “echo” is empty: .* gets the sender first/
     },
     {
-      mistake: "the sender taken for the body in a function with a name",
+      mistake: "the sender mistaken for the body in a named function",
       challenge: "1",
       program: 'node.on("echo", async function answer(body) { return { echo: body.echo } })',
       advice: /^The answer to “echo” is empty: .* gets the sender first/
@@ -207,7 +207,7 @@ node.on("txn", (src, { txn }) => {
     })
   )
 
-  it.effect("takes no long answer for a request of another node", () =>
+  it.effect("does not mistake a long answer for another node's request", () =>
     Effect.gen(function* () {
       const program = broadcast(`if (to !== node.id) node.call(to, { values: seen, type: "all" })`)
       const { code, run } = test(
@@ -218,7 +218,7 @@ node.on("txn", (src, { txn }) => {
     })
   )
 
-  it.effect("misses no handler of a program that registers some by a variable", () =>
+  it.effect("reports no missing handler if a program registers handlers through a variable", () =>
     Effect.gen(function* () {
       const program = broadcast('node.send(to, { type: "news", message })')
       const { code, run } = test("3b", `${program}\nfor (const type of ["news"]) node.on(type, () => ({}))`)
@@ -228,7 +228,7 @@ node.on("txn", (src, { txn }) => {
 
   it.effect.each([
     {
-      mistake: "a message that is no object",
+      mistake: "a message that is not an object",
       program: broadcast("node.send(to, message)"),
       advice: /^node\.send takes the name of a node and an object with a type/
     },

@@ -81,7 +81,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
   layer(Site.layer.pipe(Layer.provideMerge(NodeServices.layer)), { excludeTestServices: true, timeout: "5 minutes" })(
     (it) => {
       it.effect(
-        "tells of each challenge what is wrong with its first program, and accepts the way that it shows",
+        "explains the bug in each challenge's first program, and accepts the suggested solution",
         () =>
           Effect.gen(function* () {
             const { complaints, page } = yield* openWorkshop("1")
@@ -140,7 +140,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("explains mistakes that beginners make in words of JavaScript", () =>
+      it.effect("explains beginners' mistakes in JavaScript terms", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("1")
           const echo = programOf("echo", "(console.log(echo), { echo })", "src, { echo }")
@@ -154,7 +154,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("stops at an error that no handler catches, in a promise as well, and names its line", () =>
+      it.effect("stops at an uncaught error, even in a promise, and names its line", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("1")
           yield* write(
@@ -215,7 +215,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("stops nodes that send messages without end, and names messages to which none listens", () =>
+      it.effect("stops nodes that send messages endlessly, and names messages that have no handler", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("3b")
           yield* write(
@@ -314,7 +314,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("cuts a link and crashes a node where they are clicked, and takes it back", () =>
+      it.effect("cuts a link or crashes a node on a click, and can undo it", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("3b")
           const headline = () => Effect.promise(() => page.locator("h2", { hasText: /know|Nobody/ }).innerText())
@@ -334,7 +334,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("keeps the visitor's programs when it shows others, and tests what it shows", () =>
+      it.effect("keeps the visitor's programs while it shows other programs, and tests the program on screen", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("3b")
           const click = (name: RegExp) => Effect.promise(() => page.getByRole("button", { name }).first().click())
@@ -374,7 +374,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("undoes in each challenge only what was written there, and keeps programs without storage, too", () =>
+      it.effect("keeps a separate undo history per challenge, and keeps programs even without storage", () =>
         Effect.gen(function* () {
           const { page } = yield* open("about:blank")
           yield* Effect.promise(() =>
@@ -399,7 +399,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("shows on a phone what the last step has changed: the verdict, the program, the next task", () =>
+      it.effect("scrolls to the latest change on a phone: the verdict, the program or the next task", () =>
         Effect.gen(function* () {
           const { page: desktop } = yield* open("about:blank")
           const phone = { viewport: { width: 390, height: 760 }, isMobile: true, hasTouch: true }
@@ -427,7 +427,7 @@ async function later() {
         }).pipe(Effect.scoped)
       )
 
-      it.effect("leads by keyboard alone from the editor over the verdict to the next task", () =>
+      it.effect("leads from the editor through the verdict to the next task by keyboard alone", () =>
         Effect.gen(function* () {
           const { page } = yield* openWorkshop("3b")
           yield* write(page, readFileSync("workbench/pages/workshop/nodes/flood.mjs", "utf8"))

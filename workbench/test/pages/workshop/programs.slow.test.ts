@@ -78,7 +78,7 @@ describe("the verdict of the workshop", () => {
 
   // Minutes for each program: `PROGRAMS=all npx vitest run workbench/test/pages/workshop/programs.slow.test.ts`.
   for (const name of process.env["PROGRAMS"] === "all" ? Object.keys(programs) : []) {
-    it.live(`on ${name} is that of the command line over all seeds`, () =>
+    it.live(`on ${name} matches the command line's verdict over all seeds`, () =>
       Effect.gen(function* () {
         const { id } = read(name)
         const out = yield* temporaryDirectory

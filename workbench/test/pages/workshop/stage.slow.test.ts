@@ -42,7 +42,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
   layer(Site.layer.pipe(Layer.provideMerge(NodeServices.layer)), { excludeTestServices: true, timeout: "5 minutes" })(
     (it) => {
       it.effect(
-        "is where old links to the playground lead, to the same scenario",
+        "opens the same scenario for old links to the playground",
         () =>
           Effect.gen(function* () {
             const { complaints, page } = yield* openSite("playground.html")
@@ -63,7 +63,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         600_000
       )
 
-      it.effect("lets a link be cut at any moment, and shows what that loses to all who get the address", () =>
+      it.effect("lets a link be cut at any moment, and shows the resulting loss to anyone who opens the URL", () =>
         Effect.gen(function* () {
           const { complaints, page } = yield* openSite(`workshop.html#${flood}`)
           assert.strictEqual(yield* verdict(page), "All five know.")
@@ -109,28 +109,26 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         }).pipe(Effect.scoped)
       )
 
-      it.effect(
-        "finds the smallest run that fails, of our strategies and of the visitor’s program, to be changed",
-        () =>
-          Effect.gen(function* () {
-            const { complaints, page } = yield* openSite("workshop.html#challenge=3b&strategy=flood&nemesis=partition")
-            for (const isOurs of [true, false]) {
-              yield* verdict(page)
-              yield* click(page, "Change the smallest run")
-              yield* Effect.promise(() => page.waitForURL(/operations=/))
-              const { flags } = fromCommand(yield* commandOf(page))!
-              assert.strictEqual(JSON.parse(flags["operations"]!).length, 1)
-              assert.strictEqual(flags["strategy"] === "flood", isOurs)
-              if (isOurs) {
-                yield* Effect.promise(() => page.getByText("Back to your program").click())
-                yield* click(page, /^Run on/)
-              }
+      it.effect("finds an editable smallest failing run, for built-in strategies and the visitor’s program", () =>
+        Effect.gen(function* () {
+          const { complaints, page } = yield* openSite("workshop.html#challenge=3b&strategy=flood&nemesis=partition")
+          for (const isOurs of [true, false]) {
+            yield* verdict(page)
+            yield* click(page, "Change the smallest run")
+            yield* Effect.promise(() => page.waitForURL(/operations=/))
+            const { flags } = fromCommand(yield* commandOf(page))!
+            assert.strictEqual(JSON.parse(flags["operations"]!).length, 1)
+            assert.strictEqual(flags["strategy"] === "flood", isOurs)
+            if (isOurs) {
+              yield* Effect.promise(() => page.getByText("Back to your program").click())
+              yield* click(page, /^Run on/)
             }
-            assert.deepStrictEqual(complaints, [])
-          }).pipe(Effect.scoped)
+          }
+          assert.deepStrictEqual(complaints, [])
+        }).pipe(Effect.scoped)
       )
 
-      it.effect("shows what an exploration found and the command line has stored, and its report", () =>
+      it.effect("shows a stored finding of glomers explore, and its report", () =>
         Effect.gen(function* () {
           const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
           const args = "explore 3b --strategy flood --drops 1 --out".split(" ")

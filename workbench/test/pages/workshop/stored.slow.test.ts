@@ -17,7 +17,7 @@ const stored = Effect.fnUntraced(function* (line: string) {
 })
 
 layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) => {
-  it.effect("has as many clients on other nodes, and messages in the same order", () =>
+  it.effect("keeps its number of clients on another node count, and its order of messages", () =>
     Effect.gen(function* () {
       for (const line of ["test 5b --node-count 1 --concurrency 4", "test 3c --search pct"]) {
         const text = yield* stored(line)
@@ -28,7 +28,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) =>
     })
   )
 
-  it.effect("is a scenario with the flags that differ from the usual ones", () =>
+  it.effect("becomes a scenario with only the flags that differ from the defaults", () =>
     Effect.gen(function* () {
       const { challenge, flags } = yield* ofStored(yield* stored("test 3c --loss 0.1 --strict --durability synced"))
       assert.strictEqual(challenge, "3c")

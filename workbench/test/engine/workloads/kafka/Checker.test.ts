@@ -131,7 +131,7 @@ describe("Kafka", () => {
       )
     })
 
-    it("offsets that no double holds, and negative ones", () => {
+    it("offsets that are negative or exceed the precision of a double", () => {
       const offsets = [-5, -1, large(1), large(2), JSON.rawJSON("170000000000000000000000000001")]
       const records = offsets.map((offset, at) => [offset, at] as const)
       assertWarnings(
@@ -146,7 +146,7 @@ describe("Kafka", () => {
       )
     })
 
-    it("keys whose polls returned nothing, be it an empty list or null", () => {
+    it("keys whose polls returned an empty list or null", () => {
       assertWarnings(
         check(assign(0, "k"), poll(0, { k: [] }), operation(0, "poll", [["poll"]], [["poll", { k: null }]])),
         []
@@ -163,7 +163,7 @@ describe("Kafka", () => {
       assert.deepStrictEqual(verdict.results.infoTxnCauses, ["net-timeout"])
     })
 
-    it("a client that reads on from the committed offset of another client", () => {
+    it("a client that continues from the committed offset of another client", () => {
       assertWarnings(
         check(
           sends("k", 3),
@@ -181,7 +181,7 @@ describe("Kafka", () => {
       )
     })
 
-    it("a client that begins beyond what is known to be committed, if another client's poll got lost", () => {
+    it("a client that starts beyond the known commits, if another client's poll was lost", () => {
       assertWarnings(
         check(
           sends("k", 3),
@@ -195,7 +195,7 @@ describe("Kafka", () => {
       )
     })
 
-    it("neither messages that were not polled nor their loss, if what polls returned is missing", () => {
+    it("unpolled messages, without reporting a loss, if the results of polls are missing", () => {
       const { anomalies, validity } = check(assign(0, "k"), sends("k", 1), operation(0, "poll", [["poll"]]))
       assert.strictEqual(validity, "unknown")
       assert.deepStrictEqual(
@@ -209,7 +209,7 @@ describe("Kafka", () => {
     })
 
     it.effect.prop(
-      "everything that clients of perfect logs can see",
+      "every history of correct logs",
       { steps: Schema.Array(Step) },
       ({ steps }) =>
         Effect.sync(() => {
@@ -224,7 +224,7 @@ describe("Kafka", () => {
 
   describe("rejects", () => {
     it.effect.prop(
-      "perfect logs of which one acknowledged message is hidden from all polls",
+      "correct logs in which one acknowledged message is hidden from all polls",
       { steps: Schema.NonEmptyArray(Step) },
       ({ steps }) =>
         Effect.sync(() => {
@@ -350,7 +350,7 @@ describe("Kafka", () => {
       assert.deepStrictEqual(evidenceFor(verdict, "nonmonotonic-poll").indexes, [7, 9])
     })
 
-    it("a client whose later send stands before its earlier one", () => {
+    it("a client whose later send has a lower offset than its earlier send", () => {
       const verdict = check(
         assign(0, "k"),
         send(0, "k", 1, "a"),
@@ -420,7 +420,7 @@ describe("Kafka", () => {
       )
     })
 
-    it("conflicts between large offsets, which the results hold as they were written, and negative ones", () => {
+    it("conflicts between large or negative offsets, which the results keep exactly", () => {
       const verdict = check(
         assign(0, "k"),
         send(1, "k", large(1), 1),
@@ -452,7 +452,7 @@ describe("Kafka", () => {
       })
     })
 
-    it("a polled message that nobody sent", () => {
+    it("a polled message that no client sent", () => {
       const verdict = check(assign(0, "k"), poll(0, { k: [[0, 1]] }))
       assertAnomalies(verdict, ["garbage-read"])
       assert.deepStrictEqual(evidenceFor(verdict, "garbage-read"), {
@@ -498,8 +498,8 @@ describe("Kafka", () => {
     })
   })
 
-  describe("forgives, as Jepsen does", () => {
-    it("transactions whose sends have others between them", () => {
+  describe("tolerates, as Jepsen does,", () => {
+    it("transactions whose sends are interleaved with other sends", () => {
       const transaction = operation(
         1,
         "txn",
@@ -530,7 +530,7 @@ describe("Kafka", () => {
     })
   })
 
-  describe("finds what Maelstrom lets through:", () => {
+  describe("finds anomalies that Maelstrom misses:", () => {
     it.effect.prop(
       "committed offsets that are four too high, which never make a run invalid",
       { steps: Schema.Array(Step) },
@@ -600,7 +600,7 @@ describe("Kafka", () => {
         )
       })
 
-      it("a commit that another node does not list in the end, though it need not at once", () => {
+      it("a commit that another node still does not list in the final phase", () => {
         assertWarnings(judgeTwo(commitOf1, list(1, {}), finalList(1, { k: 1 })), [])
         const verdict = judgeTwo(commitOf1, finalList(0, { k: 1 }), finalList(1, { k: 0 }))
         assertWarnings(verdict, ["lost-commit"])
@@ -610,7 +610,7 @@ describe("Kafka", () => {
         )
       })
 
-      it("an offset that a node listed and then goes back on", () => {
+      it("a listed offset that later decreases on the same node", () => {
         const verdict = judgeTwo(commitOf1, list(1, { k: 1 }), list(3, { k: 0 }))
         assertWarnings(verdict, ["nonmonotonic-commit"])
         assert.strictEqual(
@@ -619,13 +619,13 @@ describe("Kafka", () => {
         )
       })
 
-      it("nothing where the list began before the commit was acknowledged, or where nobody knows what was committed", () => {
+      it("no anomaly if the list began before the commit was acknowledged, or if the committed offset is unknown", () => {
         const [invoke, ok] = list(2, {})
         assertWarnings(judgeTwo([...commitOf1.slice(0, -1), invoke!, commitOf1.at(-1)!, ok!]), [])
         assertWarnings(judgeTwo(assign(0, "k"), lost(0, "poll", [["poll"]]), list(2, {})), [])
       })
 
-      it("nothing in commits of the final phase itself, of which the others have not heard yet", () => {
+      it("no anomaly for commits of the final phase that have not reached the other nodes yet", () => {
         assertWarnings(
           judgeTwo(
             sends("k", 1),
@@ -638,7 +638,7 @@ describe("Kafka", () => {
         )
       })
 
-      it("a final list without an answer", () => {
+      it("a final list request without a reply", () => {
         assertWarnings(judgeTwo(finalList(0, null)), ["unanswered-final-list"])
         assertWarnings(judgeTwo(finalList(0, null), finalList(0, {})), [])
         // Another client of the same node.
@@ -648,7 +648,7 @@ describe("Kafka", () => {
     })
 
     describe("in the final polls of each node", () => {
-      it("a node that shows nothing, or not the newest record", () => {
+      it("a node that returns no records, or lacks the newest record", () => {
         assert.deepStrictEqual(hidden(seek(0, "k"), poll(0, both), seek(1, "k"), poll(1, {}), poll(1, {})), [
           [
             'In the end n1 did not show 1 and 2 of key "k": process 1 polled from the beginning until it got nothing (13).',
@@ -661,7 +661,7 @@ describe("Kafka", () => {
         )
       })
 
-      it("nothing if the client was still reading when the test ended", () => {
+      it("no anomaly if the client was still reading when the test ended", () => {
         assert.deepStrictEqual(hidden(seek(0, "k"), poll(0, both), seek(1, "k"), poll(1, { k: [[0, 1]] })), [])
         assert.deepStrictEqual(
           hidden(seek(0, "k"), poll(0, both), seek(1, "k"), poll(1, {}), lost(1, "poll", [["poll"]])),
@@ -669,13 +669,13 @@ describe("Kafka", () => {
         )
       })
 
-      it("nothing if the node shows the record at another offset than its send returned", () => {
+      it("no anomaly if the node shows the record at another offset than its send returned", () => {
         const verdict = judgeTwo(send(9, "k", 1, 1), seek(0, "k"), poll(0, { k: [[0, 1]] }), poll(0, { k: [] }))
         assertAnomalies(verdict, ["duplicate"])
         assert.deepStrictEqual(verdict.warnings, [])
       })
 
-      it("nothing in polls before the end, which may be late", () => {
+      it("no anomaly in polls before the final phase, which may be stale", () => {
         assert.deepStrictEqual(hidden(assign(0, "k"), poll(0, both), assign(1, "k"), poll(1, {})), [])
       })
     })
@@ -733,7 +733,7 @@ describe("Kafka", () => {
       assert.strictEqual(verdict.warnings[0]!.message, 'In a poll by process 0, "0" is no offset of key "k".')
     })
 
-    it("a step back between large offsets of which a double holds but one, where a poll came to nothing between", () => {
+    it("a step back between large offsets that round to the same double, with an empty poll in between", () => {
       const verdict = check(
         assign(0, "k"),
         send(1, "k", large(1), 1),
@@ -760,7 +760,7 @@ describe("Kafka", () => {
     })
   })
 
-  it.effect("has its results read again with every case, and Maelstrom's with whatever else is in them", () =>
+  it.effect("decodes its own results with every case, and Maelstrom's results with extra fields", () =>
     Effect.gen(function* () {
       const { results } = check(assign(0, "k"), send(1, "k", 0, 1), poll(0, { k: [[1, 1]] }))
       const encoded = Schema.encodeSync(Kafka.Results)(results)
@@ -780,7 +780,7 @@ describe("Kafka", () => {
   )
 
   describe("measures the worst lag of polls", () => {
-    it("from the first sign of a record to the begin of a poll that had not read it", () => {
+    it("from the first evidence of a record to the start of a poll that had not read it", () => {
       const { results } = check(
         sends("k", 1),
         assign(0, "k"),
@@ -791,7 +791,7 @@ describe("Kafka", () => {
       assert.deepStrictEqual(results.worstRealtimeLag, { time: 4, process: 0, key: "k", lag: 3 })
     })
 
-    it("as nothing where polls return all that is known", () => {
+    it("as zero if polls return all known records", () => {
       const { results } = check(sends("k", 1), assign(0, "k"), poll(0, { k: [[0, 1]] }))
       assert.deepStrictEqual(results.worstRealtimeLag, { time: 4, process: 0, key: "k", lag: 0 })
     })

@@ -90,7 +90,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("lets every client crash each 30 s, on average", () =>
+    it.effect("crashes every client every 30 s on average", () =>
       Effect.gen(function* () {
         const { main } = yield* run({
           workload,
@@ -122,7 +122,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("assigns one key, or now and then all that have records which nobody has polled", () =>
+    it.effect("assigns one key, or sometimes all keys with unpolled records", () =>
       Effect.gen(function* () {
         const runs = yield* Effect.forEach(["0", "1", "2", "3"], (seed) => perfectRun(2000, seed))
         const assigns = runs.flatMap(({ main }) =>
@@ -145,7 +145,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("goes on with the key that it assigned", () =>
+    it.effect("continues with the key that it assigned", () =>
       Effect.gen(function* () {
         const { main } = yield* perfectRun(2000)
         const begun = main.filter(({ type }) => type === "invoke")
@@ -161,7 +161,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("makes histories that the checker finds no fault with", () =>
+    it.effect("generates histories that the checker accepts", () =>
       Effect.gen(function* () {
         const { history } = yield* perfectRun(1500)
         assert.isTrue(check("kafka", history, { concurrency: 4, nodeCount: 1 }).validity)
@@ -170,7 +170,7 @@ describe("Kafka", () => {
   })
 
   describe("in the final phase", () => {
-    it.effect("crashes, assigns all keys from the beginning, and polls until everything was seen", () =>
+    it.effect("crashes, assigns all keys from the beginning, and polls until it has seen all records", () =>
       Effect.gen(function* () {
         const { final, main } = yield* perfectRun(500)
         const sentTo = main.flatMap(({ f, type, value }) =>
@@ -190,7 +190,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("polls for 10 s, each 0.2 s on average, where a node never shows everything", () =>
+    it.effect("polls for 10 s, every 0.2 s on average, if a node never returns all records", () =>
       Effect.gen(function* () {
         const { final } = yield* run({
           workload,
@@ -209,7 +209,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("lists the committed offsets of all keys as well where a strict judge asks for it", () =>
+    it.effect("also lists the committed offsets of all keys in a strict test", () =>
       Effect.gen(function* () {
         const logs = testLogs()
         const { final, history } = yield* run({
@@ -232,7 +232,7 @@ describe("Kafka", () => {
       assert.isUndefined(finalPolls(new Map(), Seeds.random("0", "final")).next(0))
     })
 
-    it("waits for keys that have records only", () => {
+    it("waits only for keys that have records", () => {
       const generator = finalPolls(
         new Map([
           ["10", 3],
@@ -248,7 +248,7 @@ describe("Kafka", () => {
       assert.isUndefined(generator.next(0))
     })
 
-    it("asks for committed offsets again where nobody answers, three times in all", () => {
+    it("requests committed offsets up to three times if there is no reply", () => {
       const generator = finalPolls(new Map([["1", 3]]), Seeds.random("0", "final"), true)
       const begun = [0, 1, 2, 3, 4].map(() => {
         const operation = generator.next(0)!
@@ -260,7 +260,7 @@ describe("Kafka", () => {
       assert.deepStrictEqual(begun, ["crash", "assign", "assign", "assign", "poll"])
     })
 
-    it("assigns anew after a poll of unknown outcome, since another client takes over", () => {
+    it("assigns again after a poll of unknown outcome, because another client takes over", () => {
       const generator = finalPolls(new Map([["1", 3]]), Seeds.random("0", "final"))
       const begun = [0, 1, 2].map(() => generator.next(0)?.f)
       generator.observe?.({ index: 0, time: 0, type: "info", process: 0, f: "poll", value: [["poll"]] })
@@ -315,7 +315,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("begins at the committed offset where it has no position yet, and tells what it was told", () =>
+    it.effect("starts at the committed offset if it has no position yet, and records that offset", () =>
       Effect.gen(function* () {
         const node = testNode(
           answering(Kafka.list_committed_offsets, () => Effect.succeed({ offsets: { "1": 3, "2": 5 } })),
@@ -335,7 +335,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("keeps its position in a log that it is assigned again, and forgets the others", () =>
+    it.effect("keeps its position in a reassigned log, and forgets its other positions", () =>
       Effect.gen(function* () {
         const { answers } = testLogs()
         const node = testNode(
@@ -359,7 +359,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("seeks to the beginning without asking", () =>
+    it.effect("seeks to the beginning without a request", () =>
       Effect.gen(function* () {
         const node = testNode(...testLogs().answers)
         const completions = yield* invokeAll(workload, node.connection, [
@@ -375,7 +375,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("seeks to the beginning all the same where it gets no list of committed offsets in the end", () =>
+    it.effect("seeks to the beginning even if the final list of committed offsets fails", () =>
       Effect.gen(function* () {
         const node = testNode(
           answering(Kafka.list_committed_offsets, () => Effect.fail(new Crash({ text: "oops" }))),
@@ -393,7 +393,7 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect("stays where it is when its commit is refused, so that the next poll skips nothing", () =>
+    it.effect("keeps its position if its commit is refused, so the next poll skips no record", () =>
       Effect.gen(function* () {
         let commits = 0
         const node = testNode(
@@ -408,42 +408,40 @@ describe("Kafka", () => {
       })
     )
 
-    it.effect(
-      "asks for offsets as they were written, whatever their size and sign, and goes on from 0 as Maelstrom does",
-      () =>
-        Effect.gen(function* () {
-          const [large, next] = [JSON.rawJSON("9007199254740993"), JSON.rawJSON("9007199254740994")]
-          const polls = [{ "1": [[large, 1]], "2": [[-5, 2]] }, { "1": null, "2": [], "3": null }, { "1": [[next, 3]] }]
-          const node = testNode(
-            answering(calls.listCommittedOffsets, () => Effect.succeed({ offsets: { "1": large, "2": -5 } })),
-            answering(calls.poll, () => Effect.succeed({ msgs: polls.shift() as never })),
-            answering(calls.commitOffsets, () => Effect.succeed({}))
-          )
-          const completions = yield* invokeAll(workload, node.connection, [assign("1", "2"), poll, poll, poll])
-          assert.deepStrictEqual(
-            completions.map(({ value }) => JSON.stringify(value)),
-            [
-              undefined,
-              '[["poll",{"1":[[9007199254740993,1]],"2":[[-5,2]]}]]',
-              '[["poll",{"1":[],"2":[],"3":[]}]]',
-              '[["poll",{"1":[[9007199254740994,3]]}]]'
-            ]
-          )
-          const requests = (wanted: string) =>
-            node.calls.filter(([type]) => type === wanted).map(([, request]) => JSON.stringify(request))
-          assert.deepStrictEqual(requests("poll"), [
-            '{"offsets":{"1":9007199254740993,"2":-5}}',
-            '{"offsets":{"1":9007199254740994,"2":0}}',
-            '{"offsets":{"1":9007199254740994,"2":0,"3":0}}'
-          ])
-          assert.deepStrictEqual(requests("commit_offsets"), [
-            '{"offsets":{"1":9007199254740993,"2":0}}',
-            '{"offsets":{"1":9007199254740994}}'
-          ])
-        })
+    it.effect("polls exact offsets of any size and sign, and continues from 0 as Maelstrom does", () =>
+      Effect.gen(function* () {
+        const [large, next] = [JSON.rawJSON("9007199254740993"), JSON.rawJSON("9007199254740994")]
+        const polls = [{ "1": [[large, 1]], "2": [[-5, 2]] }, { "1": null, "2": [], "3": null }, { "1": [[next, 3]] }]
+        const node = testNode(
+          answering(calls.listCommittedOffsets, () => Effect.succeed({ offsets: { "1": large, "2": -5 } })),
+          answering(calls.poll, () => Effect.succeed({ msgs: polls.shift() as never })),
+          answering(calls.commitOffsets, () => Effect.succeed({}))
+        )
+        const completions = yield* invokeAll(workload, node.connection, [assign("1", "2"), poll, poll, poll])
+        assert.deepStrictEqual(
+          completions.map(({ value }) => JSON.stringify(value)),
+          [
+            undefined,
+            '[["poll",{"1":[[9007199254740993,1]],"2":[[-5,2]]}]]',
+            '[["poll",{"1":[],"2":[],"3":[]}]]',
+            '[["poll",{"1":[[9007199254740994,3]]}]]'
+          ]
+        )
+        const requests = (wanted: string) =>
+          node.calls.filter(([type]) => type === wanted).map(([, request]) => JSON.stringify(request))
+        assert.deepStrictEqual(requests("poll"), [
+          '{"offsets":{"1":9007199254740993,"2":-5}}',
+          '{"offsets":{"1":9007199254740994,"2":0}}',
+          '{"offsets":{"1":9007199254740994,"2":0,"3":0}}'
+        ])
+        assert.deepStrictEqual(requests("commit_offsets"), [
+          '{"offsets":{"1":9007199254740993,"2":0}}',
+          '{"offsets":{"1":9007199254740994}}'
+        ])
+      })
     )
 
-    it.effect("ends with a crash, and when it does not know what became of a send or a poll", () =>
+    it.effect("closes after a crash, and after a send or poll of unknown outcome", () =>
       Effect.gen(function* () {
         const node = testNode(
           answering(Kafka.commit_offsets, () => Effect.fail(new Timeout({ text: "no reply" }))),
