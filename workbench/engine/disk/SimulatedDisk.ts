@@ -60,7 +60,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
   let fault: DiskFault | undefined
   let mounts = 0
   let isUsed = false
-  const hanging = new Set<() => void>()
+  const hanging: Array<() => void> = []
   const awaitingSync: Array<() => void> = []
   const underWay = new Set<() => void>()
   const crashes: Array<Crash> = []
@@ -71,41 +71,34 @@ export const make = (timeline: Timeline, random: Random.Random) => {
     return true
   }
 
-  /** Performs the operations of a process that starts now. */
+  /**
+   * Performs the operations of a process that starts now. An operation takes some time, and then calls `done` with the
+   * result of `perform`, or with undefined if the disk fails. After a crash it does not call `done`.
+   */
   const makeOperate = (gate: (wake: () => void) => void) => {
     const mounted = ++mounts
-    return <A>(
-      perform: () => A,
-      resume: (exit: Exit.Exit<A, DiskFailed>) => void,
-      { begin, failed, mean = meanNanos.other }: OperationOptions = {}
-    ) => {
+    return <A>(perform: () => A, done: Done<A>, options: OperationOptions = {}): void => {
+      const { begin, crashed, failed, mean = meanNanos.other } = options
       if (mounted !== mounts) {
-        return resume(Exit.interrupt())
+        return crashed?.()
       }
       isUsed = true
       begin?.()
-      const end = (exit: Exit.Exit<A, DiskFailed>) =>
-        gate(() => {
-          underWay.delete(crashed)
-          resume(exit)
-        })
-      const done = () => {
-        if (!underWay.has(crashed)) {
-          return
-        }
-        if (fault === "hanging") {
-          hanging.add(done)
-        } else if (fault === "failing") {
-          failed?.()
-          end(Exit.fail("failed"))
-        } else {
-          end(Exit.succeed(perform()))
+      const abort = () => crashed?.()
+      const finish = () => {
+        if (underWay.has(abort) && fault === "hanging") {
+          hanging.push(finish)
+        } else if (underWay.has(abort)) {
+          const result = fault === "failing" ? void failed?.() : perform()
+          gate(() => {
+            underWay.delete(abort)
+            done(result)
+          })
         }
       }
-      const crashed = () => resume(Exit.interrupt())
-      underWay.add(crashed)
+      underWay.add(abort)
       const nanos = Draw.exponential(random, mean)
-      timeline.after(nanos, done)
+      timeline.after(nanos, finish)
       for (const then of mean === meanNanos.sync ? awaitingSync.splice(0) : []) {
         timeline.after(nanos / 2, then)
       }
@@ -124,9 +117,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
 
       change: (one: (entries: Entries) => void): void => folder.change(one),
 
-      /** Waits for the duration of an operation, and then performs it. `done` is not called after a crash. */
-      operate: <A>(perform: () => A, done: (result: A | undefined) => void): void =>
-        operate(perform, unlessCrashed(done)),
+      operate,
 
       /**
        * Writes a file to the platter as it is now, and with it all earlier changes of entries: the journals of ext4 and
@@ -134,8 +125,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
        */
       sync: (file: SimulatedFile | undefined) => {
         const perform = syncTo(file, latestChange)
-        return (done: (result: true | undefined) => void): void =>
-          operate(perform, unlessCrashed(done), { mean: meanNanos.sync, failed: () => file?.lose(random) })
+        return (done: Done<true>) => operate(perform, done, { mean: meanNanos.sync, failed: () => file?.lose(random) })
       },
 
       /**
@@ -145,12 +135,12 @@ export const make = (timeline: Timeline, random: Random.Random) => {
        */
       immediately: {
         operate: <A>(perform: () => A, wait: Wait): A | undefined => {
-          wait((done) => operate(() => true, unlessCrashed(done)))
+          wait((done) => operate(() => true, done))
           return fault === "failing" ? undefined : perform()
         },
         sync: (file: SimulatedFile | undefined, wait: Wait): true | undefined => {
           if (fault === "failing") {
-            wait((done) => operate(() => true, unlessCrashed(done), { mean: meanNanos.sync }))
+            wait((done) => operate(() => true, done, { mean: meanNanos.sync }))
             return void file?.lose(random)
           }
           const last = latestChange
@@ -160,7 +150,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
             ahead.shift()
             return syncTo(file, last)()
           }
-          wait((done) => operate(finish, unlessCrashed(done), { mean: meanNanos.sync, failed: finish }))
+          wait((done) => operate(finish, done, { mean: meanNanos.sync, failed: finish }))
           return true
         }
       }
@@ -176,33 +166,33 @@ export const make = (timeline: Timeline, random: Random.Random) => {
     const operate = makeOperate(gate)
     const operation = <A>(method: string, perform: () => A, options?: OperationOptions) =>
       Effect.callback<A, PlatformError.PlatformError>((resume) =>
-        operate(perform, (exit) => resume(Effect.mapError(exit, () => ioError(method))), options)
+        operate(
+          () => Exit.succeed(perform()),
+          (result) => resume(result ?? Exit.fail(ioError(method))),
+          { ...options, crashed: () => resume(Exit.interrupt()) }
+        )
       )
+
+    /** Syncs the changes that a file or the folder has when the sync begins. */
+    const syncOf = (synced: Pick<SimulatedFile, "sync">, options?: OperationOptions) =>
+      Effect.suspend(() => {
+        const last = latestChange
+        return operation("sync", () => synced.sync(last), { ...options, mean: meanNanos.sync })
+      })
 
     const handle = (file: SimulatedFile): FileSystem.File => ({
       ...noFile,
       truncate: (size = 0) => operation("truncate", () => file.truncate(size)),
       // From the beginning of the write, a crash may leave any part of it on the platter.
       writeAll: (bytes) => operation("write", () => undefined, { begin: () => file.append(bytes) }),
-      sync: Effect.suspend(() => {
-        const last = latestChange
-        return operation("sync", () => file.sync(last), { mean: meanNanos.sync, failed: () => file.lose(random) })
-      })
+      sync: syncOf(file, { failed: () => file.lose(random) })
     })
-
-    const openFolder: FileSystem.File = {
-      ...noFile,
-      sync: Effect.suspend(() => {
-        const last = latestChange
-        return operation("sync", () => folder.sync(last), { mean: meanNanos.sync })
-      })
-    }
 
     return FileSystem.makeNoop({
       makeDirectory: () => Effect.void,
       open: (path, options) =>
         options?.flag === undefined
-          ? Effect.succeed(openFolder)
+          ? Effect.succeed({ ...noFile, sync: syncOf(folder) })
           : operation("open", () => {
               const file = folder.seen.get(path) ?? new SimulatedFile()
               if (!folder.seen.has(path)) {
@@ -228,11 +218,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
     duringSync: (then) => void awaitingSync.push(then),
     setFault: (next) => {
       fault = next
-      const back = [...hanging]
-      hanging.clear()
-      for (const done of back) {
-        done()
-      }
+      hanging.splice(0).forEach((finish) => finish())
     }
   }
   return {
@@ -244,12 +230,10 @@ export const make = (timeline: Timeline, random: Random.Random) => {
       const [last = latestChange] = ahead
       ahead = []
       mounts += 1
-      hanging.clear()
+      hanging.length = 0
       const ended = [...underWay]
       underWay.clear()
-      for (const crashed of ended) {
-        crashed()
-      }
+      ended.forEach((abort) => abort())
       const before = folder.seen
       folder.lose(random, last)
       const losses = new Map(
@@ -266,18 +250,13 @@ export const make = (timeline: Timeline, random: Random.Random) => {
   }
 }
 
-type DiskFailed = "failed"
-
-/** Passes on the result of an operation, unless a crash came first. */
-const unlessCrashed =
-  <A>(done: (result: A | undefined) => void) =>
-  (exit: Exit.Exit<A, DiskFailed>) =>
-    Exit.isSuccess(exit) ? done(exit.value) : Exit.hasFails(exit) ? done(undefined) : undefined
+type Done<A> = (result: A | undefined) => void
 
 interface OperationOptions {
   readonly mean?: number
   readonly begin?: () => void
   readonly failed?: () => void
+  readonly crashed?: () => void
 }
 
 const ioError = (method: string) =>
