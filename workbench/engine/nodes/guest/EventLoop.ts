@@ -204,10 +204,7 @@ export const make = (
       isAlive = false
       effects.length = 0
       events.length = 0
-      for (const cancel of cancels.values()) {
-        cancel()
-      }
-      cancels.clear()
+      cancels.forEach((_, id) => disarm(id))
     }
   }
 }
@@ -228,19 +225,15 @@ export const dateOf = (real: DateConstructor, now: () => number): DateConstructo
   })
 
 /** `AbortSignal`, whose timeouts take simulated time. */
-export const abortSignalOf = ({ setTimeout }: Timers): typeof AbortSignal =>
-  new Proxy(AbortSignal, {
-    get: (target, key) =>
-      key === "timeout"
-        ? (millis: number) => {
-            const controller = new AbortController()
-            setTimeout(() => {
-              controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"))
-            }, millis)
-            return controller.signal
-          }
-        : (Reflect.get(target, key) as unknown)
-  })
+export const abortSignalOf = ({ setTimeout }: Timers): typeof AbortSignal => {
+  const timeout = (millis: number) => {
+    const controller = new AbortController()
+    const reason = () => new DOMException("The operation was aborted due to timeout", "TimeoutError")
+    setTimeout(() => controller.abort(reason()), millis)
+    return controller.signal
+  }
+  return new Proxy(AbortSignal, { get: (target, key) => (key === "timeout" ? timeout : Reflect.get(target, key)) })
+}
 
 /** Random numbers of `node:crypto` and of Web Crypto, from a machine's own source. */
 export const randomnessOf = ({ random }: Machine) => {

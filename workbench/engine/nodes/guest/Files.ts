@@ -30,16 +30,12 @@ interface Handle {
 
 /** Returns an error number at once or later, or nothing, which WebAssembly takes for 0: success. */
 export type Call = (...args: Array<any>) => number | void | Promise<number>
+export type Calls = Readonly<Record<string, Call>>
 
 /** The first descriptor behind stdin, stdout and stderr is the root folder, which all paths are relative to. */
 const rootFd = 3
 
-export const make = (
-  disk: Volume,
-  memory: Memory,
-  suspend: Suspend,
-  now: () => bigint
-): Readonly<Record<string, Call>> => {
+export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => bigint): Calls => {
   const folders = Folders.make(disk, [""], now)
   const { contentsOf, entryAt, fileAt, folderAt, inodeOf, linksOf, problemAbove, resize, touch } = folders
   const handles = new Map<number, Handle>()
@@ -75,6 +71,8 @@ export const make = (
     (call: Call): Call =>
     (fd, _follow, ...args) =>
       call(fd, ...args)
+  const withEntry = (call: (entry: SimulatedFile, path: string, ...args: Array<any>) => Result): Call =>
+    following(withPath((path, ...args) => (entryAt(path) ? call(entryAt(path)!, path, ...args) : folders.absent(path))))
 
   const setTimes = ({ times }: SimulatedFile, accessed: bigint, modified: bigint, flags: number) => {
     if (flags > 15) {
@@ -102,12 +100,11 @@ export const make = (
     perform(() => {
       const from = Number(offset ?? handle.position)
       let total = 0
-      memory.eachVector(vectors, length, (part) => {
+      for (const part of memory.buffers(vectors, length)) {
         const found = handle.file.readAt(from + total, part.length)
         part.set(found)
         total += found.length
-        return found.length === part.length
-      })
+      }
       memory.setU32(result, total)
       handle.position += offset === undefined ? total : 0
     })
@@ -116,11 +113,10 @@ export const make = (
     const from = (handle.flags & append) === 0 ? Number(offset ?? handle.position) : handle.file.size
     let total = 0
     // Already now: a crash may find any part of it on the platter before the call returns.
-    memory.eachVector(vectors, length, (part) => {
+    for (const part of memory.buffers(vectors, length)) {
       handle.file.writeAt(from + total, part)
       total += part.length
-      return true
-    })
+    }
     touch(handle.file)
     // The data is in the page cache, whatever the disk answers.
     handle.position = offset === undefined ? from + total : handle.position
@@ -132,15 +128,17 @@ export const make = (
     return (handle.flags & syncFlags) === 0 ? errno.success : sync(handle)
   }
 
-  const open = (handle: Pick<Handle, "path" | "file" | "isFolder" | "rights" | "flags">): number => {
+  /** Returns the lowest free descriptor, as POSIX requires. */
+  const open = (path: string, file: SimulatedFile, rights: bigint, flags: number): number => {
     let fd = rootFd
     while (handles.has(fd)) {
       fd += 1
     }
-    handles.set(fd, { ...handle, position: 0, listed: [] })
+    const isFolder = path === "" || path.endsWith("/")
+    handles.set(fd, { path, file, isFolder, rights, flags, position: 0, listed: [] })
     return fd
   }
-  open({ path: "", file: folderAt("")!, isFolder: true, rights: ~right.read, flags: 0 })
+  open("", folderAt("")!, ~right.read, 0)
 
   return {
     fd_prestat_get: (fd: number, result: number) => {
@@ -151,9 +149,7 @@ export const make = (
       memory.setU32(result + 4, 1)
       return errno.success
     },
-    fd_prestat_dir_name: (_fd: number, at: number) => {
-      memory.bytes(at, 1).set([0x2f])
-    },
+    fd_prestat_dir_name: (_fd: number, at: number) => memory.bytes(at, 1).set([0x2f]),
     fd_fdstat_get: withHandle(({ flags, isFolder, rights }, at: number) => {
       memory.bytes(at, 24).fill(0)
       memory.data().setUint8(at, isFolder ? fileType.folder : fileType.file)
@@ -248,16 +244,7 @@ export const make = (
         if (folder !== undefined) {
           return has(creates | truncate) || (rights & right.write) !== 0n
             ? errno.isdir
-            : memory.setU32(
-                result,
-                open({
-                  path: path === "" ? path : `${path}/`,
-                  file: folder,
-                  isFolder: true,
-                  rights: rights & ~right.read,
-                  flags
-                })
-              )
+            : memory.setU32(result, open(path === "" ? path : `${path}/`, folder, rights & ~right.read, flags))
         }
         if (problemAbove(path) !== undefined || (fileAt(path) === undefined && !has(creates))) {
           return folders.absent(path)
@@ -269,20 +256,12 @@ export const make = (
         if (has(truncate)) {
           resize(file, 0)
         }
-        memory.setU32(result, open({ path, file, isFolder: false, rights, flags }))
+        memory.setU32(result, open(path, file, rights, flags))
       })
     ),
-    path_filestat_get: following(
-      withPath((path, result: number) => {
-        const entry = entryAt(path)
-        return entry === undefined ? folders.absent(path) : writeStat(result, entry, fileAt(path) === undefined)
-      })
-    ),
-    path_filestat_set_times: following(
-      withPath((path, accessed: bigint, modified: bigint, flags: number) => {
-        const entry = entryAt(path)
-        return entry === undefined ? folders.absent(path) : setTimes(entry, accessed, modified, flags)
-      })
+    path_filestat_get: withEntry((entry, path, result: number) => writeStat(result, entry, fileAt(path) === undefined)),
+    path_filestat_set_times: withEntry((entry, _path, accessed: bigint, modified: bigint, flags: number) =>
+      setTimes(entry, accessed, modified, flags)
     ),
     path_create_directory: withPath(folders.createFolder),
     path_remove_directory: withPath(folders.removeFolder),

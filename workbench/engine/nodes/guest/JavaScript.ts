@@ -15,7 +15,7 @@ import * as Util from "node:util"
 import * as Vm from "node:vm"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import * as EventLoop from "./EventLoop.ts"
-import type { Guest, Machine, Program } from "./Guest.ts"
+import type { Guest, Machine, Program, Watcher } from "./Guest.ts"
 import * as NodeModules from "./NodeModules.ts"
 
 /** The flags of Node that guests in JavaScript need. */
@@ -58,7 +58,7 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With an await at its top, the main module may not be done before the test is.
-  run(() => makeLoader(realpathSync(file), context, modules, machine).load().catch(loop.fail))
+  run(() => makeLoader(realpathSync(file), context, modules, machine.watcher).load().catch(loop.fail))
   return {
     deliver: (lines) => run(() => modules.writeToStdin(lines)),
     readsChunks: modules.readsChunks,
@@ -76,12 +76,7 @@ interface Required {
 }
 
 /** Loads ES modules and CommonJS modules, each from within the other, as Node does. */
-const makeLoader = (
-  mainFile: string,
-  context: Vm.Context,
-  { builtin }: NodeModules.NodeModules,
-  { watcher }: Machine
-) => {
+const makeLoader = (mainFile: string, context: Vm.Context, { builtin }: NodeModules.NodeModules, watcher?: Watcher) => {
   const codeOf = (path: string) => watcher?.instrument(path, textOf(path), sourceOf(path)) ?? sourceOf(path)
   const modules = new Map<string, Vm.Module>()
   const linked = new Set<Vm.Module>()
@@ -146,11 +141,8 @@ const makeLoader = (
     const path = fileURLToPath(url)
     if (isCommonJs(path)) {
       const exported = makeRequire(url)(path)
-      return synthetic(
-        url,
-        exported,
-        path.endsWith(".json") ? {} : { ...(exported as object), "module.exports": exported }
-      )
+      const named = path.endsWith(".json") ? {} : { ...(exported as object), "module.exports": exported }
+      return synthetic(url, exported, named)
     }
     return parse(path, codeOf(path), {
       context,
@@ -263,11 +255,8 @@ const formats = new Map<string, boolean>()
 
 const detectCommonJs = (path: string): boolean => {
   const extension = extname(path)
-  if (/^\.(c[jt]s|json)$/.test(extension)) {
-    return true
-  }
-  if (/^\.m[jt]s$/.test(extension)) {
-    return false
+  if (/^\.([cm][jt]s|json)$/.test(extension)) {
+    return !extension.startsWith(".m")
   }
   // Without a manifest, Node 24 returns the path of a file or folder.
   const manifest = Module.findPackageJSON(pathToFileURL(path))

@@ -41,13 +41,14 @@ export class Memory {
     this.data().setBigUint64(at, value, true)
   }
 
-  /** Hands out the buffers of a list of vectors in turn, until one returns false. */
-  eachVector(vectors: number, length: number, take: (part: Uint8Array) => boolean): void {
+  /** The buffers of a list of vectors, each of which is an address and a length. */
+  buffers(vectors: number, length: number): ReadonlyArray<Uint8Array> {
+    const data = this.data()
+    const buffers: Array<Uint8Array> = []
     for (let at = vectors; at < vectors + 8 * length; at += 8) {
-      if (!take(this.bytes(this.data().getUint32(at, true), this.data().getUint32(at + 4, true)))) {
-        return
-      }
+      buffers.push(this.bytes(data.getUint32(at, true), data.getUint32(at + 4, true)))
     }
+    return buffers
   }
 }
 

@@ -52,25 +52,17 @@ export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Progra
 
 const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
   yield* check(file)
-  switch (kindOf(file)) {
-    case "javascript":
-      return JavaScript.isSupported
-        ? JavaScript.program(resolve(file), args)
-        : yield* new NotSimulated({
-            message: `${file} needs Node.js started with ${JavaScript.flags.join(" ")}, in Vitest with test.execArgv`
-          })
-    case "ruby": {
-      const interpreter = yield* compile(rubyInterpreter(file)!)
-      return Wasi.program(interpreter, args, Ruby.main(Ruby.bundle(file)), Ruby.importsOf(interpreter))
-    }
-    default: {
-      const module = yield* compile(file)
-      const problem = Wasi.problemOf(module)
-      return problem === undefined
-        ? Wasi.program(module, args)
-        : yield* new NotSimulated({ message: `${file} ${problem}` })
-    }
+  const kind = kindOf(file)
+  if (kind === "javascript") {
+    const message = `${file} needs Node.js started with ${JavaScript.flags.join(" ")}, in Vitest with test.execArgv`
+    return JavaScript.isSupported ? JavaScript.program(resolve(file), args) : yield* new NotSimulated({ message })
   }
+  const module = yield* compile(kind === "ruby" ? rubyInterpreter(file)! : file)
+  if (kind === "ruby") {
+    return Wasi.program(module, args, Ruby.main(Ruby.bundle(file)), Ruby.importsOf(module))
+  }
+  const problem = Wasi.problemOf(module)
+  return problem === undefined ? Wasi.program(module, args) : yield* new NotSimulated({ message: `${file} ${problem}` })
 })
 
 /** Compiles WebAssembly for all runs of this process, and again when the file has changed. */
@@ -139,15 +131,15 @@ export const digest = (file: string): string => {
   return parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest("hex")
 }
 
-const partsOf = (file: string, isScript: boolean, found: Set<string> = new Set()): ReadonlySet<string> => {
+const partsOf = (file: string, hasImports: boolean, found: Set<string> = new Set()): ReadonlySet<string> => {
   found.add(file)
-  const imports = isScript ? readFileSync(file, "utf8").matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g) : []
+  const imports = hasImports ? readFileSync(file, "utf8").matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g) : []
   for (const [, path] of imports) {
     const part = ["", ".js", ".ts", ".json"]
       .map((ending) => join(dirname(file), `${path}${ending}`))
       .find((candidate) => statSync(candidate, { throwIfNoEntry: false })?.isFile())
     if (part !== undefined && !found.has(part)) {
-      partsOf(part, /\.[cm]?[jt]s$/.test(part), found)
+      partsOf(part, isScript.test(part), found)
     }
   }
   return found

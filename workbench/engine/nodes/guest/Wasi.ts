@@ -92,7 +92,7 @@ export const program = (
     const monotonicNanos = isGo ? machine.monotonicNanos : ticking(machine.monotonicNanos)
     const immediate = processCalls({ ...machine, monotonicNanos, wallNanos: ticking(machine.wallNanos) }, memory, args)
     const streams = streamCalls(machine, memory, input, suspend, isGo, monotonicNanos)
-    const waiting: Readonly<Record<string, Files.Call>> = {
+    const waiting: Files.Calls = {
       ...files,
       ...Record.map(streams, (call, name): Files.Call => {
         // Descriptors above 2 are those of files.
@@ -100,15 +100,13 @@ export const program = (
         return ofFile === undefined ? call : (fd: number, ...args) => (fd > 2 ? ofFile : call)(fd, ...args)
       })
     }
-    const missing = (name: string): Files.Call => {
-      let isReported = false
-      return () => {
-        if (!isReported) {
-          isReported = true
-          machine.stderr(`glomers: the program calls ${name}, which does not work in simulated time\n`)
-        }
-        return errno.notsup
+    const reported = new Set<string>()
+    const missing = (name: string) => () => {
+      if (!reported.has(name)) {
+        reported.add(name)
+        machine.stderr(`glomers: the program calls ${name}, which does not work in simulated time\n`)
       }
+      return errno.notsup
     }
     // A call that may wait costs five times as much.
     const importOf = (name: string) =>
@@ -164,10 +162,10 @@ class Input {
     this.onMore()
   }
 
-  /** Moves as much as fits into a list of vectors, and returns how much that is. */
-  read(memory: Memory, vectors: number, length: number): number {
+  /** Moves as many bytes as fit into the buffers, and returns their number. */
+  read(buffers: ReadonlyArray<Uint8Array>): number {
     const before = this.size
-    memory.eachVector(vectors, length, (part) => {
+    for (const part of buffers) {
       let filled = 0
       while (filled < part.length && this.#chunks.length > 0) {
         const chunk = this.#chunks.shift()!
@@ -179,18 +177,13 @@ class Input {
         }
       }
       this.size -= filled
-      return filled === part.length
-    })
+    }
     return before - this.size
   }
 }
 
 /** Arguments, clocks, randomness and the end of the process: the calls that never wait. */
-const processCalls = (
-  machine: Machine,
-  memory: Memory,
-  args: ReadonlyArray<string>
-): Readonly<Record<string, Files.Call>> => ({
+const processCalls = (machine: Machine, memory: Memory, args: ReadonlyArray<string>): Files.Calls => ({
   ...listCalls("args", memory, ["node", ...args]),
   // The root of the disk is also the working directory.
   ...listCalls("environ", memory, ["HOME=/"]),
@@ -211,17 +204,15 @@ const processCalls = (
       bytes[i] = machine.random() * 256
     }
   },
-  sched_yield: () => {
-    // A loop that only ever yields has to end as well, see `Guest.ts`.
-    machine.monotonicNanos()
-  },
+  // Counts as a reading of the clock, since a loop that only yields has to end as well, see `Guest.ts`.
+  sched_yield: () => void machine.monotonicNanos(),
   proc_exit: (code: number) => {
     throw new Error(`exited with code ${code}`)
   }
 })
 
 /** The two calls that pass a list of strings to a program. */
-const listCalls = (name: string, memory: Memory, list: ReadonlyArray<string>): Readonly<Record<string, Files.Call>> => {
+const listCalls = (name: string, memory: Memory, list: ReadonlyArray<string>): Files.Calls => {
   const strings = list.map((each) => encoder.encode(`${each}\0`))
   const total = strings.reduce((sum, each) => sum + each.length, 0)
   return {
@@ -247,7 +238,7 @@ const streamCalls = (
   suspend: Files.Suspend,
   isGo: boolean,
   programNanos: () => bigint
-): Readonly<Record<string, Files.Call>> => {
+): Files.Calls => {
   const [toOut, toErr] = [machine.stdout, explaining(machine.stderr)].map((print) => {
     const decoder = new TextDecoder()
     return (bytes: Uint8Array) => print(decoder.decode(bytes, { stream: true }))
@@ -262,7 +253,7 @@ const streamCalls = (
     if (input.size === 0) {
       return (stdinFlags & nonblock) === 0 ? waitForInput().then(() => read(vectors, length, result)) : errno.again
     }
-    memory.setU32(result, input.read(memory, vectors, length))
+    memory.setU32(result, input.read(memory.buffers(vectors, length)))
     return errno.success
   }
 
@@ -329,11 +320,10 @@ const streamCalls = (
     fd_write: (fd: number, vectors: number, length: number, result: number) => {
       const print = fd === 1 ? toOut! : toErr!
       let total = 0
-      memory.eachVector(vectors, length, (part) => {
+      for (const part of memory.buffers(vectors, length)) {
         print(part)
         total += part.length
-        return true
-      })
+      }
       memory.setU32(result, total)
     },
     fd_fdstat_get: (fd: number, at: number) => {
