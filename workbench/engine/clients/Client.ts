@@ -11,8 +11,7 @@ import type { AnyRpc, Reply, Request } from "../../../src/protocol/Rpc.ts"
 import { Crash, type ErrorBody, fromBody, type RpcError, Timeout } from "../../../src/protocol/RpcError.ts"
 import { append } from "../collections/MultiMap.ts"
 import type { Network } from "../network/Network.ts"
-import { toNanos } from "../simulation/Timeline.ts"
-import type { Timeline } from "../simulation/Timeline.ts"
+import { type Timeline, toNanos } from "../simulation/Timeline.ts"
 import { decode } from "./Replies.ts"
 
 /** A client on the network, tied to one node: a workload makes its requests with it. */
@@ -163,14 +162,11 @@ const errorBodyOf = (body: Body): ErrorBody => {
   const { code, text: original } = body
   const text =
     Predicate.isNullish(original) || Predicate.isString(original) ? (original ?? "") : JSON.stringify(original)
-  return Predicate.isNumber(code) && Number.isSafeInteger(code)
-    ? { ...body, type: "error", code, text, ...(code === 0 && { [answered]: true }) }
-    : {
-        ...body,
-        type: "error",
-        code: unknownCode,
-        text: `code is ${JSON.stringify(code) ?? "missing"}, expected an integer: ${text}`
-      }
+  if (Predicate.isNumber(code) && Number.isSafeInteger(code)) {
+    return { ...body, type: "error", code, text, ...(code === 0 && { [answered]: true }) }
+  }
+  const problem = `code is ${JSON.stringify(code) ?? "missing"}, expected an integer`
+  return { ...body, type: "error", code: unknownCode, text: `${problem}: ${text}` }
 }
 
 /** A code that no error has. */

@@ -75,26 +75,20 @@ export const decode = <R extends AnyRpc>(rpc: R, node: NodeId, body: Body): Resu
 const shown = 3
 
 /** Decodes again, since collecting every wrong field takes longer than finding the first. */
-const explain = ({ reply }: AnyRpc, payload: unknown): string =>
-  Result.match(Schema.decodeUnknownResult(toJson(reply), { onExcessProperty: "error", errors: "all" })(payload), {
-    onSuccess: () => "",
-    onFailure: ({ issue }) => {
-      const { issues } = format(issue)
-      // Unknown keys come last: usually one of them is the missing key under another name.
-      const problems = [
-        ...issues
-          .filter(({ message }) => message !== unknown)
-          .map(({ message, path = [] }) =>
-            wrong(renderPath(path), at(payload, path), message.replace(/^Expected /, ""))
-          ),
-        ...issues
-          .filter(({ message }) => message === unknown)
-          .map(({ path = [] }) => `${renderPath(path)} is unknown, got ${jsonText(at(payload, path))}`)
-      ]
-      const more = problems.length - shown
-      return [...problems.slice(0, shown), ...(more > 0 ? [`and ${more} more`] : [])].join("; ")
-    }
-  })
+const explain = ({ reply }: AnyRpc, payload: unknown): string => {
+  const decoded = Schema.decodeUnknownResult(toJson(reply), { onExcessProperty: "error", errors: "all" })(payload)
+  const issues = Result.isFailure(decoded) ? format(decoded.failure.issue).issues : []
+  // Unknown keys come last: usually one of them is the missing key under another name.
+  const problems = issues
+    .toSorted((one, other) => Number(one.message === unknown) - Number(other.message === unknown))
+    .map(({ message, path = [] }) =>
+      message === unknown
+        ? `${renderPath(path)} is unknown, got ${jsonText(at(payload, path))}`
+        : wrong(renderPath(path), at(payload, path), message.replace(/^Expected /, ""))
+    )
+  const more = problems.length - shown
+  return [...problems.slice(0, shown), ...(more > 0 ? [`and ${more} more`] : [])].join("; ")
+}
 
 /** The message for a key that the call does not name. */
 const unknown = "unknown"

@@ -1,8 +1,7 @@
 /** Starts a cluster on any host, initialises its nodes, and stops as soon as one of them fails. */
-import { Duration, Effect, Predicate, type Scope } from "effect"
+import { Duration, Effect, Option, Predicate, type Scope } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import type * as Client from "../clients/Client.ts"
-import type { CallError } from "../clients/Client.ts"
+import type { CallError, Connect } from "../clients/Client.ts"
 import { Init, unmatchedReplies } from "../clients/Replies.ts"
 import type { Network } from "../network/Network.ts"
 import { type NodeHost, NodeFailed, type RunningNode } from "./NodeHost.ts"
@@ -11,7 +10,7 @@ export interface ClusterParts {
   readonly ids: ReadonlyArray<NodeId>
   readonly host: NodeHost
   readonly network: Network
-  readonly connect: Client.Connect
+  readonly connect: Connect
 }
 
 /** A cluster of initialised nodes. */
@@ -45,12 +44,9 @@ export const run = <A, E, R>(
         return yield* new NodeFailed({ node: node.id, text, log: log.slice(-20) })
       })
     )
+  const node_ids = ids as [NodeId, ...Array<NodeId>]
   const initialise = (node: RunningNode, wait: Duration.Duration) =>
-    ask(
-      node,
-      "init",
-      connect(node.id, wait).call(Init, { node_id: node.id, node_ids: ids as [NodeId, ...Array<NodeId>] })
-    )
+    ask(node, "init", connect(node.id, wait).call(Init, { node_id: node.id, node_ids }))
 
   return Effect.gen(function* () {
     const starts = yield* Effect.forEach(ids, (id) => Effect.result(host.start(id)), { concurrency: "unbounded" })
@@ -64,9 +60,7 @@ export const run = <A, E, R>(
       })
     })
     return yield* Effect.raceFirst(running, Effect.raceAllFirst(nodes.map((node) => node.failure))).pipe(
-      Effect.catchIf(Predicate.isTagged("NodeFailed"), (error) =>
-        Effect.flatMap(firstOf(nodes, error as NodeFailed), Effect.fail)
-      )
+      Effect.catchIf(Predicate.isTagged("NodeFailed"), (error) => failWithFirst(nodes, error as NodeFailed))
     )
   }).pipe(Effect.scoped)
 }
@@ -75,19 +69,11 @@ export const run = <A, E, R>(
  * If nodes fail at about the same time, reports the first in order. Processes that end together are noticed in any
  * order, but a test that fails again should fail with the same words.
  */
-const firstOf = Effect.fnUntraced(function* (nodes: ReadonlyArray<RunningNode>, error: NodeFailed) {
-  const failures = yield* Effect.forEach(
-    nodes,
-    ({ failure, id }) =>
-      id === error.node
-        ? Effect.succeed(error)
-        : Effect.timeoutOrElse(Effect.flip(failure), {
-            duration: alike,
-            orElse: () => Effect.undefined
-          }),
-    { concurrency: "unbounded" }
-  )
-  return failures.find(Predicate.isNotUndefined) ?? error
+const failWithFirst = Effect.fnUntraced(function* (nodes: ReadonlyArray<RunningNode>, error: NodeFailed) {
+  const failureOf = ({ failure, id }: RunningNode) =>
+    id === error.node ? Effect.succeedSome(error) : Effect.timeoutOption(Effect.flip(failure), alike)
+  const failures = yield* Effect.forEach(nodes, failureOf, { concurrency: "unbounded" })
+  return yield* Option.getOrElse(Option.firstSomeOf(failures), () => error)
 })
 
 /** Two failures within this time count as simultaneous. */

@@ -44,7 +44,7 @@ export interface Options {
   /** Each start of a node has a source of its own, and so has its disk. */
   readonly random: Sources
   /** How far a node's wall clock is ahead of the simulation at first, in milliseconds. */
-  readonly skewMillis?: (node: string) => number
+  readonly skewMillis?: ((node: string) => number) | undefined
   /** The longest time that a node takes to start, while its messages wait. Each start draws its own. */
   readonly startupMillis?: number | undefined
 }
@@ -57,21 +57,14 @@ export interface Options {
  * event loop after a delay. A crash affects the whole machine: data that was not synced may be lost. A restart also
  * repairs the disk.
  */
-export const make = ({
-  behaviour,
-  network,
-  random,
-  skewMillis = () => 0,
-  startupMillis = 0,
-  time
-}: Options): NodeHost => {
+export const make = ({ behaviour, network, random, skewMillis, startupMillis = 0, time }: Options): NodeHost => {
   const limits = Limits.make(time)
   let pid = 1000
   return {
     start: Effect.fnUntraced(function* (id) {
       const log: Array<string> = []
       const failed = yield* Deferred.make<never, NodeFailed>()
-      const machine = new MachineClock(skewMillis(id))
+      const machine = new MachineClock(skewMillis?.(id) ?? 0)
       const disk = SimulatedDisk.make(time, random(`${id}/0/disk`))
       const held: Record<"timers" | "arrivals", Array<() => void>> = { timers: [], arrivals: [] }
       // Only programs print; layers do not.
@@ -91,11 +84,8 @@ export const make = ({
         let alive = true
         let isAsked = false
         const isApplication = "main" in behaviour
-        const gateOf = (kind: keyof typeof held) => (event: () => void) => {
-          if (alive || !isApplication) {
-            whenRunning(kind, event)
-          }
-        }
+        const gateOf = (kind: keyof typeof held) => (event: () => void) =>
+          alive || !isApplication ? whenRunning(kind, event) : undefined
         const gate = gateOf("arrivals")
         const send = (message: Message) => {
           const invalid = alive ? network.send(message) : undefined
@@ -107,36 +97,32 @@ export const make = ({
         const own = random(`${id}/${++starts}`)
         disk.setFault(undefined)
         const fileSystem = Layer.succeed(FileSystem.FileSystem, disk.mount(gate))
+        const early: Array<Message> = []
+        network.attach(id, (message) => void early.push(message))
+        const transport = Transport.of({
+          run: (onMessage) =>
+            Effect.contextWith((services) => {
+              const fork = Effect.runForkWith(services)
+              const receive = (message: Message) => {
+                const left = alive ? onMessage(message) : Effect.void
+                return left === Effect.void ? undefined : fork(left)
+              }
+              const arrive = (message: Message) => whenRunning("arrivals", () => receive(message))
+              network.attach(id, arrive)
+              early.forEach(arrive)
+              return Effect.never
+            }),
+          send: (message) => Effect.sync(() => void send(message)),
+          sendUnsafe: send
+        })
         const context = time.context({ random: own, machine, gate: gateOf("timers") }).pipe(
           Context.add(Logger.CurrentLoggers, new Set([logger])),
           Context.add(References.MinimumLogLevel, "Debug"),
           Context.add(Console.Console, printingTo(log)),
           Context.add(Policy.ShutdownGrace, Duration.zero),
           Context.add(StorageOfNode, () => Layer.provide(Storage.layer("disk"), fileSystem)),
-          Context.add(
-            Transport,
-            Transport.of({
-              run: (onMessage) =>
-                Effect.contextWith((services) => {
-                  const fork = Effect.runForkWith(services)
-                  const receive = (message: Message) => {
-                    const left = alive ? onMessage(message) : Effect.void
-                    if (left !== Effect.void) {
-                      fork(left)
-                    }
-                  }
-                  const arrive = (message: Message) => whenRunning("arrivals", () => receive(message))
-                  network.attach(id, arrive)
-                  early.forEach(arrive)
-                  return Effect.never
-                }),
-              send: (message) => Effect.sync(() => void send(message)),
-              sendUnsafe: send
-            })
-          )
+          Context.add(Transport, transport)
         )
-        const early: Array<Message> = []
-        network.attach(id, (message) => void early.push(message))
         const programOf = (): Effect.Effect<unknown, unknown, Transport> => {
           if (isApplication) {
             return behaviour.main(id)
@@ -156,11 +142,8 @@ export const make = ({
             network.attach(id, () => undefined)
           } else if (alive && Exit.isFailure(exit)) {
             const error = Cause.squash(exit.cause)
-            fail(
-              typeof behaviour === "function" && typeof error === "string"
-                ? error
-                : `ended: ${Cause.pretty(exit.cause).split("\n")[0]}`
-            )
+            const isOfGuest = typeof behaviour === "function" && typeof error === "string"
+            fail(isOfGuest ? error : `ended: ${Cause.pretty(exit.cause).split("\n")[0]}`)
           }
         })
         ask = Effect.sync(() => {

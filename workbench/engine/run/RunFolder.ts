@@ -8,10 +8,9 @@
  * If reads return all values, the files grow with the square of the operations. Very long ones are stored as
  * `history.jsonl.zst` and `messages.jsonl.zst`, and `history.txt` has only the lengths of lists.
  */
-import { Clock, DateTime, Effect, FileSystem, Function, Path, type PlatformError } from "effect"
+import { Clock, DateTime, Effect, FileSystem, Function, Path } from "effect"
 import { makeFolders } from "../../../src/services/Files.ts"
 import { prefixOf } from "../collections/GrowingList.ts"
-import { type HistoryError, save } from "../history/HistoryFile.ts"
 import * as HistoryFile from "../history/HistoryFile.ts"
 import * as LineFile from "../history/LineFile.ts"
 import type { History } from "../history/History.ts"
@@ -41,11 +40,11 @@ export const fileNames = ({ history }: Pick<TestRecord, "history">): ReadonlyArr
 /** Whether the lists of a history, which memory holds only once, would fill files of gigabytes. */
 const isRepetitive = Function.memoize(
   (history: History): boolean =>
-    history.reduce((sum, operation) => sum + (prefixOf(operation)?.textLength ?? 0), 0) > mostRepeated
+    history.reduce((sum, operation) => sum + (prefixOf(operation)?.textLength ?? 0), 0) > maxRepeated
 )
 
 /** In characters. `messages.jsonl` is more than twice as long. */
-const mostRepeated = 400_000_000
+const maxRepeated = 400_000_000
 
 export const nodeLogs = (folder: string): Effect.Effect<string, never, Path.Path> =>
   Effect.map(Path.Path, (path) => path.join(folder, "node-logs"))
@@ -70,7 +69,7 @@ export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
   folder: string,
   record: TestRecord,
   results: unknown
-): Effect.fn.Return<void, PlatformError.PlatformError | HistoryError, FileSystem.FileSystem | Path.Path> {
+) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   const logs = yield* nodeLogs(folder)
@@ -78,14 +77,12 @@ export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
   yield* fileSystem.writeFileString(path.join(folder, "results.json"), `${JSON.stringify(results, undefined, 2)}\n`)
   const [text, history, messages] = fileNames(record).map((name) => path.join(folder, name))
   const isShort = isRepetitive(record.history)
-  yield* save(history!, record.history)
+  yield* HistoryFile.save(history!, record.history)
   yield* LineFile.write(text!, record.history, (entry) => HistoryFile.textLine(entry, isShort))
   yield* LineFile.write(messages!, record.journal, lineOf(record.originNanos))
-  yield* Effect.forEach(
-    Object.entries(record.logs),
-    ([node, lines]) => LineFile.write(path.join(logs, `${node}.log`), lines, (line) => line),
-    { discard: true }
-  )
+  for (const [node, lines] of Object.entries(record.logs)) {
+    yield* LineFile.write(path.join(logs, `${node}.log`), lines, (line) => line)
+  }
 })
 
 // Renames a new link, because another run may do the same.

@@ -44,12 +44,7 @@ export const judge = <Name extends WorkloadName>(
   record: TestRecord,
   judging?: Options
 ): TestResult<WorkloadResults<Name>> =>
-  judgeBy<WorkloadResults<Name>>(
-    workloads[workload] as Workload<any, any, WorkloadResults<Name>>,
-    options,
-    record,
-    judging
-  )
+  judgeBy(workloads[workload] as Workload<any, any, WorkloadResults<Name>>, options, record, judging)
 
 /** Judges a test of any workload. */
 export const judgeBy = <Results extends CheckerResults>(

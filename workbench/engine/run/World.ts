@@ -37,14 +37,7 @@ export const make = (
 ): World => {
   const time = VirtualTime.make(options.order?.beforeTime, options.fibers)
   const network = Network.make(time, random("network"), options)
-  const host = InProcess.make({
-    behaviour,
-    network,
-    time,
-    random,
-    startupMillis,
-    ...(skewMillis && { skewMillis })
-  })
+  const host = InProcess.make({ behaviour, network, time, random, startupMillis, skewMillis })
   return {
     time,
     network,

@@ -252,8 +252,7 @@ const merge = (source: Replica, dest: Replica) => {
   dest.clock = Math.max(source.clock, dest.clock)
   for (const key of source.written) {
     const entry = source.entries.get(key)!
-    const other = dest.entries.get(key)
-    if (other === undefined || other.timestamp <= entry.timestamp) {
+    if ((dest.entries.get(key)?.timestamp ?? 0) <= entry.timestamp) {
       dest.entries.set(key, entry)
     }
   }

@@ -29,7 +29,6 @@ import type { Message } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { excerpt, truncate } from "../../../../src/protocol/Text.ts"
 import * as Files from "../../../../src/services/Files.ts"
-import { makeFolders } from "../../../../src/services/Files.ts"
 import type { Network } from "../../network/Network.ts"
 import { initFirst, keepLast, keptLength, NodeFailed, type NodeHost } from "../NodeHost.ts"
 import { isScript, misuse, scriptProblem } from "../ProgramAdvice.ts"
@@ -72,7 +71,7 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
     if (logDirectory === undefined) {
       return () => Effect.void
     }
-    yield* makeFolders(logDirectory)
+    yield* Files.makeFolders(logDirectory)
     const fs = yield* FileSystem.FileSystem
     const file = yield* fs.open((yield* Path.Path).join(logDirectory, `${id}.log`), { flag: "w" })
     return (bytes: Uint8Array) =>
@@ -86,11 +85,6 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
               : Effect.void
           })
   })
-
-  const send = (message: Message): string | undefined =>
-    network.send(message) === undefined
-      ? undefined
-      : `sent a message to ${message.dest}, which does not exist: ${excerpt(JSON.stringify(message))}`
 
   const host: NodeHost = {
     start: Effect.fnUntraced(function* (id) {
@@ -134,15 +128,7 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
       const start = Effect.gen(function* () {
         yield* crash
         const own = yield* Scope.fork(scope)
-        const process = yield* startProcess({
-          id,
-          command,
-          mark: ownMark,
-          record,
-          send,
-          exists: network.has,
-          fail
-        }).pipe(
+        const process = yield* startProcess({ id, command, mark: ownMark, record, network, fail }).pipe(
           Scope.provide(own),
           Effect.catch((error) => whyNot(bin, error)),
           // `spawn` reports some errors as events and throws others.
@@ -217,9 +203,7 @@ interface ProcessOptions {
   readonly mark: string
   /** Records what the process prints on its stderr. */
   readonly record: (stderr: Output) => Effect.Effect<void>
-  /** Receives messages of the node. Returns what is wrong with a message, if anything. */
-  readonly send: (message: Message) => string | undefined
-  readonly exists: Network["has"]
+  readonly network: Network
   /** Called with the end of a sentence about the node when it breaks the protocol. */
   readonly fail: (text: string) => Effect.Effect<void>
 }
@@ -233,7 +217,7 @@ const grace = Duration.millis(250)
 const inputLimit = 1_000_000
 
 /** Starts a process that ends with the scope. Closing the scope waits for the whole process group. */
-const startProcess = Effect.fnUntraced(function* ({ command, exists, fail, id, mark, record, send }: ProcessOptions) {
+const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, network, record }: ProcessOptions) {
   const handle = yield* Pipes.spawn(command)
   const input = yield* Queue.dropping<string>(inputLimit)
   const runFork = Effect.runForkWith(yield* Effect.context<never>())
@@ -242,11 +226,17 @@ const startProcess = Effect.fnUntraced(function* ({ command, exists, fail, id, m
   let overflowed = false
 
   const failure = (text: string) => Effect.suspend(() => (alive ? fail(text) : Effect.void))
+  /** Leaves time for a better explanation: if the process has ended, that explains more than a closed pipe. */
+  const failLater = (text: string, wait: Duration.Duration = afterItsEnd) => Effect.delay(failure(text), wait)
 
+  /** Returns what is wrong with the message, if anything. */
+  const send = (message: Message): string | undefined =>
+    network.send(message) &&
+    `sent a message to ${message.dest}, which does not exist: ${excerpt(JSON.stringify(message))}`
   const problemOf = Result.match({ onSuccess: send, onFailure: Function.identity<string> })
   const sendAll = (lines: ReadonlyArray<string>): Effect.Effect<void, string> => {
     for (const [index, line] of lines.entries()) {
-      const problem = alive ? problemOf(Stdout.decodeLine(id, line, exists)) : undefined
+      const problem = alive ? problemOf(Stdout.decodeLine(id, line, network.has)) : undefined
       if (problem !== undefined) {
         // Some loggers begin each entry with an empty line. The next line shows which logger it is.
         const next = line.trim() === "" ? lines.slice(index).find((later) => later.trim() !== "") : undefined
@@ -266,21 +256,23 @@ const startProcess = Effect.fnUntraced(function* ({ command, exists, fail, id, m
     Effect.forkScoped
   )
   // If reading ends for any reason, so does the test. Otherwise the node would seem to be silent.
-  yield* Fiber.await(stdout).pipe(
-    Effect.map(endOfStdout),
-    Effect.flatMap(({ after, text }) => Effect.delay(failure(text), after)),
-    Effect.forkScoped
-  )
+  const endOfStdout = (exit: Exit.Exit<void, unknown>) => {
+    if (Exit.isSuccess(exit)) {
+      return failLater("closed its stdout, expected it to answer there until the test is over")
+    }
+    const error = Cause.squash(exit.cause)
+    return Predicate.isString(error)
+      ? failLater(error, stderrGrace)
+      : failLater(`printed text that cannot be read: ${String(error)}`)
+  }
+  yield* Effect.forkScoped(Effect.flatMap(Fiber.await(stdout), endOfStdout))
   const drained = Fiber.awaitAll([stdout, stderr]).pipe(Effect.timeoutOption(drainTime))
 
   const stdin = yield* Stream.fromEffectRepeat(Queue.takeBetween(input, 1, writeLines)).pipe(
     Stream.map((lines) => lines.join("")),
     Stream.encodeText,
     Stream.run(handle.stdin),
-    // If the process has ended, that explains more than its closed stdin.
-    Effect.catch(() =>
-      Effect.delay(failure("closed its stdin, expected it to read messages there until the test is over"), afterItsEnd)
-    ),
+    Effect.catch(() => failLater("closed its stdin, expected it to read messages there until the test is over")),
     Effect.forkScoped
   )
 
@@ -328,19 +320,6 @@ const startProcess = Effect.fnUntraced(function* ({ command, exists, fail, id, m
     }
   }
 })
-
-/** Explains the end of stdout, and how long to wait for a better explanation. */
-const endOfStdout = (
-  exit: Exit.Exit<void, string | PlatformError.PlatformError>
-): { readonly text: string; readonly after: Duration.Duration } => {
-  if (Exit.isSuccess(exit)) {
-    return { text: "closed its stdout, expected it to answer there until the test is over", after: afterItsEnd }
-  }
-  const error = Cause.squash(exit.cause)
-  return Predicate.isString(error)
-    ? { text: error, after: stderrGrace }
-    : { text: `printed text that cannot be read: ${String(error)}`, after: afterItsEnd }
-}
 
 /** How long to wait for stderr after a bad line on stdout. */
 const stderrGrace = Duration.millis(50)
@@ -419,10 +398,7 @@ const makeShortener = (): ((text: string) => string) => {
   let length = 0
   return (text) => {
     const lines = text.split("\n")
-    const shortened = lines.map((line, index) => {
-      const left = Math.max(0, keptLength - (index === 0 ? length : 0))
-      return line.length > left ? line.slice(0, left) : line
-    })
+    const shortened = lines.map((line, index) => line.slice(0, Math.max(0, keptLength - (index === 0 ? length : 0))))
     length = (lines.length === 1 ? length : 0) + lines.at(-1)!.length
     return shortened.join("\n")
   }
