@@ -4,14 +4,7 @@ import { useSignal } from "@preact/signals"
 export const Copy = ({ name, text }: { readonly name: string; readonly text: () => string }) => {
   const copied = useSignal(false)
   return (
-    <button
-      class="small"
-      onClick={() => {
-        void copyText(text()).then(() => {
-          copied.value = true
-        })
-      }}
-    >
+    <button class="small" onClick={() => void copyText(text()).then(() => (copied.value = true))}>
       {copied.value ? "Copied" : name}
     </button>
   )

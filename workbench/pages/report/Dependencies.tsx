@@ -43,10 +43,8 @@ export const Dependencies = ({ operations, picture: { steps } }: Props) => {
   const reach = (of: (box: Box) => number) => Math.max(...boxes.map(of))
   // Room for the labels of the arrows on the left and on the right.
   const labels = entries.length > 2 ? Math.max(...steps.map((step) => label(step).length)) * character : 0
-  const [width, height] = [
-    2 * reach(({ width, x }) => Math.abs(x) + Math.max(width, labels + 60) / 2) + 8,
-    2 * reach(({ height, y }) => Math.max(Math.abs(y) + height / 2, 45)) + 8
-  ]
+  const width = 2 * reach(({ width, x }) => Math.abs(x) + Math.max(width, labels + 60) / 2) + 8
+  const height = 2 * reach(({ height, y }) => Math.max(Math.abs(y) + height / 2, 45)) + 8
   const relations = [...new Set(steps.map(({ relation }) => relation))]
   const sentence = steps.map((step) => `${boxOf(step.from).name} before ${boxOf(step.to).name}: ${label(step)}`)
   return (
@@ -101,12 +99,11 @@ const maxLines = 8
 /** The reads and writes of a transaction; those of the given keys are marked as relevant. */
 const linesOf = (operation: Operation | undefined, keys: ReadonlySet<string | undefined>): ReadonlyArray<Line> => {
   const value: ReadonlyArray<unknown> = Array.isArray(operation?.value) ? operation.value : []
-  const lines = value.flatMap((part): Array<Line> => {
+  const lines = value.map((part): Line => {
     const [f, key, what] = Array.isArray(part) ? (part as ReadonlyArray<unknown>) : []
-    const text = `${String(f)} ${String(key)} ${f === "r" ? "=" : "←"} ${JSON.stringify(what)}`
-    return [
-      { text: text.length > 30 ? `${text.slice(0, 12)}…${text.slice(-17)}` : text, isRelevant: keys.has(String(key)) }
-    ]
+    const whole = `${String(f)} ${String(key)} ${f === "r" ? "=" : "←"} ${JSON.stringify(what)}`
+    const text = whole.length > 30 ? `${whole.slice(0, 12)}…${whole.slice(-17)}` : whole
+    return { text, isRelevant: keys.has(String(key)) }
   })
   const left = lines.length - maxLines
   return left > 0 ? [...lines.slice(0, maxLines), { text: `and ${left} more`, isRelevant: false }] : lines
@@ -127,12 +124,7 @@ const Card = ({ box: { about, height, lines, name, width, x, y } }: { readonly b
       </tspan>
     </text>
     {lines.map(({ isRelevant, text }, index) => (
-      <text
-        key={`${index} ${text}`}
-        x="12"
-        y={19 + (index + 1) * lineHeight}
-        class={isRelevant ? "mono" : "mono quiet"}
-      >
+      <text key={index} x="12" y={19 + (index + 1) * lineHeight} class={isRelevant ? "mono" : "mono quiet"}>
         {text}
       </text>
     ))}
@@ -146,6 +138,7 @@ const Arrow = ({ from, step, to }: { readonly from: Box; readonly step: Step; re
   const bend = distance > 0 ? 46 / distance : 0
   const middle = { x: (from.x + to.x) / 2 + dy * bend, y: (from.y + to.y) / 2 - dx * bend }
   const [start, end] = [border(from, middle), border(to, middle)]
+  const apex = { x: (start.x + end.x) / 4 + middle.x / 2, y: (start.y + end.y) / 4 + middle.y / 2 }
   const angle = Math.atan2(end.y - middle.y, end.x - middle.x)
   const head = [-0.4, 0.4].map(
     (turn) => `${end.x - 11 * Math.cos(angle + turn)} ${end.y - 11 * Math.sin(angle + turn)}`
@@ -154,12 +147,7 @@ const Arrow = ({ from, step, to }: { readonly from: Box; readonly step: Step; re
     <g class={`arrow ${step.relation}`}>
       <path class="line" d={`M${start.x} ${start.y}Q${middle.x} ${middle.y} ${end.x} ${end.y}`} />
       <path class="head" d={`M${end.x} ${end.y}L${head.join("L")}Z`} />
-      <text
-        x={(start.x + end.x) / 4 + middle.x / 2}
-        y={(start.y + end.y) / 4 + middle.y / 2}
-        text-anchor="middle"
-        dy="4"
-      >
+      <text {...apex} text-anchor="middle" dy="4">
         {label(step)}
       </text>
     </g>

@@ -14,7 +14,7 @@ import { chosen, colours, highlighted, pattern, search, viewport } from "./State
 export const Diagram = ({ data, scene }: { readonly data: PageData; readonly scene: Scene.Scene }) => {
   const canvas = useRef<HTMLCanvasElement>(null)
   const width = useSignal(900)
-  const hovered = useSignal<{ readonly index: number; readonly x: number; readonly y: number } | undefined>(undefined)
+  const hovered = useSignal<Scene.Point & { readonly index: number }>()
   const height = Scene.heightOf(scene)
   const geometry = useComputed(() => ({ ...viewport.value, width: width.value, height }))
 
@@ -35,9 +35,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
   })
 
   useEffect(() => {
-    const observer = new ResizeObserver(([entry]) => {
-      width.value = Math.floor(entry!.contentRect.width)
-    })
+    const observer = new ResizeObserver(([entry]) => (width.value = Math.floor(entry!.contentRect.width)))
     observer.observe(canvas.current!.parentElement!)
     return () => observer.disconnect()
   }, [])
@@ -58,20 +56,13 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
     })
   })
 
-  const move = (micros: number) => {
-    const { from, to } = viewport.value
-    const by = Math.max(-from, Math.min(micros, scene.end - to))
-    viewport.value = { from: from + by, to: to + by }
+  const span = () => viewport.value.to - viewport.value.from
+  const move = (micros: number) => show(scene, viewport.value.from + micros, span())
+  const zoom = (factor: number, at = viewport.value.from + span() / 2) => {
+    const zoomed = Math.min(Math.max(span() * factor, 50), scene.end)
+    show(scene, at - ((at - viewport.value.from) / span()) * zoomed, zoomed)
   }
-  const zoom = (factor: number, at = (viewport.value.from + viewport.value.to) / 2) => {
-    const { from, to } = viewport.value
-    const span = Math.min(Math.max((to - from) * factor, 50), scene.end)
-    const begin = Math.min(Math.max(at - ((at - from) / (to - from)) * span, 0), scene.end - span)
-    viewport.value = { from: begin, to: begin + span }
-  }
-  const showAll = () => {
-    viewport.value = { from: 0, to: scene.end }
-  }
+  const showAll = () => show(scene, 0, scene.end)
   /** Selects the next or the previous message, among those found or highlighted if there are any. */
   const choose = (by: 1 | -1) => {
     const { id, sent } = data.messages
@@ -110,17 +101,14 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
 
   const drag = useRef<{ x: number; moved: boolean } | undefined>(undefined)
   const keys: { readonly [key: string]: () => void } = {
-    ArrowLeft: () => move(-(viewport.value.to - viewport.value.from) / 8),
-    ArrowRight: () => move((viewport.value.to - viewport.value.from) / 8),
+    ArrowLeft: () => move(-span() / 8),
+    ArrowRight: () => move(span() / 8),
     "+": () => zoom(0.6),
     "-": () => zoom(1 / 0.6),
     "0": showAll,
     ".": () => choose(1),
     ",": () => choose(-1),
-    Escape: () => {
-      chosen.value = undefined
-      highlighted.value = undefined
-    }
+    Escape: unmark
   }
 
   return (
@@ -151,9 +139,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
           </button>
         </span>
         <span class="muted" role="status">
-          {found.value === undefined
-            ? `${data.messages.id.length} messages`
-            : `${found.value.size} of ${data.messages.id.length} messages`}
+          {`${found.value === undefined ? "" : `${found.value.size} of `}${data.messages.id.length} messages`}
         </span>
         <span class="buttons">
           <button onClick={() => zoom(0.6)} aria-label="Zoom in" title="Zoom in (+)">
@@ -183,7 +169,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
               zoom(1.0015 ** event.deltaY, Scene.timeAt(geometry.value, event.clientX - box.left))
             } else if (isSideways) {
               event.preventDefault()
-              move((event.deltaX / width.value) * (viewport.value.to - viewport.value.from))
+              move((event.deltaX / width.value) * span())
             }
           }}
           onPointerDown={(event) => {
@@ -209,9 +195,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
             }
             drag.current = undefined
           }}
-          onPointerLeave={() => {
-            hovered.value = undefined
-          }}
+          onPointerLeave={() => (hovered.value = undefined)}
           onKeyDown={(event) => {
             const act = keys[event.key]
             if (act !== undefined && !event.ctrlKey && !event.metaKey) {
@@ -230,15 +214,24 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
         )}
       </div>
       <Scrubber scene={scene} found={found.value} />
-      <div aria-live="polite">
-        {chosen.value !== undefined && <Chosen data={data} index={chosen.value} onDone={keys["Escape"]!} />}
-      </div>
+      <div aria-live="polite">{chosen.value !== undefined && <Chosen data={data} index={chosen.value} />}</div>
       <p class="muted">
         Blue: clients. Others: between nodes. A cross: did not arrive. Upright: took no time. Drag to move, press + and
         − or turn the wheel with Ctrl to zoom, point at a message to read it, click to follow it to its answer.
       </p>
     </section>
   )
+}
+
+/** Shows a period of `span` microseconds. A period that is not within the run is moved into it. */
+const show = ({ end }: Scene.Scene, begin: number, span: number): void => {
+  const from = Math.max(Math.min(begin, end - span), 0)
+  viewport.value = { from, to: from + span }
+}
+
+const unmark = (): void => {
+  chosen.value = undefined
+  highlighted.value = undefined
 }
 
 interface ScrubberProps {
@@ -278,20 +271,12 @@ const Scrubber = ({ found, scene }: ScrubberProps) => {
         aria-label="Time of the run that is shown"
         value={((from + to) / 2 / scene.end) * 1000}
         onInput={(event) => {
-          const span = to - from
           const middle = (Number(event.currentTarget.value) / 1000) * scene.end
-          const begin = Math.min(Math.max(middle - span / 2, 0), scene.end - span)
-          viewport.value = { from: begin, to: begin + span }
+          show(scene, middle - (to - from) / 2, to - from)
         }}
       />
     </div>
   )
-}
-
-interface ChosenProps {
-  readonly data: PageData
-  readonly index: number
-  readonly onDone: () => void
 }
 
 /** The maximum number of log lines that are shown. */
@@ -301,7 +286,7 @@ const maxLines = 12
 const aftermath = 5000
 
 /** The message that the reader has clicked, with its request or reply, and what the nodes logged in the meantime. */
-const Chosen = ({ data, index, onDone }: ChosenProps) => {
+const Chosen = ({ data, index }: { readonly data: PageData; readonly index: number }) => {
   const messages = exchange(data, index)
   const lines = logged(data, messages)
   return (
@@ -310,15 +295,7 @@ const Chosen = ({ data, index, onDone }: ChosenProps) => {
         {messages.map((other) => (
           <div key={other} class={other === index ? "exchanged picked" : "exchanged"}>
             <Message data={data} index={other} />
-            {other !== index && (
-              <button
-                onClick={() => {
-                  chosen.value = other
-                }}
-              >
-                Follow
-              </button>
-            )}
+            {other !== index && <button onClick={() => (chosen.value = other)}>Follow</button>}
           </div>
         ))}
         {lines.length > 0 && (
@@ -336,7 +313,7 @@ const Chosen = ({ data, index, onDone }: ChosenProps) => {
           </>
         )}
       </div>
-      <button onClick={onDone}>Done</button>
+      <button onClick={unmark}>Done</button>
     </div>
   )
 }

@@ -2,7 +2,7 @@
  * Writes drawings of a run beside its page, as SVG files for documents: `messages.svg`, `latency.svg` and `rate.svg`.
  */
 import { Effect, FileSystem, Path } from "effect"
-import type { ClientBinding, History } from "../../engine/history/History.ts"
+import type { History } from "../../engine/history/History.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
 import type { TestReport } from "../../runner/TestReport.ts"
 
@@ -34,15 +34,13 @@ export const write = Effect.fn("Drawings.write")(function* (folder: string, repo
     return
   }
   const { latency, messages, rate } = yield* Effect.promise(() => import("./svg.ts"))
-  const run: ClientBinding & { readonly history: History } = { ...report.options, history }
+  const run = { ...report.options, history }
   const title = ReportTable.title(report)
+  const store = (name: string, svg: string) => fileSystem.writeFileString(path.join(folder, name), svg)
+  yield* store(latencyFile, latency(title, run))
+  yield* store(rateFile, rate(title, run))
   const proof = proofIn(report)
-  const drawings = [
-    [latencyFile, latency(title, run)],
-    [rateFile, rate(title, run)],
-    ...(proof === undefined ? [] : [[messagesFile, messages(title, proof)] as const])
-  ] as const
-  yield* Effect.forEach(drawings, ([name, svg]) => fileSystem.writeFileString(path.join(folder, name), svg), {
-    discard: true
-  })
+  if (proof !== undefined) {
+    yield* store(messagesFile, messages(title, proof))
+  }
 })

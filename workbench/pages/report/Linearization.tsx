@@ -44,14 +44,17 @@ export const Linearization = ({ picture: { before, misfit, operations } }: { rea
           </g>
         ))}
         {operations.map((operation, index) => (
-          <Box
+          <rect
             key={operation.began}
-            operation={operation}
-            isMisfit={index === misfit}
-            from={at.get(operation.began)!}
-            to={operation.ended === undefined ? end : at.get(operation.ended)!}
-            y={y(operation)}
-          />
+            class={`box ${index === misfit ? "odd" : ""}`}
+            x={at.get(operation.began)}
+            y={y(operation) - 17}
+            width={(operation.ended === undefined ? end : at.get(operation.ended)!) - at.get(operation.began)!}
+            height="34"
+            rx="5"
+          >
+            <title>{titleOf(operation)}</title>
+          </rect>
         ))}
         <polyline class="order" points={order.map((each, index) => `${instants[index]} ${y(each) + 11}`).join(" ")} />
         {operations.map((operation, index) => (
@@ -88,21 +91,8 @@ export const Linearization = ({ picture: { before, misfit, operations } }: { rea
   )
 }
 
-interface BoxProps {
-  readonly operation: Operation
-  readonly isMisfit: boolean
-  readonly from: number
-  readonly to: number
-  readonly y: number
-}
-
-const Box = ({ from, isMisfit, operation: { began, ended, what }, to, y }: BoxProps) => (
-  <rect class={`box ${isMisfit ? "odd" : ""}`} x={from} y={y - 17} width={to - from} height="34" rx="5">
-    <title>
-      {what}, from entry {began} {ended === undefined ? "on: nobody knows whether it took place" : `to ${ended}`}
-    </title>
-  </rect>
-)
+const titleOf = ({ began, ended, what }: Operation): string =>
+  `${what}, from entry ${began} ${ended === undefined ? "on: nobody knows whether it took place" : `to ${ended}`}`
 
 /** The positions of the beginning and end of each operation, in their order, with room for the text in between. */
 const layout = (operations: ReadonlyArray<Operation>) => {

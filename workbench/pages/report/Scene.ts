@@ -3,14 +3,9 @@
  */
 import type { Messages, PageData } from "./PageData.ts"
 
-/** A lane: one for all clients together, and one for each other party. */
-export interface Lane {
-  readonly name: string
-  readonly kind: "clients" | "node" | "service"
-}
-
 export interface Scene {
-  readonly lanes: ReadonlyArray<Lane>
+  /** The names of the lanes: one for all clients together, and one for each other party. */
+  readonly lanes: ReadonlyArray<string>
   readonly messages: Messages
   /** The lane of each message's sender and receiver. */
   readonly from: Uint16Array
@@ -30,23 +25,18 @@ export interface Scene {
   readonly end: number
 }
 
-export const make = ({ messages, nodeCount, operations, parties }: PageData): Scene => {
+export const make = ({ messages, operations, parties }: PageData): Scene => {
   const servers = parties.filter((name) => !name.startsWith("c"))
-  const lanes: ReadonlyArray<Lane> = [
-    { name: "clients", kind: "clients" },
-    ...servers.map((name, index): Lane => ({ name, kind: index < nodeCount ? "node" : "service" }))
-  ]
   const laneOf = (party: number) => (party < servers.length ? party + 1 : 0)
   const times = messages.took.filter((took, index) => took > 0 && messages.src[index]! < servers.length)
-  const longestTook = times.reduce((longest, took) => Math.max(longest, took), 0)
   return {
-    lanes,
+    lanes: ["clients", ...servers],
     messages,
     from: Uint16Array.from(messages.src, laneOf),
     to: Uint16Array.from(messages.dest, laneOf),
     ...instants(messages.sent),
     typicalTook: times.toSorted((left, right) => left - right)[times.length >> 1] ?? 0,
-    longestTook,
+    longestTook: times.reduce((longest, took) => Math.max(longest, took), 0),
     end: Math.max(messages.sent.at(-1) ?? 0, operations.began.at(-1) ?? 0, 1) * 1.01
   }
 }
@@ -118,24 +108,21 @@ export const line = (geometry: Geometry, scene: Scene, index: number) => {
   const room = Math.min(pixels(pause[index]!), geometry.width - right - at, widestInstant)
   const step = Math.max(Math.min(room / crowd[index]!, widestStep), 0)
   const x1 = at + step * rank[index]!
-  return {
-    x1,
-    y1: begin,
-    x2: x1 + pixels(isLost ? typicalTook * part : took),
-    y2: begin + (end - begin) * part,
-    isLost
-  }
+  const x2 = x1 + pixels(isLost ? typicalTook * part : took)
+  return { x1, y1: begin, x2, y2: begin + (end - begin) * part, isLost }
 }
 
 /** The maximum distance between messages of the same instant, and the maximum width of all of them, in pixels. */
 const widestStep = 130
 const widestInstant = 700
 
+export type Point = Readonly<Record<"x" | "y", number>>
+
 /** The message that is nearest to a point, if any is close enough. Preferred messages win over slightly nearer ones. */
 export const messageAt = (
   geometry: Geometry,
   scene: Scene,
-  point: { readonly x: number; readonly y: number },
+  point: Point,
   isPreferred: (index: number) => boolean
 ): number | undefined => {
   const [first, last] = range(scene, geometry.from, geometry.to)
@@ -154,10 +141,7 @@ export const messageAt = (
 /** The maximum distance between the pointer and a message, in pixels. */
 const reach = 10
 
-const distanceTo = (
-  { x1, x2, y1, y2 }: { readonly x1: number; readonly x2: number; readonly y1: number; readonly y2: number },
-  point: { readonly x: number; readonly y: number }
-): number => {
+const distanceTo = ({ x1, x2, y1, y2 }: ReturnType<typeof line>, point: Point): number => {
   const [dx, dy] = [x2 - x1, y2 - y1]
   const along = ((point.x - x1) * dx + (point.y - y1) * dy) / (dx * dx + dy * dy || 1)
   const at = Math.min(Math.max(along, 0), 1)

@@ -6,7 +6,7 @@ type Points = ReadonlyArray<readonly [seconds: number, value: number | null]>
 
 export interface Line {
   readonly name: string
-  readonly role: keyof Colours
+  readonly role: Role
   readonly points: Points
   /** Whether the points are drawn, and no line through them. */
   readonly isScattered?: boolean
@@ -64,11 +64,8 @@ const quantile = ({ began, took }: PageData["operations"], end: number, part: nu
 /** The number of periods for which quantiles are computed. */
 const spans = 20
 
-/** The rate of events in each period of the run, per second. */
-export const perSecond = (
-  times: ReadonlyArray<number>,
-  end: number
-): ReadonlyArray<readonly [seconds: number, rate: number]> => {
+/** For each period of the run, its middle in seconds and its events per second. */
+export const perSecond = (times: ReadonlyArray<number>, end: number): ReadonlyArray<readonly [number, number]> => {
   const counts = Array.from({ length: bins }, () => 0)
   for (const time of times) {
     const bin = Math.floor((time / end) * bins)
@@ -146,33 +143,20 @@ const coverage = ({ operations: { began, f, outcome, took }, reads }: PageData):
   const added = began
     .flatMap((at, index) => (outcome[index] === "ok" && f[index] !== "read" ? [at + took[index]!] : []))
     .toSorted((left, right) => left - right)
+  const sizes = scattered(reads.at, (index) => reads.size[index]!)
   return {
     title: "Values in reads",
     description: `${added.length} values were acknowledged; the last read returned ${reads.size.at(-1) ?? 0}.`,
     lines: [
       { name: "acknowledged", role: "muted", points: scattered(added, (index) => index + 1) },
-      {
-        name: "in a read",
-        role: "client",
-        points: scattered(reads.at, (index) => reads.size[index]!),
-        isScattered: true
-      }
+      { name: "in a read", role: "client", points: sizes, isScattered: true }
     ]
   }
 }
 
 /** The colours of a page by their role, as its style sheet defines them for light and dark. */
-export interface Colours {
-  readonly text: string
-  readonly muted: string
-  readonly line: string
-  readonly band: string
-  readonly down: string
-  readonly client: string
-  readonly server: string
-  readonly lost: string
-  readonly surface: string
-}
+export type Colours = Readonly<Record<Role, string>>
+type Role = "text" | "muted" | "line" | "band" | "down" | "client" | "server" | "lost" | "surface"
 
 /** The typeface of canvases, which know no variables of a style sheet. */
 export const font = '13px "Atkinson Hyperlegible Next Variable", system-ui, sans-serif'

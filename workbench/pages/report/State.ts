@@ -68,9 +68,7 @@ const readColours = (): Colours => {
 /** The colours of the style sheet, for canvases. They follow the reader's choice of light or dark. */
 export const colours = signal(readColours())
 
-const drawAgain = () => {
-  colours.value = readColours()
-}
+const drawAgain = () => (colours.value = readColours())
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", drawAgain)
 // A canvas keeps the typeface with which it was drawn.
 void document.fonts.load(font).then(drawAgain)

@@ -1,7 +1,7 @@
 /** Draws the space-time diagram on a canvas: lanes, faults and messages, with the relevant messages on top. */
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import { type PageData, shortText } from "./PageData.ts"
-import { type Geometry, labelsInRow, left, line, range, type Scene, type Span, top, x, y } from "./Scene.ts"
+import { type Geometry, labelsInRow, left, line, type Point, range, type Scene, type Span, top, x, y } from "./Scene.ts"
 import { type Colours, font, niceStep } from "./Series.ts"
 
 export interface Picture {
@@ -15,7 +15,9 @@ export interface Picture {
   readonly isMarked: ((index: number) => boolean) | undefined
 }
 
-export const draw = (context: CanvasRenderingContext2D, picture: Picture): void => {
+type Context = CanvasRenderingContext2D
+
+export const draw = (context: Context, picture: Picture): void => {
   const { geometry, scene } = picture
   context.clearRect(0, 0, geometry.width, geometry.height)
   context.font = font
@@ -34,7 +36,7 @@ export const draw = (context: CanvasRenderingContext2D, picture: Picture): void 
 }
 
 /** Marks the stretch in which the run went wrong by a bracket above the lanes. */
-const turn = (context: CanvasRenderingContext2D, { colours, geometry, turn }: Picture) => {
+const turn = (context: Context, { colours, geometry, turn }: Picture) => {
   const [begin, end] = [x(geometry, (turn?.from ?? Infinity) / 1000), x(geometry, (turn?.to ?? 0) / 1000)]
   if (end >= left && begin <= geometry.width) {
     context.fillStyle = colours.lost
@@ -43,7 +45,7 @@ const turn = (context: CanvasRenderingContext2D, { colours, geometry, turn }: Pi
   }
 }
 
-const faults = (context: CanvasRenderingContext2D, { colours, faults, geometry, scene }: Picture) => {
+const faults = (context: Context, { colours, faults, geometry, scene }: Picture) => {
   const bottom = y(scene, scene.lanes.length - 1) + 20
   const ofLinks: Array<Span> = []
   for (const { description, from, name, nodes, to } of faults) {
@@ -52,14 +54,14 @@ const faults = (context: CanvasRenderingContext2D, { colours, faults, geometry, 
     if (end <= begin) {
       continue
     }
-    const isOfLinks = !/crash|pause|kill/.test(name)
-    if (isOfLinks) {
+    if (!/crash|pause|kill/.test(name)) {
       context.fillStyle = colours.band
       context.fillRect(begin, top - 12, end - begin, bottom - top + 12)
       ofLinks.push({ text: description, begin: begin + 4, end: end - 4 })
+      continue
     }
-    for (const node of isOfLinks ? [] : nodes) {
-      const lane = scene.lanes.findIndex((each) => each.name === node)
+    for (const node of nodes) {
+      const lane = scene.lanes.indexOf(node)
       context.fillStyle = colours.down
       context.fillRect(begin, y(scene, lane) - 9, end - begin, 18)
       context.fillStyle = colours.text
@@ -73,7 +75,7 @@ const faults = (context: CanvasRenderingContext2D, { colours, faults, geometry, 
   }
 }
 
-const fitted = (context: CanvasRenderingContext2D, text: string, width: number): string => {
+const fitted = (context: Context, text: string, width: number): string => {
   let length = text.length
   while (length > 0 && context.measureText(text.slice(0, length)).width > width) {
     length = Math.floor(length * 0.8)
@@ -81,8 +83,8 @@ const fitted = (context: CanvasRenderingContext2D, text: string, width: number):
   return length === text.length ? text : length < 4 ? "" : `${text.slice(0, length - 1)}…`
 }
 
-const lanes = (context: CanvasRenderingContext2D, { colours, geometry, scene }: Picture) => {
-  for (const [index, { name }] of scene.lanes.entries()) {
+const lanes = (context: Context, { colours, geometry, scene }: Picture) => {
+  for (const [index, name] of scene.lanes.entries()) {
     context.strokeStyle = colours.line
     context.lineWidth = 1
     context.beginPath()
@@ -94,7 +96,7 @@ const lanes = (context: CanvasRenderingContext2D, { colours, geometry, scene }: 
   }
 }
 
-const messages = (context: CanvasRenderingContext2D, picture: Picture, first: number, last: number) => {
+const messages = (context: Context, picture: Picture, first: number, last: number) => {
   const { colours, isMarked, scene } = picture
   const inOrder = Array.from({ length: last - first }, (_, index) => first + index)
   const marked = isMarked === undefined ? [] : inOrder.filter(isMarked)
@@ -135,12 +137,8 @@ const maxArrows = 1000
 const maxLabels = 24
 
 /** Adds a message to the path of its colour: with a cross if it was lost, or a head if it is as wide as an arrow. */
-const trace = (
-  paths: { readonly [kind in "client" | "server" | "lost"]: Path2D },
-  { geometry, scene }: Picture,
-  index: number,
-  width: number
-) => {
+const trace = (paths: Record<"client" | "server" | "lost", Path2D>, picture: Picture, index: number, width: number) => {
+  const { geometry, scene } = picture
   const { isLost, x1, x2, y1, y2 } = line(geometry, scene, index)
   const isOfClient = scene.from[index] === 0 || scene.to[index] === 0
   const path = isLost ? paths.lost : isOfClient ? paths.client : paths.server
@@ -166,17 +164,13 @@ const trace = (
 const places = [0.5, 0.25, 0.75, 0.1, 0.9]
 
 /** Labels messages with their bodies, as far as there is room. */
-const labels = (
-  context: CanvasRenderingContext2D,
-  { colours, geometry, scene }: Picture,
-  marked: ReadonlyArray<number>
-) => {
-  const taken: Array<{ readonly x: number; readonly y: number; readonly width: number }> = []
+const labels = (context: Context, { colours, geometry, scene }: Picture, marked: ReadonlyArray<number>) => {
+  const taken: Array<Point & { readonly width: number }> = []
   for (const index of marked) {
     const { isLost, x1, x2, y1, y2 } = line(geometry, scene, index)
     const text = shortText(scene.messages.body[index]!)
     const { width } = context.measureText(text)
-    const isFree = (at: { readonly x: number; readonly y: number }) =>
+    const isFree = (at: Point) =>
       at.x + width < geometry.width &&
       taken.every((box) => Math.abs(box.y - at.y) > 14 || at.x > box.x + box.width + 6 || at.x + width + 6 < box.x)
     // The label of a lost message is beside its cross, on the left if there is no room on the right.
@@ -194,7 +188,7 @@ const labels = (
   }
 }
 
-const axis = (context: CanvasRenderingContext2D, { colours, geometry, scene }: Picture) => {
+const axis = (context: Context, { colours, geometry, scene }: Picture) => {
   const bottom = y(scene, scene.lanes.length - 1) + 32
   const step = niceStep((geometry.to - geometry.from) / Math.max(2, geometry.width / 110))
   const digits = Math.max(0, Math.ceil(6 - Math.log10(step)))

@@ -8,7 +8,6 @@ import type { ClientBinding, History } from "../../engine/history/History.ts"
 import { shortText } from "./PageData.ts"
 import { faultsOf, operationsOf } from "./RunData.ts"
 import * as Series from "./Series.ts"
-import type { Colours } from "./Series.ts"
 
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, MarkAreaComponent])
 ECharts.use([TitleComponent, SVGRenderer])
@@ -37,15 +36,11 @@ export const messages = (title: string, { message, messages }: Evidence): string
     const back = to < from ? 9 : -9
     const tip = isLost ? `m-5-5 10 10m0-10-10 10` : `l${back}-4m${-back} 4 ${back} 4`
     const fate = isLost ? `, lost${lostTo === undefined ? "" : `: ${lostTo}`}` : ""
+    const label = `${shortText(JSON.stringify(body)).trim()}${fate}`
     return [
       text(16, y + 4, `${(sent / 1e9).toFixed(3)} s`, colours.muted),
       `<path d="M${from} ${y}H${end}${tip}" stroke="${colour}" stroke-width="2" fill="none"/>`,
-      text(
-        Math.min(from, to) + 10,
-        y - 6,
-        `${shortText(JSON.stringify(body)).trim()}${fate}`,
-        isLost ? colour : undefined
-      )
+      text(Math.min(from, to) + 10, y - 6, label, isLost ? colour : undefined)
     ].join("")
   })
   const lanes = parties.map(
@@ -83,7 +78,10 @@ const overTime = (
     { xAxis: from / 1e9 },
     { xAxis: to === undefined ? "max" : to / 1e9 }
   ])
-  return render(900, 420, {
+  const drawing = ECharts.init(null, null, { renderer: "svg", ssr: true, width: 900, height: 420 })
+  drawing.setOption({
+    animation: false,
+    backgroundColor: colours.surface,
     title: { text: title, subtext: chart.title, left: "center" },
     legend: { bottom: 8, itemGap: 28, data: chart.lines.map(({ name }) => name) },
     grid: { top: 70, left: 60, right: 24, bottom: 62 },
@@ -101,24 +99,19 @@ const overTime = (
       { type: "line", data: [], markArea: { silent: true, itemStyle: { color: colours.band }, data: faults } }
     ]
   })
+  const text = drawing.renderToSVGString()
+  drawing.dispose()
+  return text
 }
 
 /** Every n-th point, so that at most a thousand remain. */
 const thinned = <A>(points: ReadonlyArray<A>): ReadonlyArray<A> => {
   const stride = Math.ceil(points.length / 1000)
-  return stride <= 1 ? points : points.filter((_, index) => index % stride === 0)
-}
-
-const render = (width: number, height: number, option: object): string => {
-  const chart = ECharts.init(null, null, { renderer: "svg", ssr: true, width, height })
-  chart.setOption({ animation: false, backgroundColor: colours.surface, ...option })
-  const text = chart.renderToSVGString()
-  chart.dispose()
-  return text
+  return points.filter((_, index) => index % stride === 0)
 }
 
 /** The colours of a page in light mode, which suit documents. */
-const colours: Colours = {
+const colours: Series.Colours = {
   text: "#1c2430",
   muted: "#5d6878",
   line: "#dfe3ea",
