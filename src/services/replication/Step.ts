@@ -214,7 +214,10 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   }
 }
 
-/** Accepts a message of the peer's present incarnation: its report, its items and its request. */
+/**
+ * Accepts a message of the peer's present incarnation, in four phases. Each phase reads the state that the earlier
+ * phases have left.
+ */
 const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) => {
   const { logs, own } = replica
   const positions = typeof message.logs === "number" ? view.present : message.logs.map((name) => learn(replica, name))
@@ -226,18 +229,23 @@ const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) 
     return log(replica, "Warn", `Dropped a message: ${peer.id} reports more items of this node than there are`)
   }
   reopenIfOld(replica)
+
+  // 1. The report: which items the peer has. Noting it also clears `asked`.
   const isRepair = peer.asked === "loss" && message.answer !== undefined
   noteReport(replica, peer, view, have, message)
   Delivery.confirm(replica, have)
-  const isNew = message.runs
-    .map(([index, first, items]) => add(replica, positions[index]!, first, items))
-    .includes(true)
+
+  // 2. The items.
+  const added = message.runs.map(([index, first, items]) => add(replica, positions[index]!, first, items))
+
+  // 3. Conclusions from the new counts.
   raiseStable(replica, positions, message.stable ?? [])
   truncate(replica)
   settleIfAgreed(replica, peer)
   endIfCaughtUp(replica)
 
-  if (isNew) {
+  // 4. Messages and timers.
+  if (added.includes(true)) {
     if (isRepair) {
       Delivery.spreadRepair(replica)
     } else {
