@@ -48,7 +48,7 @@ export const messages = (title: string, { message, messages }: Evidence): string
   )
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" font-family="sans-serif" font-size="12">
 <rect width="100%" height="100%" fill="${colours.surface}"/>
-${[text(16, 24, title), text(16, 44, message, colours.muted), ...lanes, ...arrows].join("\n")}
+${[text(16, 24, title), text(16, 44, `${message}`, colours.muted), ...lanes, ...arrows].join("\n")}
 </svg>
 `
 }
