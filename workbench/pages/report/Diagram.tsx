@@ -56,7 +56,6 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
     })
   })
 
-  const span = () => viewport.value.to - viewport.value.from
   const move = (micros: number) => show(scene, viewport.value.from + micros, span())
   const zoom = (factor: number, at = viewport.value.from + span() / 2) => {
     const zoomed = Math.min(Math.max(span() * factor, 50), scene.end)
@@ -223,10 +222,12 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
   )
 }
 
-/** Shows a period of `span` microseconds. A period that is not within the run is moved into it. */
-const show = ({ end }: Scene.Scene, begin: number, span: number): void => {
-  const from = Math.max(Math.min(begin, end - span), 0)
-  viewport.value = { from, to: from + span }
+const span = (): number => viewport.value.to - viewport.value.from
+
+/** Shows a period of `length` microseconds. A period that is not within the run is moved into it. */
+const show = ({ end }: Scene.Scene, begin: number, length: number): void => {
+  const from = Math.max(Math.min(begin, end - length), 0)
+  viewport.value = { from, to: from + length }
 }
 
 const unmark = (): void => {

@@ -228,8 +228,9 @@ export const dateOf = (real: DateConstructor, now: () => number): DateConstructo
 export const abortSignalOf = ({ setTimeout }: Timers): typeof AbortSignal => {
   const timeout = (millis: number) => {
     const controller = new AbortController()
-    const reason = () => new DOMException("The operation was aborted due to timeout", "TimeoutError")
-    setTimeout(() => controller.abort(reason()), millis)
+    setTimeout(() => {
+      controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"))
+    }, millis)
     return controller.signal
   }
   return new Proxy(AbortSignal, { get: (target, key) => (key === "timeout" ? timeout : Reflect.get(target, key)) })

@@ -66,11 +66,6 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
       const folder = handles.get(fd)
       return folder === undefined ? errno.badf : call(from, resolve(folder.path, memory.text(at, length)))
     })
-  /** A call that is also told whether to follow symbolic links, of which there are none. */
-  const following =
-    (call: Call): Call =>
-    (fd, _follow, ...args) =>
-      call(fd, ...args)
   const withEntry = (call: (entry: SimulatedFile, path: string, ...args: Array<any>) => Result): Call =>
     following(withPath((path, ...args) => (entryAt(path) ? call(entryAt(path)!, path, ...args) : folders.absent(path))))
 
@@ -271,6 +266,12 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
     path_readlink: withPath((path) => (entryAt(path) === undefined ? folders.absent(path) : errno.inval))
   }
 }
+
+/** A call that is also told whether to follow symbolic links, of which there are none. */
+const following =
+  (call: Call): Call =>
+  (fd, _follow, ...args) =>
+    call(fd, ...args)
 
 type Result = Folders.Problem | number | void
 
