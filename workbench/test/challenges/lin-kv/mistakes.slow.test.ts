@@ -3,6 +3,8 @@ import { Effect, Layer, Option } from "effect"
 import { linKv } from "../../../../src/challenges/lin-kv/challenge.ts"
 import { StepOfServer } from "../../../../src/services/raft/Raft.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
+import type { AnyWorkload } from "../../../engine/workloads/Workload.ts"
+import { workloads } from "../../../engine/workloads/Workloads.ts"
 import { mistakes } from "../../services/raft/mistakes.ts"
 import { run } from "../runs.ts"
 
@@ -19,6 +21,12 @@ const options = {
   latencyDist: "exponential"
 } as const
 
+/** Clients take turns. Maelstrom's draw sends most reads and writes to n0, which hides a stale leader elsewhere. */
+const workload: AnyWorkload = {
+  ...workloads["lin-kv"],
+  generator: (options, random) => ({ ...workloads["lin-kv"].generator(options, random), chooseClients: undefined })
+}
+
 /** The mistakes that clients can see without a crash at the worst moment; for the others see `test/services/raft`. */
 const visible = [
   "a read from a stale leader",
@@ -34,7 +42,7 @@ describe("a store over a Raft with a planted bug", () => {
           Layer.provide([Layer.succeed(Durability, "synced"), Layer.succeed(StepOfServer, mistakes[mistake]!)])
         )
         const isFound = Effect.fnUntraced(function* (seed: number) {
-          const { problems } = yield* run(layer, "lin-kv", { ...options, seed: String(seed) })
+          const { problems } = yield* run(layer, "lin-kv", { ...options, seed: String(seed) }, { workload })
           return problems.some((problem) => problem.includes("fits nowhere"))
         })
         const seeds = Array.from({ length: 50 }, (_, index) => index + 1)

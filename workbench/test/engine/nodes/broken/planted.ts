@@ -490,7 +490,9 @@ export const bugs: ReadonlyArray<Bug> = [
   },
   {
     bug: "reports an unconfirmed write as definitely failed",
-    test: "lin-kv --strict --availability 0 --nemesis partition --nemesis-interval 3 --time-limit 60",
+    test:
+      "lin-kv --strict --availability 0 --nemesis partition --nemesis-interval 4 --time-limit 20 " +
+      "--rate 100 --concurrency 10n --search random",
     finds: "nonlinearizable",
     plant: (right) => alter(KeyValue.cas, unconfirmedAsFailed)(alter(KeyValue.write, unconfirmedAsFailed)(right))
   },
