@@ -24,7 +24,7 @@ const firstWait = (now: number, news: Flush.News) =>
 const Lates = Schema.Array(Schema.Finite.check(Schema.isBetween({ minimum: -200, maximum: 200 })))
 
 describe("Flush", () => {
-  it.effect("sends at once, every time", () =>
+  it.effect("never waits if the schedule is Flush.immediately", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* waits(Flush.immediately, 0, 1, 1), { leaf: [0, 0, 0], hub: [0, 0, 0] })
     })

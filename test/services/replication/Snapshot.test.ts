@@ -56,7 +56,7 @@ describe("a snapshot", () => {
     })
   )
 
-  it.effect("is followed by items that had arrived early", () =>
+  it.effect("releases the later items that arrived before it", () =>
     Effect.gen(function* () {
       const replication = yield* needing()
       const { delivered, logs, merged, reply, send } = replication
@@ -72,7 +72,7 @@ describe("a snapshot", () => {
     })
   )
 
-  it.effect("is soon compared with peers, because few nodes may have it after all have crashed", () =>
+  it.effect("makes its receiver sync with peers soon, because they may lack it after all nodes crashed", () =>
     Effect.gen(function* () {
       const { logs, node, reply, send } = yield* needing()
       yield* send("n2", {})

@@ -52,7 +52,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
     })
   )
 
-  it.effect("says that a program has changed", () =>
+  it.effect("refuses a run whose program has changed since", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory

@@ -170,7 +170,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       }).pipe(Effect.scoped)
     )
 
-    it.effect("can be used with glomers play in JavaScript too, which shows their logs except for messages", () =>
+    it.effect("run in glomers play as JavaScript too, and show their logs but not the logged messages", () =>
       Effect.gen(function* () {
         const playing = yield* start(["play", "-w", "broadcast", ...broadcast, "--", "--log"])
         yield* playing.write("n0 broadcast 7; n1 read; quit\n")

@@ -118,7 +118,7 @@ describe("visibility", () => {
     assert.deepStrictEqual(found("read-atomic", registerHistory(...crashed, "1 runs r y _, r x 1")), ["fractured-read"])
   })
 
-  it.prop("of a serial store violates no model", [Steps], ([steps]) => {
+  it.prop("finds no violation of any model in a serial history", [Steps], ([steps]) => {
     for (const model of models) {
       assert.deepStrictEqual(found(model, clientRuns(steps)), [], model)
     }

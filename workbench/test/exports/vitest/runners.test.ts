@@ -22,7 +22,7 @@ describe("it.runners", () => {
     })
   )
 
-  it.live("sends the same messages in another future until the runs diverge", () =>
+  it.live("replays the same messages up to the moment at which the seed changes", () =>
     Effect.gen(function* () {
       const fromNanos = 12e9
       const [before, after] = yield* Effect.forEach([undefined, { fromNanos, seed: "1" }], (future) =>
