@@ -10,15 +10,15 @@ import { valueFinder } from "./ValueLife.ts"
 export const repetition = ({ culpritOf, transfers }: Run): Reason | undefined => {
   const last = transfers.slice(-10_000).filter(isBetweenServers)
   const arrived = last.filter(({ received }) => received !== undefined)
-  // If most messages were lost, the others are not what repeats without end.
-  const suspects = 2 * arrived.length < last.length ? last.filter(({ received }) => received === undefined) : last
+  // A message that was still in flight when the test was stopped has no culprit, and is not lost.
+  const lost = last.filter((transfer) => culpritOf(transfer) !== undefined)
+  const suspects = 2 * lost.length > last.length ? lost : last
   const alike = largest(Map.groupBy(suspects, ({ message }) => payload(message.body)).values())
   const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
   const [first] = onLink
   const fault = first && culpritOf(first)?.description
-  // Without a fault, a few messages may still be on their way.
-  if (first && onLink.length >= (fault ? 3 : fewest) && onLink.every(({ received }) => received === undefined)) {
-    const cause = { kind: "repeated-in-vain", ...sentOf(first), count: onLink.length, fault: fault ?? null } as const
+  if (first && fault && onLink.length >= 3 && onLink.every(({ received }) => received === undefined)) {
+    const cause = { kind: "repeated-in-vain", ...sentOf(first), count: onLink.length, fault } as const
     return { cause, messages: onLink.slice(0, 3), explainsAll: true }
   }
   if (first === undefined || alike.length < fewest) {

@@ -111,8 +111,8 @@ const causes = {
     }
   },
   "repeated-in-vain": {
-    sentence: ({ body, count, dest, fault, src }: Sent & { count: number; fault: string | null }) =>
-      `${src} sent ${dest} ${quote(body)} at least ${count} times, and none of these arrived${fault === null ? "" : `: ${fault}`}`,
+    sentence: ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) =>
+      `${src} sent ${dest} ${quote(body)} at least ${count} times, and none of these arrived: ${fault}`,
     questions: [
       "How long does a node wait before it repeats a message to a node that it cannot reach?",
       "Wait for an answer for some hundred milliseconds, and longer after each attempt."
