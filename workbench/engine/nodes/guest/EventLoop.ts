@@ -66,7 +66,11 @@ export const make = (
         proceed()
       })
     })
-  const print = (to: "stdout" | "stderr", text: string): void => (isAlive ? effect(() => machine[to](text)) : undefined)
+  const print = (to: "stdout" | "stderr", text: string): void => {
+    // A loop that sends is not slowed down beyond 10 µs a turn, so it floods the network as it does on Node.
+    turns = to === "stdout" ? Math.min(turns, 199) : turns
+    return isAlive ? effect(() => machine[to](text)) : undefined
+  }
 
   const end = (how: string) => {
     if (isAlive) {

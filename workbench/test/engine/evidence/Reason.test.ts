@@ -67,6 +67,16 @@ describe("the reason for an anomaly", () => {
     })
   )
 
+  it.effect("names the message that a loop of immediates sends into a partition", () =>
+    Effect.gen(function* () {
+      const interventions = Option.getOrThrow(Intervention.parseAll("0 cut n0 n1, 0 cut n1 n0"))
+      const settings = { workload: "broadcast", timeLimit: "2 seconds", nodeCount: 2, interventions } as const
+      const { message, name } = yield* explain("busy-retry", settings)
+      assert.strictEqual(name, "endless-messages")
+      assert.match(message, /\{"type":"share","value":\d+\} at least \d+ times, and none of these arrived: .* cut off/)
+    })
+  )
+
   it.effect("is an older write that reached a store after a newer write, rather than a healed partition", () =>
     Effect.gen(function* () {
       // The first message whose delay matters is a write that changes the total.
