@@ -222,7 +222,11 @@ export const makeInterventions = <E>(
 
   const setLink = (src: NodeId, dest: NodeId, isCut: boolean): void => {
     const sources = getOrInsert(cut, dest, () => new Set())
-    sources[isCut ? "add" : "delete"](src)
+    if (isCut) {
+      sources.add(src)
+    } else {
+      sources.delete(src)
+    }
     if (sources.size === 0) {
       cut.delete(dest)
     }

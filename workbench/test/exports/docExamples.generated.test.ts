@@ -155,7 +155,7 @@ const counter = yield* Raft.make({
 })
 
 const total = yield* counter.submit(7)
-yield* counter.upToDate // from here on `sum` has all that was submitted before
+yield* counter.upToDate // from here on `sum` includes all earlier commands
 return { counter, total }
   }))
 )
