@@ -16,7 +16,7 @@ export const ofTest: Shown<Progress> = {
   describe: ({ messages, operations, seconds, smallest }) =>
     smallest === undefined
       ? `${seconds.toFixed(1)} s, ${operations} operations, ${messages} messages`
-      : `not valid, also with ${sizeInWords(smallest)} (${smallest.tried} tried)`
+      : `shrinking: still fails with ${sizeInWords(smallest)} (${smallest.tried} tried)`
 }
 
 /**

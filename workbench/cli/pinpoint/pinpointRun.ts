@@ -35,7 +35,7 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   }
   if (plan.nodes.kind === "process" || plan.nodes.kind === "cluster") {
     return yield* cannotRun(
-      `${file} is of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, and no such run repeats exactly; --simulated runs many programs in simulated time`
+      `${file} is a run of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, which cannot be repeated exactly; --simulated runs many programs in simulated time`
     )
   }
   const [change] = (yield* Replay.sinceThen(stored)).changes

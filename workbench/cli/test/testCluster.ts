@@ -52,7 +52,7 @@ export const plan = (
   }
   const runs = `the cluster ${cluster} runs ${record.challenge} ${strategy} on ${nodes.length} nodes`
   if (Option.isSome(input.seeds)) {
-    return cannotRun("a cluster runs one test at a time, expected --seed and --test-count instead of --seeds")
+    return cannotRun("a cluster runs one test at a time: use --seed and --test-count instead of --seeds")
   }
   const machineFault = options.nemesis.find((kind) => kind === "clock" || kind === "disk")
   if (machineFault !== undefined) {

@@ -82,7 +82,7 @@ export const logs = {
     sentence: (facts: Message & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
       `Message ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
       (facts.sent === undefined ? "" : `: its send returned ${facts.sent}`),
-    questions: ["A client reads from offset 5 on. Which offset does the first message of the answer have?"],
+    questions: ["A client polls from offset 5. Which offset does the first record of the reply have?"],
     blames: "all"
   },
   "int-poll-skip": skipWithin("poll"),
@@ -142,7 +142,7 @@ export const logs = {
       (facts.alike === undefined
         ? ""
         : `; ${canonical(facts.alike)} was sent: ${kind(facts.value)} for ${kind(facts.alike)}`),
-    questions: ["A client reads one log. Does the answer have messages of another one?"]
+    questions: ["A client polls one log. Does the reply contain records of another log?"]
   },
   "aborted-record": {
     name: "G1a",
@@ -179,7 +179,7 @@ export const logs = {
     sentence: (facts: Message) =>
       `Message ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
     remark: () => "No reader ever gets it.",
-    questions: ["A client reads from an offset on. Does the answer have all messages from there?"],
+    questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
     blames: "none"
   },
   "hidden-records": {
@@ -188,7 +188,7 @@ export const logs = {
     sentence: (facts: Messages & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
       `the beginning until it got nothing${at(facts.entry)}`,
-    questions: ["Where does a node look for the messages of a log, and do all of them get there?"]
+    questions: ["Where does a node look for the records of a log, and do all records get there?"]
   },
   "phantom-commit": {
     headline: "No client committed that.",

@@ -63,7 +63,7 @@ export const nodes = {
   },
   refused: {
     headline: "A request was refused.",
-    meaning: "A node refused requests, and not because of a fault, the value of a key, or a conflict of transactions.",
+    meaning: "A node refused requests, though no fault, value of a key or conflict of transactions gave it a reason.",
     sentence: (facts: Failures) => failures(facts, "were refused")
   },
   "unknown-outcome": {

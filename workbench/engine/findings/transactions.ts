@@ -186,7 +186,7 @@ export const transactions = {
     meaning: "Of two reads of a list, neither is a prefix of the other.",
     sentence: (facts: Read & { other: unknown }, { T }) =>
       `${T(1)} read key ${label(facts.key)} as ${content(facts)}, and ${T(2)} as ` +
-      `${content({ ...facts, read: facts.other })}, which does not begin like it: elements were lost, or changed places`,
+      `${content({ ...facts, read: facts.other })}, and neither list is a prefix of the other: elements were lost, or changed places`,
     blames: "all"
   },
   "duplicate-elements": {

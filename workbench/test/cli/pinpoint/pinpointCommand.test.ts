@@ -109,7 +109,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
       ])
       const { code, stderr } = yield* invoke(["pinpoint", JSON.parse(failed.stdout).stored])
       assert.strictEqual(code, 2)
-      assert.match(stderr, /is of processes, and no such run repeats exactly/)
+      assert.match(stderr, /is a run of processes, which cannot be repeated exactly/)
     })
   )
 })

@@ -49,7 +49,7 @@ describe("the test of a cluster", () => {
       const refusals = [
         [["--latency", "10"], /--latency cannot be combined with --transport/],
         [["--bin", "./node"], /--bin cannot be combined with --transport/],
-        [["--seeds", "1..3"], /one test at a time, expected --seed and --test-count/],
+        [["--seeds", "1..3"], /one test at a time: use --seed and --test-count/],
         [["--nemesis", "clock"], /--nemesis clock requires simulated time/],
         [["--node-count", "5"], /runs 3d direct on 3 nodes; remove --node-count/],
         [["--strategy", "tree"], /runs 3d direct on 3 nodes; remove --strategy/]

@@ -33,7 +33,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "4-plus": /^The network may lose any message\./,
   "4-plus-again": /^An addition counts more than once\./,
   "5a-highest": "valid",
-  "5b-1": /^Where does a node look for the messages of a log/,
+  "5b-1": /^Where does a node look for the records of a log/,
   "5b-3": /even if another client is not as far\?$/,
   "5b-even-odd": /^A client got records on both sides of the missing one\./,
   // It misses the limit that the workshop adds, and in some runs a later commit is replaced by an earlier one.
