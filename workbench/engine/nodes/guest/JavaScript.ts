@@ -58,7 +58,7 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With an await at its top, the main module may not be done before the test is.
-  run(() => makeLoader(realpathSync(file), context, modules, machine.watcher).load().catch(loop.fail))
+  run(() => makeLoader(realpathSync(file), context, modules, loop, machine.watcher).load().catch(loop.fail))
   return {
     deliver: (lines) => run(() => modules.writeToStdin(lines)),
     readsChunks: modules.readsChunks,
@@ -76,7 +76,13 @@ interface Required {
 }
 
 /** Loads ES modules and CommonJS modules, each from within the other, as Node does. */
-const makeLoader = (mainFile: string, context: Vm.Context, { builtin }: NodeModules.NodeModules, watcher?: Watcher) => {
+const makeLoader = (
+  mainFile: string,
+  context: Vm.Context,
+  { builtin }: NodeModules.NodeModules,
+  loop: EventLoop.EventLoop,
+  watcher?: Watcher
+) => {
   const codeOf = (path: string) => watcher?.instrument(path, textOf(path), sourceOf(path)) ?? sourceOf(path)
   const modules = new Map<string, Vm.Module>()
   const linked = new Set<Vm.Module>()
@@ -189,7 +195,11 @@ const makeLoader = (mainFile: string, context: Vm.Context, { builtin }: NodeModu
       ? instantiate(module)
       : module.status === "unlinked" &&
         module.link((name, { identifier }, extra) => find(name, fileURLToPath(identifier), extra.attributes)))
-    await module.evaluate()
+    // Other guests may have run during the wait. Holding the loop names this guest if its module computes forever.
+    const release = loop.hold()
+    const evaluated = module.evaluate()
+    release()
+    await evaluated
     return module
   }
   return { load: () => importFrom(mainFile)(pathToFileURL(mainFile).href) }
