@@ -13,7 +13,21 @@ import type { TestOptions } from "../engine/run/TestOptions.ts"
 import type { TestRecord } from "../engine/run/TestProgram.ts"
 import type { Future } from "../engine/simulation/Seeds.ts"
 import { type Found, type Options, pinpoint, Share, Verdict } from "./pinpoint.ts"
-import { Failure } from "./tryFuture.ts"
+
+/**
+ * How a run failed. Times are in nanoseconds of the history.
+ *
+ * - `name`, `about`: its first anomaly, and the values that this is about, if any.
+ * - `writtenNanos`: when a client began to write the first of these values.
+ * - `readNanos`: when the node that lacks a value returned it for the last time.
+ */
+export const Failure = Schema.Struct({
+  name: Schema.String,
+  about: Schema.Array(Schema.String),
+  writtenNanos: Schema.optionalKey(Schema.Finite),
+  readNanos: Schema.optionalKey(Schema.Finite)
+})
+export interface Failure extends Schema.Schema.Type<typeof Failure> {}
 
 /** An event that may have decided the run: a fault, the fate of a message, or a client's request. */
 const Cause = Schema.Union([

@@ -10,21 +10,7 @@ import { workloads } from "../engine/workloads/Workloads.ts"
 import { execute } from "./execute.ts"
 import type { TestPlan } from "./TestPlan.ts"
 import { problemsOf } from "./TestReport.ts"
-
-/**
- * How a run failed. Times are in nanoseconds of the history.
- *
- * - `name`, `about`: its first anomaly, and the values that this is about, if any.
- * - `writtenNanos`: when a client began to write the first of these values.
- * - `readNanos`: when the node that lacks a value returned it for the last time.
- */
-export const Failure = Schema.Struct({
-  name: Schema.String,
-  about: Schema.Array(Schema.String),
-  writtenNanos: Schema.optionalKey(Schema.Finite),
-  readNanos: Schema.optionalKey(Schema.Finite)
-})
-export interface Failure extends Schema.Schema.Type<typeof Failure> {}
+import type { Failure } from "./TurningPoint.ts"
 
 /** The failure of a run that its futures are compared with, given its first problem. */
 export const failureOf = (plan: TestPlan, history: History, anomaly: Anomaly): Failure => {
