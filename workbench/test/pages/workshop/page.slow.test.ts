@@ -279,7 +279,8 @@ async function later() {
           yield* Effect.promise(() => page.locator(".strip li", { hasText: "broadcast" }).first().click())
           assert.include(yield* textOf(page, ".cm-handled"), 'node.on("broadcast"')
           yield* Effect.promise(() => page.keyboard.press("ArrowDown"))
-          assert.match(yield* textOf(page, ".strip :focus"), /The message is lost/)
+          // The focus moves once the row is drawn.
+          yield* Effect.promise(() => page.locator(".strip :focus", { hasText: "The message is lost" }).waitFor())
         }).pipe(Effect.scoped)
       )
 
