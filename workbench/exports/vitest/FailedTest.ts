@@ -75,7 +75,7 @@ export interface Summary extends Omit<PageData.Summary, "files" | "settings"> {
 }
 
 /** The package's version. Node 20.0 cannot import JSON. */
-const { version }: { readonly version: string } = createRequire(import.meta.url)("glomers/package.json")
+const { version }: { readonly version: string } = createRequire(import.meta.url)("../../../package.json")
 
 /** The folder in which tests are stored: `glomers open` looks there for the last run. */
 export const Directory = Context.Reference<string>("glomers/vitest/FailedTest/Directory", {
