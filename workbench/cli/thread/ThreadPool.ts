@@ -124,7 +124,9 @@ const flags = [
  */
 const startThread = (options: WorkerThreads.WorkerOptions, inherited = process.execArgv): WorkerThreads.Worker => {
   try {
-    return new WorkerThreads.Worker(ownFile(), { ...options, execArgv: [...inherited, ...flags] })
+    // Sockets close the pipes to processes. A thread that tracked these descriptors would close them a second time.
+    const untracked = { trackUnmanagedFds: false }
+    return new WorkerThreads.Worker(ownFile(), { ...options, ...untracked, execArgv: [...inherited, ...flags] })
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     const left = inherited.filter((flag) => !message.includes(flag))
