@@ -37,7 +37,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           "--search",
           "random"
         ])
-        const total = yield* invoke(["test", "6c", ...flags])
+        const total = yield* invoke(["test", "6c", ...flags, "--availability", "total"])
         assert.deepStrictEqual([alone.code, among.code, total.code], [0, 0, 1])
         const [{ results }] = parsed(alone.stdout)
         assert.isBelow(results.availability["ok-fraction"], 0.95)
