@@ -39,18 +39,26 @@ const every = (period: number, from: number, to: number): Array<number> =>
   Array.from({ length: (to - from) / period + 1 }, (_, index) => from + index * period)
 
 describe.each([
-  { name: "broadcast", layer: Broadcast.layer, request: { type: "broadcast", message: 7 } },
-  { name: "transactions", layer: Transactions.layer, request: { type: "txn", txn: [["w", 1, 2]] } }
-])("the simple strategy for $name", ({ layer, request }) => {
-  it.effect("sends to a silent peer every 500 ms, and logs nothing", () =>
-    Effect.map(observe(layer, request, 10_000), (seen) =>
-      assert.deepStrictEqual(seen, { times: every(500, 500, 10_000), logs: [] })
-    )
+  {
+    name: "broadcast",
+    layer: Broadcast.layer,
+    request: { type: "broadcast", message: 7 },
+    times: every(500, 500, 10_000)
+  },
+  {
+    name: "transactions",
+    layer: Transactions.layer,
+    request: { type: "txn", txn: [["w", 1, 2]] },
+    times: every(500, 500, 10_000)
+  }
+])("the simple strategy for $name", ({ layer, request, times }) => {
+  it.effect("keeps sending to a silent peer on its schedule, and logs nothing", () =>
+    Effect.map(observe(layer, request, 10_000), (seen) => assert.deepStrictEqual(seen, { times, logs: [] }))
   )
 
   it.effect("stops sending once the peer acknowledges", () =>
-    Effect.map(observe(layer, request, 5_000, 1_500), (seen) =>
-      assert.deepStrictEqual(seen, { times: [500, 1_000, 1_500], logs: [] })
+    Effect.map(observe(layer, request, 10_000, times[2]), (seen) =>
+      assert.deepStrictEqual(seen, { times: times.slice(0, 3), logs: [] })
     )
   )
 })
