@@ -32,7 +32,7 @@ cp -r workbench/test/nix/nixpkgs "$home/nixpkgs"
   "bash=$(command -v bash)" \
   "node=$node" \
   "npm=$(readlink -f "$(command -v npm)")" \
-  "maelstrom=$root/test/maelstrom/fake-maelstrom.mjs" \
+  "maelstrom=$root/workbench/test/maelstrom/fake-maelstrom.mjs" \
   "path=$PATH" >"$home/nixpkgs/host.json"
 standIn=(--offline --override-input nixpkgs "path:$home/nixpkgs")
 
