@@ -8,7 +8,7 @@ const Usage = Schema.fromJsonString(Schema.Struct({ cpuSeconds: Schema.Number, p
 /** CPU seconds of all its threads, also in yardsticks, and its peak memory. A verdict that is not valid is a defect. */
 export const programUsage = Effect.fnUntraced(function* (args: ReadonlyArray<string>, program = "dist/glomers.mjs") {
   const [yardstickMillis, usage] = yield* Yardstick.beside(
-    run(["--import", "./bench/reportUsage.ts", program, ...args])
+    run(["--import", "./workbench/bench/reportUsage.ts", program, ...args])
   )
   return { ...usage, yardsticks: (1000 * usage.cpuSeconds) / yardstickMillis }
 })
