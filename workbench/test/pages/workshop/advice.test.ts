@@ -170,7 +170,7 @@ node.on("more", (src, { delta }) => { total += delta })`,
       mistake: "one list for all logs",
       challenge: "5a",
       program: log.replaceAll("logs[key]", "logs.all"),
-      advice: /^A client reads one log\./
+      advice: /^A client polls one log\./
     },
     {
       mistake: "steps of a transaction that are missing in its answer",
