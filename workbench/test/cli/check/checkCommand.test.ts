@@ -265,7 +265,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says what is missing from a folder that it cannot check", () =>
+    it.effect("gives the reason if it cannot check a folder", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const store = yield* fs.makeTempDirectoryScoped()

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { certainty } from "../../../cli/test/runSeeds.ts"
 
-describe("what many seeds prove", () => {
+describe("the confidence that many seeds give", () => {
   it("says after failures how many passing seeds confirm a fix", () => {
     assert.strictEqual(
       certainty(197, 200),

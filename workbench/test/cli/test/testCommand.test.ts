@@ -197,7 +197,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
-    it.effect("says what a program does wrong, shows its last log lines, and exits with 2", () =>
+    it.effect("names the mistake of a program, shows its last log lines, and exits with 2", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory

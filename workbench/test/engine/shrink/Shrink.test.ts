@@ -91,7 +91,7 @@ describe("shrinking", () => {
     })
   )
 
-  it.effect("begins by leaving out what came after the anomaly", () =>
+  it.effect("first drops the operations after the anomaly", () =>
     Effect.gen(function* () {
       const [scenario, bug] = planted(
         "txn-rw-register under read-committed",
