@@ -21,7 +21,7 @@ export interface Strategy {
   readonly survivesCrash?: true
   /** Whether the nodes acknowledge from memory, whatever `--durability` says. See {@link usesDurability}. */
   readonly ignoresDurability?: true
-  /** The consistency models that it promises, if they are stronger than those of the challenge. */
+  /** The consistency models that the strategy promises, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether another author designed it. A comparison does not fail if such a strategy is invalid. */
   readonly isPublished?: true

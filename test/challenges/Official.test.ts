@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Flags, flagArguments, official } from "../../src/challenges/Official.ts"
 
-/** What the challenges are run with, as their pages give it. */
+/** The official commands of the challenges, as their pages give them. */
 const commands: { readonly [id in keyof typeof official]: string } = {
   "1": "-w echo --node-count 1 --time-limit 10",
   "2": "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",

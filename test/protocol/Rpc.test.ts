@@ -9,7 +9,7 @@ import { parsable } from "./parsable.ts"
 /** The same value, except that JSON knows no -0. */
 const throughJsonText = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
-/** What no generator finds by chance: an identity that names one of its nodes. */
+/** A value that no generator finds by chance: an identity whose list contains its own node. */
 const identity = Arbitrary.map(
   Arbitrary.schema(Schema.Struct({ nodes: Schema.NonEmptyArray(NodeId), pick: Schema.Natural })),
   ({ nodes, pick }) => ({ node_id: nodes[pick % nodes.length]!, node_ids: nodes })

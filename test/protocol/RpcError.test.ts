@@ -28,7 +28,7 @@ const Details = Arbitrary.filter(
   (details) => !Object.keys(details).some((key) => reserved.has(key))
 )
 
-/** Those of the table, some that it does not have, and those that are free for everyone. */
+/** Standard codes, unassigned codes, and the codes that are free for any use. */
 const Code = Schema.Union([
   Schema.Literals(table.map(([code]) => code)),
   Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 40 })),

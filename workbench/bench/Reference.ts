@@ -13,10 +13,10 @@ export const Reference = Schema.Struct({
     processor: Schema.String,
     cores: Schema.Int,
     node: Schema.String,
-    /** CPU milliseconds of a yardstick, the median of all that were measured. */
+    /** CPU milliseconds of the yardstick: the median of all measurements. */
     yardstick: Schema.Finite
   }),
-  /** What to know where runs of the two commits are not the same. */
+  /** Notes on the runs that differ between the two commits. */
   differences: Schema.Array(Schema.String),
   /** One run of each challenge, the median of several. */
   runs: Schema.Record(
@@ -46,7 +46,7 @@ export const load = Effect.gen(function* () {
 export const ratio = (figure: number, stored: number | undefined): string =>
   stored === undefined ? "-" : (figure / stored).toFixed(2)
 
-/** Where the stored figures come from. */
+/** Describes the origin of the stored figures. */
 export const describe = ({ commit, date, differences, machine }: Reference): string =>
   [
     `Ratios are to ${commit}, measured on ${date}: ${machine.processor}, ${machine.cores} cores, Node ${machine.node}, ` +

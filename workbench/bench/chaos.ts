@@ -45,7 +45,7 @@ interface Options {
   readonly skewSeconds: number
 }
 
-/** Runs a cluster, its clients and its faults, and then compares what its nodes have with what was written. */
+/** Runs a cluster, its clients and its faults, and then compares the values on its nodes with the writes. */
 const runCluster = Effect.fn("bench.chaos.cluster")(function* (
   { challenge, compare, long, owner, write }: (typeof workloads)[number],
   { clients, minutes, pauseMillis, skewSeconds }: Options,
@@ -202,7 +202,10 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
   }
 }, Effect.scoped)
 
-/** The server loses its last ten seconds. No node is disturbed meanwhile: what only the store had is lost with it. */
+/**
+ * The server loses its last ten seconds. No node is disturbed meanwhile, since values that only the store had are lost
+ * with it.
+ */
 const fallBack = (turns: Semaphore.Semaphore) =>
   Effect.gen(function* () {
     const server = yield* NatsServer.NatsServer

@@ -66,7 +66,7 @@ export const checkers = Command.make(
   })
 ).pipe(Command.withDescription("Measure what long histories take to be judged"))
 
-/** Where histories of 100,000 operations would fill a disk. */
+/** Workloads whose histories would fill a disk at 100,000 operations. */
 const readsAll: ReadonlySet<WorkloadName> = new Set(["broadcast", "g-set"])
 
 /** How many times as much n log n is as for a tenth of n. */

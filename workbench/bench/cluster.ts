@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- cluster`: what a network between nodes costs. Three nodes of 5b take records, as processes on a
- * `nats-server` of this machine, and all in one process.
+ * `npm run bench -- cluster`: the cost of a network between nodes. Three nodes of 5b accept records, first as processes
+ * on a `nats-server` of this machine, and then all in one process.
  */
 import { cpus, loadavg } from "node:os"
 import { Array, Console, Effect, Layer } from "effect"

@@ -6,7 +6,7 @@ import * as NatsServer from "../test/nats/NatsServer.ts"
 import { untilUp } from "./cluster/untilUp.ts"
 import * as Hosts from "./hosts/Hosts.ts"
 
-/** The clusters, and the expected verdicts: `flood` sends each value once, and does not repeat what a link has lost. */
+/** The clusters, and the expected verdicts. `flood` sends each value once, and does not resend lost messages. */
 const rows = [
   { challenge: "3b", strategy: "flood", isRight: false },
   { challenge: "3b", strategy: "replicated", isRight: true },

@@ -1,4 +1,4 @@
-/** What the built program takes for a command line, from its start to its end. */
+/** Measures the resources that the built program uses for a command line, from start to exit. */
 import { Effect, Schema, Stream } from "effect"
 import { ChildProcess } from "effect/process"
 import * as Yardstick from "./Yardstick.ts"

@@ -1,4 +1,4 @@
-/** Loaded before a program, with `--import`: says at its end, in the last line of stderr, what it took. */
+/** Loaded before a program, with `--import`. At exit it prints the resources used, as the last line of stderr. */
 import { writeSync } from "node:fs"
 
 process.on("exit", () => {

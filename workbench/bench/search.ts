@@ -17,7 +17,7 @@ import type { BrokenNode, Scenario } from "../test/engine/nodes/broken/BrokenNod
 import { scenarios } from "../test/engine/nodes/broken/scenarios.ts"
 import { summary } from "./Summary.ts"
 
-/** Gives the options of one run after the other, and is told what each has reached. */
+/** Returns the options of each run in turn, and learns the states that each run reached. */
 type Search = (seed: string) => Guide.Guide
 
 const plain =
@@ -71,7 +71,7 @@ const runsUntilFound = Effect.fnUntraced(function* (
     if ([...anomalies, ...warnings].some(({ name }) => name === finds)) {
       return run
     }
-    // It takes longer than many a run.
+    // This step takes longer than many runs do.
     if (search === Guide.make) {
       learn(reached(record.journal))
     }
@@ -109,7 +109,7 @@ export const search = Command.make(
           missed[name]! += isMissed ? 1 : 0
           medians.push(isMissed ? "-" : String(summary(runs).median))
         }
-        // What every search finds as soon, or never, says nothing of them.
+        // A bug that all searches find equally soon, or never, does not distinguish them.
         if (new Set(medians).size > 1) {
           rows.push([scenario.name, broken.bug, ...medians])
         }

@@ -19,7 +19,7 @@ import { cutHosts } from "./hosts.ts"
  */
 const manyClients = ["--rate", "50", "--concurrency", "300"]
 
-/** What each column adds to the official flags. Where a fault leaves requests without an answer, they need none. */
+/** The flags that each column adds to the official ones. If a fault prevents replies, no availability is required. */
 const columns: { readonly [name: string]: ReadonlyArray<string> } = {
   official: [],
   partition: ["--nemesis", "partition"],
@@ -45,10 +45,10 @@ const columns: { readonly [name: string]: ReadonlyArray<string> } = {
   "25 nodes": ["--node-count", "25"]
 }
 
-/** Faults that take away what a node has in memory alone, or what its disk did not take. */
+/** Faults that lose a node's memory, or the writes that its disk did not accept. */
 const forgetful: ReadonlySet<string> = new Set(["crash", "crash of all", "disk", "together"])
 
-/** The rows beside those of the table: what is lost where less is promised, or a node stays away. */
+/** Additional rows: the values that are lost with weaker durability, or if a node never returns. */
 const rows = [
   { name: "", columns: Object.keys(columns), durability: "synced" },
   { name: "memory", columns: ["crash", "crash of all"], durability: "memory" },
@@ -64,7 +64,7 @@ const Report = Schema.fromJsonString(
 const Cell = Schema.Struct({ command: Schema.String, seeds: Schema.Int, invalid: Schema.Array(Schema.Int) })
 type Cell = typeof Cell.Type
 
-/** What two cells have in common that differ in how many seeds they have. */
+/** The command of a cell without its number of seeds. */
 const withoutSeeds = (command: string) => command.replace(/ --seeds 1\.\.\d+/, "")
 const CellLine = Schema.fromJsonString(Cell)
 
@@ -77,7 +77,7 @@ const nodeCountOf = (challenge: string) => officialFlags(challenge).nodeCount
 const isPossible = (challenge: string, column: string) =>
   nodeCountOf(challenge) > 1 || !(column === "gone for good" || column.endsWith("nodes"))
 
-/** The command line of a cell. With as many nodes as the challenge has anyway, it is that of its official runs. */
+/** The command line of a cell. With the challenge's own number of nodes, it is the command of the official runs. */
 const flagsOf = (challenge: string, chosen: string, durability: string, seeds: number) => {
   const column = columns[chosen]?.join(" ") === `--node-count ${nodeCountOf(challenge)}` ? "official" : chosen
   // Apart from the challenges with an official latency, only one column has any.
@@ -108,8 +108,8 @@ const run = Effect.fn("soak.run")(function* (flags: ReadonlyArray<string>, seeds
 }, Effect.scoped)
 
 /**
- * Remembers finished cells in a file, since the whole table takes hours: what is in it with as many seeds is not run
- * again, and with `onlyFinished` nothing is.
+ * Records finished cells in a file, since the whole table takes hours. A cell that the file has with as many seeds is
+ * not run again, and with `onlyFinished` no cell is run.
  */
 const makeCells = Effect.fn("soak.makeCells")(function* (file: Option.Option<string>, onlyFinished: boolean) {
   const fs = yield* FileSystem.FileSystem
@@ -138,7 +138,7 @@ export const soak = Command.make(
   {
     seeds: Flag.Int("seeds").pipe(Flag.withDescription("How many seeds a cell has"), Flag.withDefault(2)),
     only: Flag.String("only").pipe(
-      // 6b is the same nodes in the same runs as 6c, judged by a weaker model: what 6c finds nothing in is valid there.
+      // 6b has the same nodes and runs as 6c, judged by a weaker model, so a run that is valid in 6c is valid in 6b.
       Flag.withDescription(
         "The challenges, separated by commas; all that keep something if left out, 6b as a part of 6c"
       ),

@@ -1,4 +1,4 @@
-/** Another Node than the one that the package brings along. */
+/** Finds a Node other than the one that the package installs. */
 import { accessSync, constants } from "node:fs"
 import { delimiter, join } from "node:path"
 

@@ -79,7 +79,7 @@ export class Nats extends Context.Service<
       Nats,
       Effect.gen(function* () {
         const connection = yield* Effect.acquireRelease(connect(settings), (connection) =>
-          // Sends what was published before, if the server still answers.
+          // Flushes the published messages, if the server still answers.
           Effect.promise(() => connection.flush().catch(() => {})).pipe(
             Effect.timeoutOption("1 second"),
             Effect.andThen(Effect.promise(() => connection.close()))

@@ -24,7 +24,7 @@ export const HoldTime = Context.Reference<Duration.Duration>("glomers/nats/WorkQ
 /** An item that this process has taken. */
 export interface Taken<out A> {
   readonly value: A
-  /** How often it has been taken: more than once if another worker has not finished it. */
+  /** How often the item has been taken: more than once if another worker has not finished it. */
   readonly times: number
   /** Runs the work on the item, and keeps the item from other workers in the meantime. */
   working<B, E, R>(work: Effect.Effect<B, E, R>): Effect.Effect<B, E, R>

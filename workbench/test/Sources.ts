@@ -1,4 +1,4 @@
-/** What tests of installations start with: programs to run, and a repository with the sources of this checkout. */
+/** Helpers for tests of installations: they run programs, and create a repository with the sources of this checkout. */
 import { assert } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
@@ -6,7 +6,7 @@ import { ChildProcess, ChildProcessSpawner } from "effect/process"
 /** Runs a program, which must exit with 0, and returns its output. */
 export const run = (cwd: string, program: string, ...args: ReadonlyArray<string>) => runWith({}, cwd, program, ...args)
 
-/** The same with additional variables in its environment. */
+/** Like `run`, with additional variables in the environment. */
 export const runWith = Effect.fnUntraced(function* (
   env: Record<string, string>,
   cwd: string,

@@ -72,7 +72,7 @@ describe("the sources", () => {
     const isEntry = /^pages\/\w+\/(main|worker)\.tsx?$/
     const loaded = new Set(files.filter(({ file }) => isEntry.test(file)).map(({ file }) => file))
     assert.isAtLeast(loaded.size, 6)
-    // A set goes on with what is added meanwhile.
+    // Iterating a set also visits the entries that are added meanwhile.
     for (const file of loaded) {
       for (const { target } of imports.filter((each) => each.file === file && !each.isType)) {
         loaded.add(target)
@@ -90,7 +90,7 @@ describe("the sources", () => {
       const [from, to] = [file, target].map((path) => /^cli\/(\w+)\//.exec(path)?.[1])
       return from === undefined || to === undefined || from === to ? [] : [{ from, to }]
     })
-    // What imports nothing that is left is in no cycle.
+    // A file that imports none of the remaining files is not in a cycle.
     let left = edges
     for (let before = -1; before !== left.length;) {
       before = left.length
@@ -119,7 +119,7 @@ describe("the sources", () => {
     // `lin-kv` is also the name of a service.
     const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))
-    // A name without a hyphen may also be that of a call or an operation, but two of them are a list of workloads.
+    // A name without a hyphen may also name a call or an operation, but two such names are a list of workloads.
     const naming = others.filter((file) => named(file).some((name) => name.includes("-")) || named(file).length > 1)
     assert.deepStrictEqual(
       naming.map(({ file }) => file),
@@ -151,7 +151,8 @@ describe("the sources", () => {
   })
 
   it("define Maelstrom's keys in one place, and never read results by path", () => {
-    // Where the keys are made; where Maelstrom's own file is read; and Elle, whose cases are in its own form.
+    // Exceptions: the file that makes the keys, the reader of Maelstrom's results, and Elle, whose cases have its own
+    // form.
     const allowed = /^(engine\/json\/JepsenKeys\.ts|engine\/elle\/|cli\/maelstrom\/MaelstromResults\.ts)/
     const keys =
       /["'](?:valid\?|(?:ok|send|stable|lost)-count|ok-fraction|stable-latencies|msgs-per-op|by-f|latency-graph|anomaly-types)["']/

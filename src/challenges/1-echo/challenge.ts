@@ -7,7 +7,7 @@ import { official } from "../Official.ts"
 /** The node: every request is answered with its payload. */
 export const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
 
-/** 1: one node that says what it was told. */
+/** 1: a single node that returns each request's payload. */
 export const challenge1: Challenge = {
   id: "1",
   title: "Echo",

@@ -1,6 +1,6 @@
 /**
- * What a node of challenge 5 keeps in memory: append-only logs, and how far consumers have processed them. Also assigns
- * each log to the node that owns it.
+ * The memory of a node of challenge 5: append-only logs, and how far consumers have processed them. Also assigns each
+ * log to the node that owns it.
  */
 import { Effect, Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"

@@ -20,9 +20,9 @@ export interface Log {
   readonly incarnation: Incarnation
   /** How many items this replica has without a gap. */
   count: number
-  /** How many of those items it has dropped. */
+  /** The number of those items that the node has dropped. */
   start: number
-  /** How many of those items it has pushed, or need not push. */
+  /** The number of those items that the node has pushed, or need not push. */
   pushed: number
   /** How many items all nodes have, as far as this replica knows. */
   stable: number

@@ -99,7 +99,7 @@ export const align = (
   return aligned
 }
 
-/** Remembers what a peer has reported. */
+/** Records a peer's report. */
 export const noteReport = (
   replica: Replica,
   peer: Peer,

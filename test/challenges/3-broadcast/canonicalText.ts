@@ -1,6 +1,6 @@
 import { Predicate, type Schema } from "effect"
 
-/** The same text for two values exactly if they are the same JSON, whatever the order of their keys. */
+/** Two values get the same text exactly if they are the same JSON, in any order of keys. */
 export const canonicalText = (value: Schema.Json): string => {
   if (Array.isArray(value)) {
     return `[${value.map(canonicalText).join()}]`

@@ -224,7 +224,7 @@ describe("a counter that stores one total per node", () => {
         body: { type: "cas", key: "n1", from: left, to: { total: 6, version: 2, incarnation: 7 } }
       })
       const { add, read } = yield* start(perNode("grow-only"), (message) =>
-        // It arrives between the reading of this incarnation and its first compare-and-set.
+        // The write arrives between this incarnation's read and its first compare-and-set.
         Effect.tap(store.peer(message), () =>
           message.body.type === "read" ? store.peer(underWay(message)) : Effect.void
         )

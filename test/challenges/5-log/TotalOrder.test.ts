@@ -4,7 +4,7 @@ import * as TotalOrder from "../../../src/challenges/5-log/TotalOrder.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Origin } from "../../../src/services/replication/Replication.ts"
 
-/** What is in a log: a record, or a promise only. */
+/** An item of a log: a record, or only a promise. */
 interface Item {
   readonly tick: number
   readonly isRecord: boolean
@@ -18,12 +18,12 @@ interface Log {
 interface Machine {
   order: ReturnType<typeof TotalOrder.make<string>>
   released: Array<number>
-  /** How much of each log it has. */
+  /** The number of items that the node has of each log. */
   has: Map<Log, number>
   log: Log
 }
 
-/** Nodes that take each other's logs in order, as replication brings them, and start anew with what another one has. */
+/** Nodes that receive each other's logs in order, as by replication, and restart with another node's state. */
 const make = (size: number) => {
   const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
   const logs: Array<Log> = []
@@ -55,7 +55,7 @@ const make = (size: number) => {
 
   const count = (machine: Machine, log: Log) => machine.has.get(log) ?? 0
 
-  /** The logs that nobody appends to any more. */
+  /** The logs that no node appends to any longer. */
   const closed = () => logs.filter((log) => machines.every((machine) => machine.log !== log))
 
   const cluster = {
@@ -109,7 +109,7 @@ const make = (size: number) => {
       const { promises, waiting } = giver.order.take()
       machine.order.merge([...giver.released.map((place) => [place, "record"] as const), ...waiting], promises)
       machine.has = new Map(giver.has)
-      // Behind all that it may have given without telling anybody.
+      // Advances past every place that the node may have assigned without telling a peer.
       machine.order.advance(Math.ceil(Math.max(0, ...given) / size) + 1)
     },
 
@@ -193,7 +193,7 @@ describe("TotalOrder", () => {
     }
     cluster.append(0)
     cluster.append(0)
-    // Nobody can come before the very first place.
+    // No record can precede the very first place.
     assert.deepStrictEqual(machines[0]!.released, [0])
     for (const other of [1, 2]) {
       for (let item = 0; item < 2; item++) {

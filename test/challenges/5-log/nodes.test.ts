@@ -190,7 +190,7 @@ describe("a send to a node that does not own the log", () => {
 })
 
 describe("the owner of a log", () => {
-  /** What `n1` sends that is asked to append to a log of `n2`, as it comes to `n2`. */
+  /** The message that `n1` forwards to `n2` when a client asks it to append to a log of `n2`. */
   const forward = Effect.fnUntraced(function* (layer: NodeLayer, msg: number) {
     const messages: Array<{ readonly type: string }> = []
     const node = yield* TestNode.start(layer, {
@@ -208,7 +208,7 @@ describe("the owner of a log", () => {
     it.effect(`appends a duplicated send once, and repeats its reply: ${name}`, () =>
       Effect.gen(function* () {
         const store = TestStore.make()
-        /** How the owner names its log of records when it asks what there is. */
+        /** The name that the owner gives its log of records when it asks its peers for their items. */
         let log: unknown
         const owner = yield* TestNode.start(layer, {
           id: "n2",
@@ -229,7 +229,7 @@ describe("the owner of a log", () => {
           Effect.tap(TestClock.adjust("1 second")),
           Effect.flatMap(Fiber.join)
         )
-        // Once the other node, which knows of its start, has told what it has, an owner knows that it is new.
+        // An owner knows that it is new once its peer has seen its start and reported its own items.
         yield* owner.deliver("n1", "n2", {
           type: "replicate log",
           logs: log === undefined ? [[0, 1]] : [[0, 1], log],
@@ -341,7 +341,7 @@ describe("a log in the store", () => {
       yield* (yield* alone(sharded!.layer, earlier.peer)).send("a", "same")
       const store = TestStore.make()
       const { poll, send } = yield* alone(sharded!.layer, store.peer)
-      // It was on its way to the store when the next incarnation began.
+      // The write was on its way to the store when the next incarnation began.
       for (const [key, segment] of earlier.values) {
         store.values.set(key, segment)
       }

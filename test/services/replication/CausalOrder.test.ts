@@ -3,7 +3,7 @@ import { Arbitrary, Effect, Schema } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 
-/** A thing that a log has as its `number`th, after what its node had applied: how many of each log. */
+/** The `number`th item of a log, with the number of items that its node had applied of each log. */
 interface Item extends CausalOrder.Caused {
   readonly number: number
   readonly causes: ReadonlyArray<number>
@@ -54,7 +54,7 @@ const makeCluster = () => {
       }
     },
     receive: (self: number, from: number) => take(self, from, nodes[self]!.inboxes[from]!.shift()),
-    /** A node takes another one's state over, with all that it counts. */
+    /** A node takes over another node's state, including its counts. */
     merge: (self: number, from: number) => {
       const [to, source] = [nodes[self]!, nodes[from]!]
       for (const item of source.applied) {
@@ -131,7 +131,7 @@ describe("CausalOrder", () => {
     order.receive({ name: "held", after: [after(0, 2)] }, log(1))
     order.retire(log(0))
     assert.deepStrictEqual(applied, ["first", "held"])
-    // Nor does what names it later, also where only the retirement was told in a snapshot.
+    // A later item that names the log does not wait either, even if only a snapshot reported the retirement.
     order.receive({ name: "later", after: [after(0, 9)] }, log(1))
     const other = CausalOrder.make<CausalOrder.Caused & { readonly name: string }>(({ name }) => applied.push(name))
     other.merge(order.take())

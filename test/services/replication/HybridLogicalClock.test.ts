@@ -3,7 +3,7 @@ import { Arbitrary, Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import * as HybridLogicalClock from "../../../src/services/replication/HybridLogicalClock.ts"
 
-/** What happens to a clock: the wall clock shows another time, or another node's timestamp is observed. */
+/** An event of a clock: the wall clock shows another time, or another node's timestamp is observed. */
 const Event = Schema.Union([
   Schema.Struct({ wall: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 })) }),
   Schema.Struct({

@@ -33,7 +33,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
     snapshots: { element: Schema.Int, take: () => [7], merge: (elements) => void merged.push(...elements) }
   }).pipe(
     Effect.provide([Layer.succeed(Node, Context.get(context, Node)), Storage.layerNone, recorder.layer]),
-    // It asks a random peer when it starts, and does not ask the same one again at once.
+    // A replica asks a random peer when it starts, and does not ask the same peer again at once.
     Random.withSeed("one replica")
   )
   // Without the questions of the start.
@@ -44,7 +44,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
     [1, replication.origin.incarnation],
     [2, 1]
   ] as const
-  /** Delivers gossip; what `body` leaves out is that of a peer without items or questions. */
+  /** Delivers gossip. Fields that `body` omits describe a peer without items or questions. */
   const send = (src: string, body: { readonly [key: string]: unknown }, type = "replicate numbers") =>
     Effect.andThen(node.deliver(src, "n1", { logs, have: none, runs: [], ...body, type } as TestBody), settle)
   const sentTo = (dest: string) =>

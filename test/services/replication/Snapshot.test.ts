@@ -15,7 +15,7 @@ const part = (logs: ReadonlyArray<unknown>, more: { readonly [key: string]: unkn
   ...more
 })
 
-/** A node that was answered that it needs a snapshot, and what it sends for that. */
+/** A node whose peer has replied that it needs a snapshot, and the request that the node then sends. */
 const needing = Effect.fnUntraced(function* () {
   const replication = yield* start()
   const { node, send } = replication

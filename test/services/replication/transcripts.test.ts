@@ -1,7 +1,7 @@
 /**
- * Replays the transcripts beside this file: three replicas, and what they send and deliver after each command. A line
- * that begins with `>` is a command. To change a transcript, edit its commands, and let `npx vitest run
- * test/services/replication/transcripts.test.ts -u` write what follows from them.
+ * Replays the transcripts beside this file: the messages and deliveries of three replicas after each command. A line
+ * that begins with `>` is a command. To change a transcript, edit its commands, and run `npx vitest run
+ * test/services/replication/transcripts.test.ts -u` to write their results.
  */
 import { readdirSync, readFileSync } from "node:fs"
 import { assert, expect, it } from "@effect/vitest"

@@ -1,4 +1,4 @@
-/** Writes to a cluster, and what is left of them at the end. */
+/** Writes values to a cluster, and checks which of them remain at the end. */
 import { Array, Effect } from "effect"
 import { rendezvous } from "../../../src/challenges/5-log/Logs.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -8,13 +8,13 @@ import type { Node } from "../../../src/services/Node.ts"
 
 type Client = Node["Service"]
 
-/** All writes to a cluster: the numbers from 1 to `attempted`, and those of them that a node has acknowledged. */
+/** All writes to a cluster: the numbers from 1 to `attempted`, and the acknowledged numbers among them. */
 export interface Written {
   attempted: number
   readonly acknowledged: Set<number>
 }
 
-/** Acknowledged writes that a node does not have, and writes that it has several times or that were never made. */
+/** Acknowledged writes that a node lacks, and values that it has several times or that no client wrote. */
 export interface Difference {
   readonly lost: number
   readonly extra: number
@@ -26,7 +26,7 @@ interface Workload {
   compare(client: Client, node: NodeId, written: Written): Effect.Effect<Difference, RpcError>
   /** The node that stores the writes, if the cluster keeps its data only in the server. */
   readonly owner?: (nodes: ReadonlyArray<NodeId>) => NodeId
-  /** Writes one of the long values that a node misses while it is away, and tells whether a node has it. */
+  /** Writes a long value that a node misses while it is down, and checks whether a node has that value. */
   readonly long?: {
     write(client: Client, node: NodeId, index: number): Effect.Effect<unknown, RpcError>
     has(client: Client, node: NodeId, index: number): Effect.Effect<boolean, RpcError>

@@ -1,4 +1,4 @@
-/** Histories of any length: what a workload's own clients see of one correct store, without a network between them. */
+/** Histories of any length: a workload's own clients call one correct store, without a network between them. */
 import { Effect } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Connection } from "../../engine/clients/Client.ts"

@@ -23,7 +23,7 @@ export const make = (workload: string): Store => {
       sum += delta
     },
     broadcast: ({ message }) => values.push(message),
-    // The counters' read, and that of broadcast.
+    // The reply to a read of a counter, or of broadcast.
     read: () => ({ value: sum, messages: [...values] }),
     txn: ({ txn }: { readonly txn: ReadonlyArray<MicroOperation> }) => ({
       txn: txn.map(([f, key, value]) => {
@@ -87,7 +87,7 @@ export const make = (workload: string): Store => {
     })
 }
 
-/** What each type of call does: gives a reply, or an effect that fails. */
+/** The handler of each type of call. It returns a reply, or an effect that fails. */
 interface Calls {
   readonly [type: string]: (request: any) => unknown
 }

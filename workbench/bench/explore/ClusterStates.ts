@@ -37,7 +37,7 @@ export interface ClusterStates {
   follow(state: State, visit: Visit): void
   /** The number of messages in flight, or infinity if clients have yet to begin operations. */
   unfinished(state: State): number
-  /** What is still wrong at the end if exactly the messages in flight are lost. */
+  /** The problem that remains at the end if exactly the messages in flight are lost. */
   settle(state: State): string | undefined
   tell(index: number, event: number): string
 }
@@ -54,7 +54,7 @@ export const make = <Node, Event, Message, Fact, History>(
   const pass = events.add(machine.pass)
   const learned = new Map<string, number | Wrong>()
 
-  // For each node, a state has the number of its local state and that of the messages to it. These follow:
+  // For each node, a state has two numbers: of its local state, and of the messages to it. These fields follow:
   const history = 2 * size
   const crashes = history + 1
   const timers = history + 2

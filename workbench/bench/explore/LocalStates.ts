@@ -1,12 +1,12 @@
 /**
- * The states of single nodes, and what each event makes of them: every step of a machine is taken once, however many
- * states of the cluster it is a part of.
+ * The states of single nodes, and their transitions. Each step of a machine is computed once, however many states of
+ * the cluster contain it.
  */
 import type { Machine, Own } from "./Machine.ts"
 import type * as Multisets from "./Multisets.ts"
 import type { Names } from "./Names.ts"
 
-/** What an event makes of a node's state. */
+/** The result of an event in a node's state. */
 export interface Step {
   readonly next: number
   /** For each node, the messages that are sent to it. */
@@ -18,9 +18,9 @@ export interface LocalStates {
   readonly size: number
   /** How many steps were taken. */
   readonly steps: number
-  /** The state of a node that has started, and what it does then. */
+  /** The state of a node that has started, and its first actions. */
   start(index: number): Step
-  /** What may happen at a node in a state besides messages; the numbers of events. */
+  /** The events other than messages that may happen at a node in a state, by their numbers. */
   own(state: number): ReadonlyArray<{ readonly event: number; readonly what: Own<unknown>["what"] }>
   /** All ways in which an event may turn out. */
   after(state: number, event: number): ReadonlyArray<Step>
@@ -29,7 +29,7 @@ export interface LocalStates {
 
 interface Local {
   readonly index: number
-  /** How it was reached first: nodes change in place, and are made anew by what has happened to them. */
+  /** The path that first reached the state. Nodes change in place, so they are rebuilt by replaying their events. */
   readonly before: number
   readonly event: number
   readonly way: number

@@ -37,7 +37,7 @@ export interface Machine<Node, Event, Message, Fact, History> {
 
   /**
    * Everything that the behaviour of a node depends on. Nodes with equal keys count as the same state, so the key must
-   * contain whatever can ever make a difference.
+   * contain every field that can make a difference.
    */
   key(node: Node): unknown
 
@@ -47,7 +47,7 @@ export interface Machine<Node, Event, Message, Fact, History> {
 
   /** The part of a node that {@link lacking} and {@link isDue} examine. */
   show(node: Node): unknown
-  /** What is still wrong after a while without faults. Undefined if the cluster has recovered. */
+  /** The problem that remains after a while without faults. Undefined if the cluster has recovered. */
   lacking(shown: ReadonlyArray<any>, history: History): string | undefined
   /** Whether a timer fires in a cluster without faults. By default, all timers do. */
   isDue?(timer: Event, shown: ReadonlyArray<any>): boolean

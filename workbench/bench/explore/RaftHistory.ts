@@ -1,6 +1,6 @@
 /**
- * What a Raft cluster has shown of itself, and the invariants of Ongaro's thesis (figure 3.2) that each new fact has to
- * keep.
+ * The observed facts about a Raft cluster, and the invariants of Ongaro's thesis (figure 3.2) that each new fact must
+ * satisfy.
  */
 import type { Schema } from "effect"
 import { Wrong } from "./Machine.ts"
@@ -24,7 +24,7 @@ export type Fact =
 export interface History {
   /** Who leads in a term. */
   readonly leaders: { readonly [term: number]: number }
-  /** What there is of an entry besides its place, by that. */
+  /** The contents of each entry, by its place. */
   readonly entries: { readonly [place: string]: string }
   readonly applied: ReadonlyArray<number>
   /** How many commands anyone has been shown, and how many that were when an operation began that is not answered. */

@@ -28,7 +28,7 @@ interface Node {
 
 type Event = "start" | "time passes" | "crash" | "operation" | Server.Event
 
-/** What a node says of itself. */
+/** The state that a node reports. */
 interface Shown {
   readonly applied: number
   readonly leader: string | undefined
@@ -38,7 +38,7 @@ interface Shown {
 
 export interface Setting {
   readonly size: number
-  /** What clients do, one after the other at each node: the first at the first node, the second at the second. */
+  /** The clients' operations, in order at each node: the first goes to the first node, the second to the second. */
   readonly operations: ReadonlyArray<"write" | "read">
   readonly step?: typeof Server.step
   readonly hasLeases?: boolean
@@ -186,14 +186,14 @@ export const make = ({
 
     key: ({ now, server, ...node }) => {
       const { armed, requests, role, sessions, settings } = server
-      /** Timeouts are shorter than what passes at a time, and what is over is over. */
+      /** Each step of time is longer than the timeouts, and all expired timeouts are equivalent. */
       const left = (until: number) => Math.max(0, until - now)
       return {
         ...node,
         commands: [...node.commands],
         reads: [...node.reads],
         ...server,
-        // What is always the same, has no effect on what comes, or is there twice.
+        // Fields that are constant, redundant, or without effect on later steps.
         disk: undefined,
         actions: undefined,
         now: undefined,

@@ -20,7 +20,7 @@ interface Node {
   life: number
   /** How many operations clients have begun here. */
   begun: number
-  /** How many items of each log it has. */
+  /** The number of items that the node has of each log. */
   readonly state: Map<string, number>
 }
 
@@ -35,7 +35,9 @@ type Event =
   | Replica.Event
   | { readonly _tag: "FetchSnapshot"; readonly src: NodeId }
 
-/** What is wrong with a delivered item; or how many items of a log were confirmed to the node that appended them. */
+/**
+ * A problem with a delivered item, or the number of a log's items that were confirmed to the node that appended them.
+ */
 type Fact = { readonly wrong: string } | { readonly log: string; readonly confirmed: number }
 type History = { readonly [log: string]: number }
 

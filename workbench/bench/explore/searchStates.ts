@@ -15,9 +15,9 @@ export interface Bounds extends ClusterStates.Budget {
   /** After how many states to give up. */
   readonly atMost: number
   /**
-   * What happens before the search, which then need not find it: events as a path names them, such as `n0 operation`
+   * Events that happen before the search, so it need not find them. They are named as in a path, such as `n0 operation`
    * and `n2 timer election`. `n0 → n1` delivers all messages from one node to another, and `n0 ↔ n1` all messages
-   * between two nodes, until there are none.
+   * between two nodes, until none are left.
    */
   readonly after?: ReadonlyArray<string>
 }
@@ -28,11 +28,11 @@ export interface Searched {
   readonly pruned: number
   /** How many steps the machines took: all others are known from these. */
   readonly steps: number
-  /** Whether there are no other states; else something was wrong, or there were too many. */
+  /** Whether all states were visited. If not, the search found a problem or reached its limit. */
   readonly isComplete: boolean
-  /** What is wrong, and what has happened before: as few events as it takes. */
+  /** The problem, and the shortest sequence of events that leads to it. */
   readonly found?: { readonly wrong: string; readonly path: ReadonlyArray<string> }
-  /** In how many orders all that happens may happen, where the search is complete. Takes as long as the search. */
+  /** The number of possible orders of all events, if the search is complete. Takes as long as the search. */
   orders(): number
 }
 
@@ -67,7 +67,7 @@ export const searchStates = <Node, Event, Message, Fact, History>(
 
   while (found === undefined && present < table.size && table.size < atMost) {
     table.read(present, state)
-    // A message that gets lost is one that has not arrived in the end, and makes no state of its own before.
+    // A lost message is a message that has not arrived in the end, so losing it needs no state of its own.
     const wrong = cluster.unfinished(state) <= drops ? cluster.settle(state) : undefined
     if (wrong !== undefined) {
       found = { wrong, path: [...pathTo(present), "all that is still under way is lost"] }

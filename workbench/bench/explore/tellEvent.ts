@@ -1,4 +1,4 @@
-/** Says what has happened at a node, as reports of runs do. */
+/** Describes an event at a node, in the words of the reports. */
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 
 type Told =

@@ -18,10 +18,10 @@ import type { WorkloadName } from "../../engine/workloads/Workloads.ts"
 import * as HostileLines from "./HostileLines.ts"
 import * as Requests from "./Requests.ts"
 
-/** What a run has shown. */
+/** The findings of a run. */
 export interface Findings {
   readonly characters: number
-  /** What is wrong: requests without an answer, or with several, and what died. */
+  /** Requests with no reply or with several, and fibers that died. */
   readonly problems: ReadonlyArray<string>
 }
 
@@ -48,7 +48,7 @@ const program = Effect.fnUntraced(function* (
   const input = yield* Queue.unbounded<string>()
   const answers = new Map<number, number>()
   const problems: Array<string> = []
-  /** Some of what the node has sent to its peers. */
+  /** A sample of the messages that the node has sent to its peers. */
   const sent: Array<Message> = []
   const service = makeStore()
 
@@ -100,7 +100,7 @@ const program = Effect.fnUntraced(function* (
   for (let id = 1; id <= requests; id++) {
     const body = Requests.draw(workload, random)
     const line = JSON.stringify(ask(id, body))
-    // Of no client that is waited for, so that a changed one is no second request of the same name.
+    // Templates come from no waiting client, so a changed copy is not a second request with the same id.
     const template = sent.length > 0 && Draw.chance(random, 0.5) ? forged(Draw.pick(random, sent)) : stranger(body)
     const hostile = HostileLines.draw(random, template)
     characters += line.length + hostile.length
@@ -129,7 +129,7 @@ const stranger = (body: object) => ({ src: "c2", dest: self, body: { ...body, ms
 
 const forged = ({ body, dest }: Message) => ({ src: dest, dest: self, body })
 
-/** All of Maelstrom's services in one, linearizable. */
+/** One linearizable store that stands in for all of Maelstrom's services. */
 const makeStore = () => {
   const [store, oracle] = [linearizable(keyValueStore), linearizable(timestampOracle)]
   return (body: Message["body"]): object => (body.type in KeyValue ? store : oracle).handle(NodeId.make(self), body)

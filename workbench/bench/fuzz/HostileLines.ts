@@ -35,7 +35,7 @@ export const draw = (random: Random.Random, message: object): string => {
   }
 }
 
-/** What stands where something else should. `JSON.parse` takes all of them. */
+/** Unexpected values that replace expected ones. `JSON.parse` accepts all of them. */
 const surprises: ReadonlyArray<string> = [
   "null",
   "-1",

@@ -7,7 +7,7 @@ const strategies = challenges.flatMap(({ id, strategies, workload }) =>
   Object.entries(strategies).map(([name, { layer }]) => ({ name: `${id} ${name}`, layer, workload }))
 )
 
-/** Sends each strategy's node so many requests under a seed: what is wrong with which, and how much input there was. */
+/** Sends a number of seeded requests to each strategy's node. Returns the problems of each, and the amount of input. */
 export const everyStrategy = Effect.fnUntraced(function* (seed: string, requests: number) {
   const runs = yield* Effect.forEach(strategies, ({ layer, name, workload }) =>
     Effect.map(Fuzzer.run(layer, workload, seed, requests), ({ characters, problems }) => ({

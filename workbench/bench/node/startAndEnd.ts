@@ -3,11 +3,11 @@ import { type Cause, type Duration, Effect, FileSystem, Option, Queue, Stream } 
 import { ChildProcess } from "effect/process"
 import type { Subject } from "./subjects.ts"
 
-/** What starting a node and ending it took. */
+/** The cost of starting and stopping a node. */
 export interface StartAndEnd {
   /** From the start of the process to `init_ok`. */
   readonly startUp: Duration.Duration
-  /** Resident memory half a second after `init_ok`, where `/proc` tells. */
+  /** Resident memory half a second after `init_ok`, if `/proc` reports it. */
   readonly memoryBytes: number | undefined
   /** From the end of stdin to the exit of the process. */
   readonly endOfInput: Duration.Duration

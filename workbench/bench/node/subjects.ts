@@ -33,8 +33,8 @@ export const transactional: Subject = {
 }
 
 /**
- * Ours under the Node that runs this and under the system's, if it has another, then one without any library, as plain
- * and as fast as can be, and those that are given.
+ * The nodes to measure: ours on this Node and on the system's Node if that differs, a minimal node without any library,
+ * and the nodes that were given.
  */
 export const subjects = Effect.gen(function* () {
   const spawner = yield* ChildProcessSpawner.ChildProcessSpawner

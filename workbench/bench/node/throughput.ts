@@ -14,7 +14,7 @@ class LostReplies extends Schema.TaggedError<LostReplies>()("LostReplies", {
 /** A request's body but for its `msg_id`, by its number. */
 export type Request = (i: number) => { readonly [key: string]: Schema.Json }
 
-/** What the `echo` workload asks. */
+/** The requests of the `echo` workload. */
 export const echo: Request = (i) => ({ echo: `Please echo ${i % 128}`, type: "echo" })
 
 /** A read and a write of registers of which ten at a time are in use, as the `txn-rw-register` workload asks. */

@@ -1,6 +1,6 @@
 /**
- * How many ranges of seeds a second the queue of a sweep bears: workers of this process answer at once, with what came
- * of a real range.
+ * Measures how many ranges of seeds per second the queue of a sweep handles. Workers in this process reply at once,
+ * with the result of a real range.
  */
 import { Array, Clock, Duration, Effect, FileSystem, Option } from "effect"
 import { countAll } from "../../cli/sweep/countAll.ts"
@@ -29,7 +29,7 @@ const takers = 64
 
 export const connection = (url: string) => Nats.layer({ address: Option.getOrThrow(Settings.parse(url)) })
 
-/** Answers whatever is asked, until the process is killed. */
+/** Answers every task, until the process is killed. */
 export const answerAtOnce = Effect.gen(function* () {
   const { answers, tasks } = yield* Workers.openQueues()
   const take = yield* tasks.taker(Workers.build)

@@ -1,4 +1,4 @@
-/** What a run of a challenge costs in this process, with its official flags and default strategy. */
+/** Measures the cost of a challenge's run in this process, with its official flags and default strategy. */
 import { Effect, Layer, Option, Record } from "effect"
 import { type Challenge, findStrategy } from "../../../src/challenges/Challenge.ts"
 import { testOptions } from "../../runner/TestFlags.ts"
@@ -10,7 +10,7 @@ import { judge } from "../../engine/run/TestResult.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
 import * as Yardstick from "../Yardstick.ts"
 
-/** CPU milliseconds of one run, those of a yardstick beside it, and how much happened in it. */
+/** CPU milliseconds of one run and of a yardstick measured beside it, and the size of the run. */
 export interface ChallengeRun {
   readonly simulate: number
   readonly check: number

@@ -35,7 +35,7 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
       `glomers: ${input.run} ${lacking ?? "does not say with which flags it was run"}: all that are not given are ${assumed}`
     )
   }
-  // With other flags, another verdict is no surprise.
+  // With other flags, a different verdict is expected.
   const hasOtherFlags = Option.isSome(input.consistencyModels) || Option.isSome(input.availability)
   const other = hasOtherFlags ? undefined : yield* disagreement(history, report.results.validity)
   if (other !== undefined) {

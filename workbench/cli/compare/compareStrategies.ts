@@ -17,7 +17,7 @@ import * as Measurement from "./Measurement.ts"
 import type { Input } from "../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** Prints the comparison. Fails with `Invalid` if a run is not valid, unless it is that of a published design. */
+/** Prints the comparison. Fails with `Invalid` if a run is not valid, unless its strategy is a published design. */
 export const compareStrategies = Effect.fn("compareStrategies")(function* (input: Input<typeof parameters>) {
   const programs = yield* Effect.forEach(new Set(input.bin), (bin) => nodesOf(bin, [], input.simulated))
   const plan = yield* makePlan({ id: input.challenge, flags: input, seed: input.seed, programs })

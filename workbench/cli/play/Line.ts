@@ -33,7 +33,7 @@ export const help = (nodes: ReadonlyArray<string>, calls: ReadonlyArray<AnyRpc>)
     "quit"
   ].join("\n")
 
-/** Reads a line, or says what is wrong with it. */
+/** Parses a line, or describes its error. */
 export const parse = (
   text: string,
   nodes: ReadonlyArray<string>,

@@ -267,8 +267,8 @@ export const api = HttpRouter.use(
 const choices: Choices = { challenges: challenges.map(entryOf), faults: Nemesis.kinds }
 
 /**
- * A report whose anomalies have facts. Those of earlier releases are judged again. If that finds other anomalies, as
- * for a run that was stopped, they keep their messages.
+ * A report whose anomalies have facts. Runs of earlier releases are judged again. If that finds other anomalies, as for
+ * a run that was stopped, the stored messages are kept.
  */
 const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
   const plan = TestReport.planOf(report)

@@ -19,7 +19,7 @@ const crashAll = Effect.fnUntraced(function* ({ nodes }: Simulation.SimulatedClu
   yield* Effect.sleep("5 seconds")
 })
 
-/** What to ask the first node to keep, and what it has of it. */
+/** For each challenge: a write to the first node, and a read that shows whether the node has kept it. */
 const keepers: {
   readonly [name: string]: {
     readonly layer: NodeLayer

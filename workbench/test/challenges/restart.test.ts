@@ -12,7 +12,7 @@ import * as Simulation from "../../engine/run/Simulation.ts"
 /** Long enough for everyone to have everything, and to keep nothing for anyone. */
 const quiet = Effect.sleep("60 seconds")
 
-/** A node crashes and is back. Nobody else says anything meanwhile. */
+/** A node crashes and restarts. No other node sends anything meanwhile. */
 const restart = Effect.fnUntraced(function* ({ crash, restart }: Simulation.SimulatedNode) {
   yield* crash
   yield* Effect.sleep("1 second")
@@ -160,7 +160,8 @@ describe("a node that restarts in an idle cluster", () => {
         yield* send(0)
         yield* quiet
         for (let life = 0; life < 3; life++) {
-          // Cut off from the others, it goes on alone, and takes with it when it crashes what it has given meanwhile.
+          // The node continues alone while it is cut off. When it crashes, it loses the values that it assigned
+          // meanwhile.
           yield* partition([nodes[0]], [nodes[1], nodes[2]])
           for (let record = 0; record < 500; record++) {
             yield* send(0)

@@ -29,7 +29,7 @@ export const run = Effect.fnUntraced(function* (
     ...record,
     valid,
     results,
-    /** What is wrong, also in the eyes of a strict judge, as one text each. */
+    /** Anomalies and warnings, each as one text. */
     problems: [...anomalies, ...warnings].map(({ message, name }) => `${name}: ${message}`),
     okFraction: results.availability.okFraction,
     messagesPerOperation: results.net.servers.msgsPerOp!

@@ -1,6 +1,6 @@
 /**
- * Invokes the command line in this process: some milliseconds where the program itself takes a third of a second to
- * start. For what is decided before anything runs.
+ * Invokes the command line in this process, which takes milliseconds instead of a third of a second. For behaviour that
+ * is decided before any run starts.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { ConfigProvider, Effect, Stdio } from "effect"
@@ -11,9 +11,7 @@ import { reported } from "../../cli/process/runMain.ts"
 import { CpuTime } from "../../engine/search/CpuTime.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
-/**
- * What `glomers` with these arguments and this environment prints, and the exit code that its process would end with.
- */
+/** The output and exit code of `glomers` with these arguments and this environment. */
 export const invoke = Effect.fnUntraced(
   function* (args: ReadonlyArray<string>, env: Record<string, string> = {}) {
     const exit = yield* Effect.exit(
@@ -35,7 +33,7 @@ export const invoke = Effect.fnUntraced(
   Effect.provide([TestConsole.layer, NodeServices.layer])
 )
 
-/** The same with searches that never run out of CPU time, so the speed of this machine does not matter. */
+/** Like `invoke`, with searches that never run out of CPU time, so the speed of this machine does not matter. */
 export const invokeSearch = (args: ReadonlyArray<string>) => Effect.provideService(invoke(args), CpuTime, () => 0)
 
 const text = (lines: ReadonlyArray<unknown>) => lines.map((line) => `${line}\n`).join("")

@@ -1,4 +1,4 @@
-/** What runs of the program leave behind, for tests: a folder of their own, and lines of JSON. */
+/** Helpers for the output of the program: a temporary folder, and lines of JSON. */
 import { Effect, FileSystem } from "effect"
 
 /** A folder that is removed when the test is over. */

@@ -6,7 +6,7 @@ import { Message } from "../../../src/protocol/Message.ts"
 import { Bundle } from "./Bundle.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
-/** How a process ended: its exit code, or undefined if a signal ended it, and all that it wrote to stderr. */
+/** How a process ended: its exit code, or undefined if a signal ended it, and its whole stderr. */
 export interface Ending {
   readonly code: number | undefined
   readonly stderr: string
@@ -27,7 +27,7 @@ export const start = Effect.fnUntraced(function* (
     ),
     (child) => Effect.sync(() => child.kill("SIGKILL"))
   )
-  // What is written to a process that has ended is lost, which is no failure of the test.
+  // Input for a process that has ended is lost, which does not fail the test.
   child.stdin.on("error", () => {})
 
   const ending = yield* Deferred.make<Ending>()
@@ -67,7 +67,7 @@ export const start = Effect.fnUntraced(function* (
     ),
     /** All further lines until the end of its stdout. */
     output: Effect.map(Stream.runCollect(Stream.fromQueue(lines)), Array.join("\n")),
-    /** Waits until its stderr matches a pattern, and hands out what the first group does. */
+    /** Waits until the process's stderr matches a pattern, and returns the first group. */
     errorOutput: (pattern: RegExp) =>
       Effect.suspend(() => Effect.fromNullishOr(pattern.exec(stderr)?.[1])).pipe(Effect.retry(Schedule.spaced(20))),
     ending: Deferred.await(ending)

@@ -1,6 +1,6 @@
 /**
- * The compilers of this machine that build nodes for WebAssembly, found by what they can do: `PATH` may name an older
- * one, or one without the target.
+ * Finds the compilers that build nodes for WebAssembly, by trying them: `PATH` may name an older compiler, or a
+ * compiler without the target.
  */
 import { execFileSync, spawnSync } from "node:child_process"
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"

@@ -12,7 +12,7 @@ declare module "vitest" {
   }
 }
 
-/** Vitest calls this before the first test, and what it returns after the last. */
+/** Vitest calls this before the first test, and calls the returned function after the last. */
 export const setup = (project: TestProject) =>
   Effect.gen(function* () {
     const fileSystem = yield* FileSystem.FileSystem

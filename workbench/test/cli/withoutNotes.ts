@@ -1,6 +1,6 @@
 /**
- * What a command printed to stderr, without its notes: how to repeat a run that takes some seconds, which any may on a
- * busy machine, and that a program in JavaScript could run in simulated time.
+ * A command's stderr without two notes: the command that repeats a long run, which a busy machine may print for any
+ * run, and the hint that a JavaScript program could run in simulated time.
  */
 export const withoutNotes = (stderr: string): string =>
   stderr.replaceAll(/^.*( is still running; to repeat it: .*|; --simulated runs it in simulated time)\n/gm, "")

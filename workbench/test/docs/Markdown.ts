@@ -1,4 +1,4 @@
-/** What the documentation is made of, as far as it can be tested. */
+/** The parts of the documentation that can be tested. */
 
 /** A fenced block of code. */
 export interface Block {
@@ -6,7 +6,7 @@ export interface Block {
   readonly code: string
 }
 
-/** A line to type into a shell, with what its page says behind `#`. */
+/** A line to type into a shell, with its comment behind `#`. */
 export interface Command {
   readonly line: string
   readonly comment: string
@@ -19,7 +19,10 @@ const blocks = (page: string): ReadonlyArray<Block> =>
     code: code!
   }))
 
-/** The command lines of a page: those of its `sh` blocks, and the `npx glomers` in its prose that say what to run. */
+/**
+ * The command lines of a page: the lines of its `sh` blocks, and each `npx glomers` in its prose that is a complete
+ * command.
+ */
 export const commands = (page: string): ReadonlyArray<Command> => [
   ...blocks(page)
     .filter(({ language }) => language === "sh")

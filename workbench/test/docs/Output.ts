@@ -1,9 +1,9 @@
-/** What a page shows of a program's output, against what the program prints. */
+/** Compares the output that a page shows with the output of the program. */
 
 /**
- * Whether a line that a page shows is among those that were printed. Words have to be the same, numbers nearly so: a
- * page need not change with every message more or less, but it does with what a reader would be misled by. `…` stands
- * for any words, at least one, where real time makes each run differ.
+ * Whether the program printed a line that a page shows. Words must be equal, and numbers nearly equal: a page need not
+ * change with every additional message, but it must not mislead. `…` stands for one or more words that differ between
+ * runs in real time.
  */
 export const isPrinted = (line: string, printed: string): boolean => {
   const expected = words(line)

@@ -12,7 +12,7 @@ import { go } from "../cli/Toolchains.ts"
 /** The root of the repository. */
 export const root = join(import.meta.dirname, "../../..")
 
-/** How a command line ended: its exit code, and all that it printed. */
+/** How a command line ended: its exit code, and its whole output. */
 export interface Ending {
   readonly code: number
   readonly stdout: string
@@ -42,7 +42,7 @@ export class Workplace extends Context.Service<
 
       // `npx` would look for the build of the working copy, which may be an old one or none.
       yield* writeProgram(join(bin, "npx"), `#!/bin/sh\n[ "$1" = glomers ] && shift && exec node ${executable} "$@"\n`)
-      // Where there is no Maelstrom, its stand-in takes its place.
+      // If Maelstrom is not installed, its stand-in is used.
       const path = [
         bin,
         join(root, "node_modules", ".bin"),

@@ -23,7 +23,7 @@ const pages = new Map(
 /** Whether a page is a stub that only keeps an old address working. */
 const hasMoved = (page: string) => page.includes("\nThis page has moved")
 
-/** All that is written for readers: the pages, and what stands beside the README for those who work on it. */
+/** All documents: the pages, and the files for contributors beside the README. */
 const documents = new Map([
   ...pages,
   ...readdirSync(root)
@@ -32,17 +32,17 @@ const documents = new Map([
 ])
 
 /**
- * What is not run: npm's scripts and Vitest, which run this test; Nix, which `workbench/test/nix/run.sh` runs with a stand-in for
- * what it would fetch; the histories of all anomalies, of which `workbench/test/cli/check/anomalies.test.ts` knows more; and
- * clusters on NATS, which go on until they are told to stop, and which `workbench/test/cli/cluster` and `workbench/test/cli/sweep` run.
+ * Commands that are not run here: npm's scripts and Vitest, which run this test; Nix, which `workbench/test/nix/run.sh`
+ * runs with stand-ins for its downloads; the histories of all anomalies, which
+ * `workbench/test/cli/check/anomalies.test.ts` checks; and clusters on NATS, which run until they are stopped, and
+ * which `workbench/test/cli/cluster` and `workbench/test/cli/sweep` test.
  */
 const isLeftOut = (line: string) =>
   /^(npm|nix|nats-server|curl|npx vitest) |--cluster |--transport |glomers cluster |docs\/learn\/anomalies\//.test(line)
 
 /**
- * Tests without faults of their own, of which a page says nothing but that they are valid, are run for five seconds of
- * their time, so that all of this takes a minute. Comparisons, whose figures are shown, and what fails are run as they
- * stand.
+ * If a page only says that a test without extra faults is valid, the test runs for five simulated seconds, so all pages
+ * take a minute. Comparisons, whose figures are shown, and failing tests run unchanged.
  */
 const shortened = ({ comment, line }: Markdown.Command) =>
   line.startsWith("npx glomers test ") && !/--time-limit|--nemesis/.test(line) && comment === ""
@@ -67,7 +67,7 @@ const isRealTime = (line: string) => line.includes("--bin ")
 layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it) => {
   // Two at once, and besides those that mostly wait.
   const cores = Semaphore.makeUnsafe(2)
-  /** Comparisons leave nothing behind that is needed, so that one that several pages name is run once. */
+  /** Comparisons write nothing that later commands need, so a comparison on several pages runs once. */
   const comparisons = new Map<string, Effect.Effect<Ending>>()
   const once = Effect.fnUntraced(function* (line: string, effect: Effect.Effect<Ending>) {
     if (!line.startsWith("npx glomers compare ")) {
@@ -166,7 +166,7 @@ describe("the documentation's links", () => {
   })
 })
 
-/** Each line once; what its page says about it anywhere holds. */
+/** Each line runs once, and must satisfy every comment that its page has for it. */
 const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Markdown.Command> =>
   Array.from(
     Map.groupBy(commands, ({ line }) => line),

@@ -14,7 +14,7 @@ const seedLimit = 20
 /** How many runs every control has to pass, however soon bugs are found. */
 const fewestSeeds = 5
 
-/** Runs a test and returns what a judge says of it who is strict, or not. */
+/** Runs a test and returns its verdict, with or without `--strict`. */
 const run = Effect.fnUntraced(function* (scenario: Scenario, node: NodeLayer, seed: number) {
   const options = TestOptions.make({ ...scenario.options, seed: String(seed) })
   const record = yield* InProcessTest.run(node, workloads[scenario.workload], options)

@@ -13,7 +13,7 @@ const examplesIn = (file: string) => {
   }))
 }
 
-/** Whether a name is used, other than as that of a file. */
+/** Whether the code uses a name, other than as the name of a file. */
 const has = (name: string, code: string): boolean => new RegExp(`\\b${name}\\b(?!\\.ts)`).test(code)
 
 /** An example as a test: it runs in a node, unless it defines a test itself. */
@@ -24,7 +24,7 @@ const testOf = ({ code, name }: ReturnType<typeof examplesIn>[number]): string =
   const body = code
     .replaceAll(/^import .*\n+/gm, "")
     .replaceAll(/^export /gm, "")
-    // What an example makes last is an effect to run.
+    // The last expression of an example is an effect to run.
     .replaceAll(/^(?=(program\.pipe|time\.run|Simulation\.run)\()/gm, "yield* ")
   const isGiven = (name: string) => !new RegExp(String.raw`const ${name}|\(${name}\) =>`).test(body) && has(name, body)
   const made = Array.from(body.matchAll(/^const (?:(\w+)|\{ (.*) \})/gm), ([, one, several]) => one ?? several)

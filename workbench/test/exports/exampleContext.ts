@@ -1,7 +1,4 @@
-/**
- * What the examples in comments take for granted: the package, Effect, and the names that stand for a reader's own
- * code.
- */
+/** The names that examples in comments assume: the package, Effect, and placeholders for a reader's own code. */
 import * as NodeStdio from "@effect/platform-node/NodeStdio"
 import { Duration, Effect, Layer, Option, Ref, Schedule, Schema, type Scope } from "effect"
 import { Node, type NodeProgram, Rpc } from "glomers"

@@ -57,7 +57,7 @@ class Project extends Context.Service<
   ).pipe(Layer.provideMerge(NodeServices.layer))
 }
 
-/** Tests that fail as long as Effect has the faults that the examples show. It has mended that of workflows. */
+/** Tests that fail as long as Effect has the bugs that the examples show. The bug of workflows is fixed. */
 const faultsOfEffect = `
 import { it } from "glomers/vitest"
 import * as faults from "./effect.ts"
@@ -75,7 +75,7 @@ describe("the package", () => {
         const { tarball } = yield* Project
         yield* run("tools", "npm", "ci", "--no-audit", "--no-fund")
         yield* run("tools", "node_modules/.bin/publint", tarball, "--strict")
-        // It has no CommonJS, and the resolution of Node 10 knows no exports.
+        // The package has no CommonJS, and Node 10's resolution ignores `exports`.
         yield* run("tools", "node_modules/.bin/attw", tarball, "--profile", "esm-only")
       })
     )
@@ -175,7 +175,7 @@ describe("the package", () => {
       })
     )
 
-    // The oldest Node that is supported, and the one that the workbench needs.
+    // The oldest supported Node, and the version that the workbench needs.
     for (const major of [20, 24]) {
       for (const source of ["tarball", "repository"] as const) {
         it.effect(

@@ -8,11 +8,11 @@ import manifest from "../../../package.json" with { type: "json" }
 const statements = (text: string): ReadonlyArray<string> =>
   text.split(/^(?=\S)(?![)}\]>])/m).filter((statement) => /\S/.test(statement) && !statement.startsWith("import "))
 
-/** What a statement declares, where that is a class without the part that holds its service. */
+/** The name that a statement declares. For a class, without the part that holds its service. */
 const declared = (statement: string): string | undefined =>
   /^(?:export )?(?:declare )?(?:const|class|interface|type|function|namespace) (\w+?)(?:_base)?\b/.exec(statement)?.[1]
 
-/** The declarations that a file exports, or those of some names, wherever they stand. */
+/** The declarations that a file exports, or only the named declarations, followed through re-exports. */
 const surface: (
   file: string,
   names?: ReadonlySet<string>

@@ -188,7 +188,7 @@ const startNode = (id, bin, args, logs) => {
   nodes.set(id, { child })
 }
 
-/** Asks a node, and waits for what it answers: at most 10 s, as Maelstrom does for `init`. */
+/** Calls a node, and waits for its reply: at most 10 s, as Maelstrom does for `init`. */
 const rpc = (dest, body) =>
   new Promise((resolve) => {
     const id = waiting.size + 1
@@ -197,7 +197,7 @@ const rpc = (dest, body) =>
     send({ src: `c${id}`, dest, body: { ...body, msg_id: id } })
   })
 
-/** What Jepsen does when it cannot go on. */
+/** Fails as Jepsen does when it cannot continue. */
 const broken = (message) => {
   for (const { child } of nodes.values()) {
     child.kill("SIGKILL")
@@ -206,7 +206,7 @@ const broken = (message) => {
   quit(255, `clojure.lang.ExceptionInfo: ${message}`, "\tat slingshot.support$stack_trace.invoke(support.clj:201)")
 }
 
-// Workloads: what clients ask, and the results in EDN.
+// Workloads: the clients' requests, and the results in EDN.
 
 const operations = []
 
@@ -252,7 +252,7 @@ const counter = async (deltas) => {
   ]
 }
 
-/** Whether a set has what every node was told. */
+/** Whether a set has the values that all nodes received. */
 const isWhole = (reply) => [...nodes.keys()].every((_, i) => reply?.value.includes(i))
 
 /** Appends to a list of its own and reads it. */
@@ -330,7 +330,7 @@ const workloads = {
   },
   "txn-list-append": async () => {
     const replies = await each((node, i) => operate(node, { type: "txn", txn: appendAndRead(i) }, "txn_ok"))
-    // Only models that forbid internal inconsistencies say that a transaction reads what it has appended.
+    // Only models that forbid internal inconsistencies require a transaction to read its own appends.
     const lists = options["--consistency-models"] === "read-committed" ? ["[7]", "null"] : ["[7]"]
     const isRight = replies.every((reply, i) =>
       lists.some((list) => JSON.stringify(reply?.txn) === `[["append",${i},7],["r",${i},${list}]]`)

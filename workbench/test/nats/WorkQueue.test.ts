@@ -16,7 +16,7 @@ describe.skipIf(!NatsServer.isInstalled)("a work queue", () => {
       yield* queue.put("b.1", 7)
       const [one, other] = yield* Effect.all([queue.taker("a"), queue.taker("a")])
       const first = yield* one(2, second)
-      // They still exist for a process that adds them again.
+      // The items still exist for a process that adds them again.
       yield* queue.put("a.1", 1)
       const rest = yield* other(2, second)
       assert.sameMembers([...values(first), ...values(rest)], [1, 2, 3])

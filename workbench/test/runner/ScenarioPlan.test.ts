@@ -49,7 +49,7 @@ describe("the arguments of a stored run", () => {
 
   it.effect("name every flag that decides how a test runs", () =>
     Effect.gen(function* () {
-      // All of them, each with something that is not the default.
+      // All flags, each with a value other than its default.
       const given = [
         ...words("4 --node-count 4 --concurrency 7 --availability 0.5 --consistency-models causal --strict"),
         ...words(

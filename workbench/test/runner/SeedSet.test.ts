@@ -39,7 +39,7 @@ describe("the ranges of a sweep", () => {
       { first: 5, size: 1 },
       { first: 9, size: 10 }
     ])
-    // What is hardly larger is not worth it.
+    // A slightly larger range is not worth the change.
     const some = [{ first: 1, size: 15 }]
     assert.strictEqual(SeedSet.grownSizes(some, 9, 40, million), some)
   })

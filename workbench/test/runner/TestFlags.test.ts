@@ -5,7 +5,7 @@ import { bounds, problemOf, testOptions } from "../../runner/TestFlags.ts"
 import * as TestOptions from "../../engine/run/TestOptions.ts"
 import { parseFlags } from "./parseFlags.ts"
 
-/** What is said of a flag that is refused. */
+/** The error about a flag that is refused. */
 const problem = Effect.fnUntraced(function* (flag: string, value: string) {
   const error = yield* Effect.flip(parseFlags([flag, value]))
   const messages = error._tag === "ShowHelp" ? error.errors.map(({ message }) => message) : []

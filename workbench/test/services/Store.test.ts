@@ -19,7 +19,7 @@ const counting = Layer.effectDiscard(
   })
 )
 
-/** The count of a second node after that of a first. */
+/** The count of a second node, after a first node has counted. */
 const countTwice = (store: Layer.Layer<LinKv>) =>
   Simulation.run(Layer.provide(counting, store), { size: 2 }, ({ journal, nodes: [one, other] }) =>
     Effect.gen(function* () {

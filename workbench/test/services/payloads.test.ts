@@ -31,7 +31,7 @@ const Pass = Rpc.make("pass", { request: fields, reply: fields })
 const News = OneWay.make("news", fields)
 const Received = Rpc.make("received", { reply: fields })
 
-/** Answers with what it was told, by the last node, which also has it as news. */
+/** Replies with the value of the request, by way of the last node, which also receives it as news. */
 const passing = Layer.effectDiscard(
   Effect.gen(function* () {
     const node = yield* Node

@@ -48,7 +48,7 @@ describe("the counter's strategies", () => {
     it.effect.each(seeds)(`${name}: count correctly if messages are lost, seed %s`, (seed) =>
       Effect.gen(function* () {
         const { problems } = yield* run(layer, "g-counter", { ...options, latency: "10 millis", faults: lossy, seed })
-        // The store may not have answered in time, which is no lie.
+        // The store may not have replied in time, so a timeout is a correct answer.
         assert.deepStrictEqual(
           problems.filter((problem) => !problem.startsWith("unanswered-final-read")),
           []

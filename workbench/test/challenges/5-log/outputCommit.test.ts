@@ -16,7 +16,7 @@ const keyOf = ([first, ...others]: ReadonlyArray<Simulation.SimulatedNode>) => {
   return Array.from({ length: 100 }, (_, key) => String(key)).find((key) => ownerOf(key) === first!.id)!
 }
 
-/** What a node shows of a log. */
+/** The records that a node returns for a log. */
 const poll = (node: Simulation.SimulatedNode, key: string) =>
   Effect.map(node.call(Kafka.poll, { offsets: { [key]: 0 } }), ({ msgs }) => msgs[key] ?? [])
 

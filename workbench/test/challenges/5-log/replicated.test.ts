@@ -21,7 +21,7 @@ describe("a log whose owner has restarted", () => {
           yield* send(1)
           yield* owner.crash
           yield* owner.restart
-          // What the owner tells of its earlier log is lost, and what it tells of the present one is not.
+          // The owner's messages about its earlier log are lost, but its messages about the current log arrive.
           yield* Effect.sleep(cutAfter).pipe(
             Effect.andThen(partition([owner], [other])),
             Effect.andThen(Effect.sleep("15 millis")),

@@ -120,7 +120,7 @@ describe("a committed offset", () => {
       assert.strictEqual(creates(), 1)
       yield* askWithTime(node, { type: "commit_offsets", offsets: { a: 0, b: 2 } }, "20 millis")
       assert.strictEqual(creates(), 2)
-      // One that says nothing new costs nothing.
+      // A commit that changes no offset costs no request.
       yield* node.ask({ type: "commit_offsets", offsets: { a: 1, b: 0 } })
       assert.strictEqual(creates(), 2)
       assert.deepStrictEqual<unknown>((yield* askWithTime(node, committed)).offsets, { a: 1, b: 2 })

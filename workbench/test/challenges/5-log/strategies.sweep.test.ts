@@ -23,8 +23,8 @@ const options = {
 } as const
 
 /**
- * All but those that keep everything in the memory of the first node and promise nothing under faults, and those of
- * another author (`primary.test.ts`).
+ * All strategies, except those that keep everything in the first node's memory and promise nothing under faults, and
+ * another author's design (`primary.test.ts`).
  */
 const { primary: _primary, simple: _simple, "read-replicas": _readReplicas, ...overStore } = challenge5b.strategies
 const { "primary-seq": _primarySeq, ...overLogs } = challenge5c.strategies
@@ -41,7 +41,7 @@ const sends = (history: History) =>
     return [{ client, key, offset, began: invocation.index, ended: completion.index }]
   })
 
-/** What every poll returned of each log. */
+/** The records that each poll returned, by log. */
 const polls = (history: History) =>
   calls(history).flatMap(({ completion, invocation }) => {
     if (invocation.f !== "poll" || completion?.type !== "ok") {
@@ -51,7 +51,7 @@ const polls = (history: History) =>
     return Object.entries(logs as unknown as Record<string, ReadonlyArray<readonly [number, unknown]>>)
   })
 
-/** Offsets rise; where nobody owns a log, those of each node do, whose clients are as many as there are nodes apart. */
+/** Offsets increase. If a log has no owner, they increase per node, and a node's clients are `apart` numbers apart. */
 const assertOrdered = (history: History, apart = 1) => {
   const acknowledged = sends(history)
   assert.isAbove(acknowledged.length, 10)
@@ -68,7 +68,7 @@ const assertOrdered = (history: History, apart = 1) => {
   }
 }
 
-/** What all polls together show of each log, by offset. */
+/** The records of each log that any poll returned, by offset. */
 const shown = (history: History) => {
   const logs = new Map<string, Map<number, unknown>>()
   for (const [key, records] of polls(history)) {
@@ -99,7 +99,7 @@ const assertContiguous = (history: History) => {
   }
 }
 
-/** Offsets have gaps, but what one poll shows is all that any poll shows from its first record to its last. */
+/** Offsets have gaps, but between its first and last record a poll returns every record that any other poll does. */
 const assertUnskipped = (history: History) => {
   const logs = new Map(Array.from(shown(history), ([key, log]) => [key, [...log.keys()].toSorted((a, b) => a - b)]))
   for (const [key, records] of polls(history)) {
@@ -229,7 +229,7 @@ describe("leaderless logs", () => {
         const faults = { nemesis: ["crash"], nemesisInterval: "0.7 seconds" } as const
         const { history, problems } = yield* run(layer, "kafka", { ...options, ...faults, finalReads: true, seed })
         assert.isAbove(crashes(history), 1)
-        // What a node had told nobody is lost with it; that it is missing shows as skips of it.
+        // Records that a node had sent to no peer are lost with it, and show up as skips.
         assert.deepStrictEqual(
           problems.filter((problem) => !/^(unseen|lost-write|lost-commit|nonmonotonic-commit|.*skip)/.test(problem)),
           []
@@ -250,7 +250,7 @@ const keyOf = (nodes: ReadonlyArray<{ readonly id: NodeId }>) => {
 const owned = (level: DurabilityLevel) =>
   Layer.provide(strategies["replicated"]!.layer, Layer.succeed(Durability, level))
 
-/** What the other nodes have of a log when its owner has acknowledged two records and crashed. */
+/** The records that the other nodes have after a log's owner has acknowledged two records and crashed. */
 const recordsElsewhere = (level: DurabilityLevel) =>
   Simulation.run(
     owned(level),
@@ -296,7 +296,7 @@ describe("an acknowledged record whose owner crashes", () => {
       Effect.fnUntraced(function* ({ heal, nodes, partition }) {
         const [owner, ...others] = nodes
         const key = keyOf(nodes)
-        // A node that has just started and reaches nobody takes no sends at all.
+        // A node that has just started and reaches no peer accepts no sends.
         yield* Effect.sleep("1 second")
         yield* partition([owner], others)
         const sending = yield* Effect.forkChild(owner.call(Kafka.send, { key, msg: "record" }))

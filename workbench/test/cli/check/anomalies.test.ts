@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../Printed.ts"
 const root = join(import.meta.dirname, "../../../..")
 const folder = "docs/learn/anomalies"
 
-/** What is never there alone, as its page says. */
+/** Anomalies that never occur alone, as their pages say. */
 const company: { readonly [name: string]: ReadonlyArray<string> } = {
   "dirty-update": ["G1a"],
   "lost-write": ["unseen"]

@@ -11,7 +11,7 @@ const recorded = (name: string) => new URL(`../../recorded/${name}/history.jsonl
 
 const checkCode = (...args: ReadonlyArray<string>) => Effect.map(invoke(["check", ...args]), ({ code }) => code)
 
-/** The exit code and the words on stderr, but for what is expected. */
+/** The exit code and the message on stderr, without the list of expected values. */
 const problem = (...args: ReadonlyArray<string>) =>
   Effect.map(invoke(["check", ...args]), ({ code, stderr }) => [code, stderr.replace(/: expected --workload.*/s, "")])
 
@@ -138,7 +138,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           assert.deepStrictEqual({ ...checked.results, net: tested.results.net }, tested.results)
           assert.isTrue(checked.strict)
         }
-        // What is given goes before what is stored.
+        // Given flags override the stored flags.
         assert.strictEqual(yield* checkCode(latest, "--consistency-models", "read-committed", "--no-strict"), 0)
         // A folder's history in JSON is ours, and needs no results.
         yield* fs.remove(`${latest}/results.json`)

@@ -9,13 +9,13 @@ import { run, start } from "../Process.ts"
 
 const program = join(import.meta.dirname, "../../fixtures/nodes/echo.mjs")
 
-/** Runs `glomers call` for a cluster, and gives what it prints. */
+/** Runs `glomers call` for a cluster, and returns its output. */
 const call = Effect.fnUntraced(function* (cluster: string, ...args: ReadonlyArray<string>) {
   const { url } = yield* NatsServer.NatsServer
   return yield* run(["call", ...args, "--cluster", cluster], { NATS_URL: url })
 })
 
-/** The same, once the node answers. */
+/** Like `call`, but retries until the node answers. */
 const answer = (cluster: string, ...args: ReadonlyArray<string>) =>
   call(cluster, ...args).pipe(
     Effect.flatMap(({ code, stderr, stdout }) => (code === 0 ? Effect.succeed(stdout) : Effect.fail(stderr))),
@@ -27,7 +27,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     Effect.gen(function* () {
       const { url } = yield* NatsServer.NatsServer
       const up = yield* start(["cluster", "up", "5b", "--nodes", "3", "--cluster", "demo", "--transport", url])
-      // It ends its nodes, which it cannot when it is killed.
+      // The signal lets the command stop its nodes, which it cannot do if it is killed.
       yield* Effect.addFinalizer(() => Effect.andThen(up.signal("SIGTERM"), up.ending))
       assert.match(yield* up.line, /run its command there, with an address of this machine for 127\.0\.0\.1:$/)
       assert.strictEqual(
@@ -87,7 +87,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       }, Effect.provide(FetchHttpClient.layer))
       assert.deepStrictEqual(yield* send({}), [200, { offset: 0 }])
       assert.strictEqual((yield* send({ origin: "http://evil.example" }))[0], 403)
-      // It is the same node that messages reach.
+      // Messages reach the same node as HTTP requests do.
       assert.strictEqual(yield* answer("web", "n0", "poll", '{"offsets":{"k":0}}'), '{"msgs":{"k":[[0,1]]}}')
 
       const spare = yield* start(["node", "5b", ...there])

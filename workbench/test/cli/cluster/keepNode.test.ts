@@ -28,7 +28,7 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
       const { isConnected } = yield* Nats
       const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
       const starts = Effect.map(fileSystem.readFileString(`${folder}/starts`), (text) => text.length)
-      // Ends once it is told to, first as a node that finds no server, then as one that is told to stop.
+      // Exits on command: first like a node that finds no server, then like a node that was asked to stop.
       const program = `
         printf . >> ${folder}/starts
         while [ ! -e ${folder}/end ]; do sleep 0.02; done
@@ -50,7 +50,7 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
-      // Killed, then without room on its disk, then told to stop.
+      // The node is killed, then finds its disk full, and then is asked to stop.
       const program = `printf . >> ${folder}/starts; case $(wc -c < ${folder}/starts) in 1) kill -9 $$;; 2) exit 2;; esac`
       assert.isTrue(yield* keep(program))
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "...")

@@ -7,7 +7,7 @@ import { run, start } from "../Process.ts"
 
 const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
 
-/** Starts a cluster of three processes with disks, and gives what runs `glomers` on it. */
+/** Starts a cluster of three processes with disks, and returns a function that runs `glomers` on it. */
 const up = Effect.fnUntraced(function* (challenge: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const { url } = yield* NatsServer.NatsServer

@@ -52,7 +52,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const holding = yield* Effect.filter(programs, (name) =>
           Effect.map(fileSystem.readFileString(path.join(folder, name)), (text) => text.includes("zrender"))
         )
-        // What this and the drawings of single runs share.
+        // The chunk that this chart shares with the drawings of single runs.
         assert.deepStrictEqual(holding, ["glomers-installSVGRenderer.mjs"])
       })
     )

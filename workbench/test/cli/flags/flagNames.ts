@@ -5,7 +5,7 @@ interface Parameters {
   readonly [name: string]: Param.Any | { readonly [name: string]: Param.Any }
 }
 
-/** The flags among a command's parameters, without what was made of their values. */
+/** The flags among a command's parameters, without the transformations of their values. */
 export const declaredFlags = (parameters: Parameters) =>
   Object.values(parameters)
     .flatMap((parameter): ReadonlyArray<Param.Any> =>

@@ -4,7 +4,7 @@ import { Effect, FileSystem, Layer } from "effect"
 import { Bundle } from "../Bundle.ts"
 import { run } from "../Process.ts"
 
-/** A node that answers each echo with what `answer` makes of it, an expression of JavaScript. */
+/** A node that answers each echo with the value of `answer`, an expression of JavaScript. */
 const echo = (answer: string) => `
 import { createInterface } from "node:readline"
 createInterface({ input: process.stdin }).on("line", (line) => {

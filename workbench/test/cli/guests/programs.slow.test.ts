@@ -90,8 +90,8 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.include(first, '"type":"share"')
         assert.strictEqual(messagesOf("second", 3, ...simulated), first)
 
-        // A node on its own loses nothing, and one that crashes forgets what it knew. In real time, more nodes might
-        // show the race.
+        // A single node loses nothing unless it crashes and forgets its values. In real time, more nodes might show the
+        // race.
         const crash = ["--interventions", "2.5 crash n0, 2.8 restart n0", "--no-shrink", "--strict"]
         for (const bin of [simulated, ["--bin", process]]) {
           messagesOf("alone", 1, ...bin)
@@ -121,7 +121,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   }
 })
 
-/** The messages of a run as lines: when they were sent, how long they took, and what they said. */
+/** The messages of a run as lines: the time of sending, the latency, and the body. */
 const messagesIn = (stored: string): ReadonlyArray<string> => {
   const entries = stored
     .trim()

@@ -8,7 +8,7 @@ import type { Body } from "../../../../src/protocol/Message.ts"
 import { CustomError, KeyDoesNotExist, PreconditionFailed, Timeout } from "../../../../src/protocol/RpcError.ts"
 import type { LocalClient } from "../../../cli/http/LocalClient.ts"
 
-/** A node that gives back what it is asked, and has an error for some keys. */
+/** A node that returns each request, and fails for some keys. */
 const client: LocalClient = {
   call: (type, payload) => {
     const details = { key: "k" }

@@ -79,7 +79,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       const { executable } = yield* Bundle
       const cwd = yield* temporaryDirectory
       sh(`node ${executable} init 1 --lang go`, cwd)
-      // It needs a C compiler.
+      // The race detector needs a C compiler.
       if (sh("go build -race -o node .", cwd).status !== 0) {
         skip("go build -race does not work here")
       }

@@ -59,7 +59,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
     Effect.gen(function* () {
       const node = yield* start(["node", "6c", "--abort-rate", "1"])
       yield* node.write(init + transaction(2, "w", 5) + transaction(3, "r", null))
-      // A node that starts asks another what it may have missed.
+      // A starting node asks a peer for the values that it may have missed.
       const sent = [yield* node.message, yield* node.message, yield* node.message, yield* node.message]
       const replies = sent.filter(({ body }) => body.in_reply_to !== undefined)
       const ofClient = replies.map(({ body }) => [body.in_reply_to, body.type, body["code"] ?? body["txn"]])
@@ -90,7 +90,7 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
       assert.match(stderr, /^glomers: [^\n]+ is in use by process \d+: [^\n]+\n$/)
       assert.include(stderr, `${directory}/n1 is in use by process ${Number(holder)}`)
 
-      // One that is killed leaves its lock behind, which the next one takes over.
+      // A killed node leaves its lock behind, and the next node takes it over.
       yield* first.signal("SIGKILL")
       yield* first.ending
       const third = yield* start(args)

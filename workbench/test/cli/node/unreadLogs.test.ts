@@ -4,14 +4,14 @@ import { Effect } from "effect"
 import { Bundle } from "../Bundle.ts"
 import { init } from "../Process.ts"
 
-/** A node whose stderr nobody reads, and how it ends. */
+/** A node whose stderr is never read, and its exit. */
 const start = Effect.fnUntraced(function* () {
   const { executable } = yield* Bundle
   const node = yield* Effect.acquireRelease(
     Effect.sync(() => spawn(process.execPath, [executable, "node", "1"])),
     (node) => Effect.sync(() => node.kill("SIGKILL"))
   )
-  // What is written to a process that has ended is lost, which is no failure of the test.
+  // Input for a process that has ended is lost, which does not fail the test.
   node.stdin.on("error", () => {})
   const exit = Effect.callback<number | null>((resume) => {
     node.once("exit", (code) => resume(Effect.succeed(code)))

@@ -18,7 +18,10 @@ const Span = Schema.Struct({
   endTimeUnixNano: Schema.BigIntFromString
 })
 
-/** What is checked of `ExportTraceServiceRequest`, see https://github.com/open-telemetry/opentelemetry-proto. */
+/**
+ * The fields of `ExportTraceServiceRequest` that the tests check, see
+ * https://github.com/open-telemetry/opentelemetry-proto.
+ */
 const Request = Schema.Struct({
   resourceSpans: Schema.Array(
     Schema.Struct({
@@ -53,7 +56,7 @@ const collector = Effect.fnUntraced(function* (statuses = [200], answer: object 
   return { requests, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
 })
 
-/** Sends a run without messages. Returns the error, if there is one, and what was printed. */
+/** Sends a run without messages. Returns the error, if any, and the output. */
 const send = Effect.fnUntraced(function* (url: string) {
   const printed: Array<unknown> = []
   const sent = Otlp.send(`${url}/v1/traces`, "a run", []).pipe(

@@ -11,7 +11,7 @@ import type { ProgramNodes } from "../../../runner/TestPlan.ts"
 const planOf = (line: string, program?: ProgramNodes) =>
   ScenarioPlan.planOf(Scenario.fromArguments(Scenario.split(line)), program)
 
-/** What was typed. */
+/** The command line as it was typed. */
 const typed = (line: string) =>
   Layer.provideMerge(Stdio.layerTest({ args: Effect.succeed(Scenario.split(line)) }), NodeServices.layer)
 

@@ -4,7 +4,7 @@ import { Effect, Layer } from "effect"
 import { Bundle } from "../Bundle.ts"
 import { run, start } from "../Process.ts"
 
-/** Our own node, which tells the others what it is told. */
+/** Our own node, which forwards each value to its peers. */
 const program = Effect.map(Bundle, ({ executable }) => ["--bin", executable, "--", "node", "3b"])
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers play", (it) => {

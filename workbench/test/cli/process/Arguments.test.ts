@@ -132,7 +132,7 @@ describe("operands", () => {
 })
 
 describe("the flags that are known without effect/cli", () => {
-  // What every command has besides its own.
+  // The flags that effect/cli adds to every command.
   const fromEffect = new Set(["--completions", "--log-level", "--help", "-h", "--version", "--wizard"])
   const own = (flags: ReadonlySet<string>) => [...flags].filter((flag) => !fromEffect.has(flag))
 

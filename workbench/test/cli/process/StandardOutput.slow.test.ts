@@ -6,7 +6,7 @@ import { Bundle } from "../Bundle.ts"
 import { parsed, temporaryDirectory } from "../Printed.ts"
 import { start } from "../Process.ts"
 
-/** Runs a line of bash in which `glomers` is the program, and tells what it prints last and what on stderr. */
+/** Runs a line of bash in which `glomers` is the program. Returns the last line of stdout, and stderr. */
 const bash = Effect.fnUntraced(function* (line: string) {
   const { executable } = yield* Bundle
   const script = `glomers() { "${process.execPath}" "${executable}" "$@"; }\n${line}`

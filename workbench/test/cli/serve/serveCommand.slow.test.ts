@@ -12,7 +12,7 @@ import * as Process from "../Process.ts"
 
 const services = Layer.merge(Bundle.layer, NodeServices.layer)
 
-/** A store with a run of ours that lost a value, one that did not, and one that Maelstrom has judged. */
+/** A store with three runs: an invalid run and a valid run of ours, and a run that Maelstrom has judged. */
 const makeStore = Effect.gen(function* () {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -196,7 +196,7 @@ describe("glomers serve", () => {
         yield* act(() => page.getByText("Run a test").first().click())
       }
       yield* act(() => page.goto(url))
-      // It goes on.
+      // The test makes progress.
       const operations = act(() => page.getByText(/[1-9][\d,]* operations/).innerText())
       const before = yield* operations
       yield* act(() => page.getByText(before, { exact: true }).waitFor({ state: "detached" }))

@@ -7,7 +7,7 @@ import { run, start } from "../Process.ts"
 /** A test that takes a few milliseconds and often fails. */
 export const flood = "3b --strategy flood --nemesis partition --node-count 2 --time-limit 1 --search random".split(" ")
 
-/** What is left of a record without what is another each time. */
+/** A record without the fields that differ from run to run. */
 export const counted = (stdout: string) =>
   parsed(stdout).map(({ arguments: args, done, tally }) => ({ args, done, tally }))
 
@@ -21,7 +21,7 @@ export const bothWays = Effect.fnUntraced(function* (seeds: string) {
   const there = yield* start([...sweep, `${out}/there`, "--transport", url])
   const worker = start(["worker", "--transport", url, "--cores", "1"], { env: { GLOMERS_LOG: "debug" } })
   const [victim] = yield* Effect.all([worker, worker])
-  // It has begun with the next range by then.
+  // The worker has begun the next range by then.
   yield* victim.errorOutput(/(?:"Ran [^]*){3}(.)/)
   yield* victim.signal("SIGKILL")
   const stdout = yield* there.output

@@ -16,7 +16,7 @@ const record = {
   replicas: 1
 }
 
-/** The plan that flags ask for, or what is wrong with them. */
+/** The plan that the flags describe, or the error about them. */
 const plan = Effect.fnUntraced(function* (flags: ReadonlyArray<string>, challenge?: string) {
   const parsed = yield* Ref.make<TestInput | undefined>(undefined)
   const command = Command.make("test", parameters, (input) => Ref.set(parsed, input))

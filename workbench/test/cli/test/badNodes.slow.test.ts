@@ -3,7 +3,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
 import { testOf } from "./badNodes.ts"
 
-/** What the user sees on stdout of each node that leaves requests unanswered. */
+/** The warning on stdout for each node that leaves requests unanswered. */
 const warnings = {
   "answers-others":
     "unmatched-reply: n0 sent c1 an echo_ok to a request that c1 did not make, " +

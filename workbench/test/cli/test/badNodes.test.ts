@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { awaitGone } from "../../engine/nodes/processCluster.ts"
 import { testOf } from "./badNodes.ts"
 
-/** What the user sees on stderr of each node that keeps a test from a verdict. */
+/** The error on stderr for each node that prevents a verdict. */
 const problems = {
   "exits-at-once":
     "n0 exited with code 3, expected it to run until the test is over\n" +

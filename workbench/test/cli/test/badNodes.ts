@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { invoke } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
 
-/** What `glomers test 1` prints of a bad node, and how it exits. */
+/** The output and exit code of `glomers test 1` for a bad node. */
 export const testOf = Effect.fnUntraced(function* (name: string, ...flags: ReadonlyArray<string>) {
   const out = yield* temporaryDirectory
   const bin = `${import.meta.dirname}/../../fixtures/bad-nodes/${name}.mjs`

@@ -1,8 +1,8 @@
-/** Programs of somebody else's: shell scripts that do something first, and are then a node that echoes. */
+/** Users' programs for tests: shell scripts that run a command first, and then act as a node that echoes. */
 import { Effect, FileSystem } from "effect"
 import { Bundle } from "../Bundle.ts"
 
-/** What a shell does to fail, with last words. */
+/** A shell command that prints a last message and fails. */
 export const failing = "{ echo out of milk >&2; exit 3; }"
 
 /** Writes a program to a file, whose path it returns. */

@@ -246,7 +246,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         Effect.gen(function* () {
           const out = yield* temporaryDirectory
           const command = yield* start(["test", "1", "--seeds", "1..1000000000", "--out", out])
-          // The first line, which is no message.
+          // The first line is not a message.
           yield* Effect.exit(command.message)
           yield* command.signal("SIGINT")
           const { code } = yield* command.ending

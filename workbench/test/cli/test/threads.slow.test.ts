@@ -109,7 +109,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const fs = yield* FileSystem.FileSystem
         const out = yield* temporaryDirectory
         const bin = `${out}/slow`
-        // Leaves a trace when it starts, and another when it is told to stop.
+        // Writes a file when it starts, and another when it is asked to stop.
         yield* fs.writeFileString(
           bin,
           `#!/bin/sh\ntrap 'touch "${out}/stopped-$$"; exit 0' TERM\ntouch "${out}/started-$$"\nwhile :; do sleep 0.1; done\n`,

@@ -8,7 +8,7 @@ import { parse } from "../../../engine/json/ExactNumber.ts"
 
 const codec = Schema.toCodecJson(Rpc.exitSchema(Run))
 
-/** What the thread that waits for it receives of a run's end. */
+/** The result of a run, as the waiting thread receives it. */
 const sent = (exit: Rpc.Exit<typeof Run>) =>
   Schema.encodeEffect(codec)(exit).pipe(
     Effect.map((encoded) => structuredClone(encoded)),

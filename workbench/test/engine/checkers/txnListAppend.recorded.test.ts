@@ -18,10 +18,9 @@ const figures = ({ results }: Verdict<Results>) => ({
   anomalies: Record.map(results.anomalies ?? {}, (cases) => ({ count: cases.length }))
 })
 
-// Where reads do not agree on an order, Elle goes by one of the longest lists of a key: which of them depends on
-// hashes. Its search for a cycle may also run out of time, and what it tells of `rw-stale-strict-1` holds here, too: it
-// may find a G-nonadjacent-item where there is a G-single-item. So the numbers of cycles are not the same in these
-// runs.
+// If reads disagree on an order, Elle uses one of the longest lists of a key, chosen by hashes. Its search for a cycle
+// may also run out of time. As in `rw-stale-strict-1`, it may also report a G-nonadjacent-item for a G-single-item. So
+// the numbers of cycles differ in these runs.
 const undecided: { readonly [run: string]: { readonly only: ReadonlyArray<string> } } = {
   "la-lostupdate-1": { only: ["G-nonadjacent-item", "G1c", "cycle-search-timeout"] },
   "la-norepl-1": { only: [] },

@@ -126,8 +126,8 @@ describe("TxnRwRegister, on recorded runs of Maelstrom", () => {
     })
   )
 
-  // What Maelstrom has no judgment of: keys applied in halves, reads from an old copy, writes that got lost on their
-  // way.
+  // Bugs that Maelstrom does not judge: transactions applied in halves, reads from a stale copy, and writes lost in
+  // transit.
   it.effect.each([
     { name: "rw-fractured-rc-1", atomic: ["observed-transaction-vanishes"], causal: [] },
     { name: "rw-g0-rc-1", atomic: ["observed-transaction-vanishes"], causal: [] },

@@ -55,7 +55,7 @@ describe("Client", () => {
     })
   )
 
-  // Maelstrom looks up an error's code, and prints its text, whatever they are.
+  // Maelstrom looks up an error's code, and prints its text, regardless of their types.
   const errors: ReadonlyArray<readonly [fields: string, name: string, text: string, definite: boolean]> = [
     ['"code":11,"text":"busy"', "temporarily-unavailable", "busy", true],
     ['"code":11,"text":"busy","msg_id":"x","retry":[1]', "temporarily-unavailable", "busy", true],

@@ -21,7 +21,9 @@ const decode = (rpc: AnyRpc, fields: string) =>
 
 const refusal = (body: string) => Result.flip(Replies.decode(Echo.echo, NodeId.make("n0"), parse(body) as Body))
 
-/** What one call's clients take from a node, as Maelstrom's do, and what they refuse, with the reason. */
+/**
+ * The replies that the clients of a call accept, as Maelstrom's do, and the replies that they refuse, with the reason.
+ */
 interface Row {
   readonly rpc: AnyRpc
   readonly accepts: ReadonlyArray<string>
@@ -47,13 +49,13 @@ const integers = ["0", "-1", "9007199254740993", "-12345678901234567890123456789
 
 const noIntegers = { null: "null", "3.0": "3.0", "1e3": "1000.0", "0.5": "0.5", '"3"': '"3"', "[3]": "[3]" }
 
-/** Each value that is no integer, at some place among the fields. */
+/** Puts each kind of non-integer value at some place among the fields. */
 const noIntegerAt = (fields: (json: string) => string, place: string, expected = "an integer") =>
   Object.fromEntries(
     Object.entries(noIntegers).map(([json, shown]) => [fields(json), `${place} is ${shown}, expected ${expected}`])
   )
 
-/** What a reply without fields of its own may hold: it is an acknowledgement. */
+/** The cases of an acknowledgement: a reply without fields of its own. */
 const acknowledgement = (rpc: AnyRpc): Row => ({
   rpc,
   accepts: [""],

@@ -32,7 +32,7 @@ const written = () => {
   return file
 }
 
-/** What is left of a file after it has lost its page cache, over many seeds. */
+/** The contents of a file after it has lost its page cache, over many seeds. */
 const outcomes = (file: () => SimulatedFile) =>
   new Set(
     Array.from({ length: 500 }, (_, seed) => {

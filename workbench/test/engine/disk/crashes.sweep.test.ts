@@ -6,8 +6,8 @@ import { sweep } from "../../sweep.ts"
 import { fork, run } from "./machine.ts"
 
 /**
- * What a node finds again after each of several crashes, in the midst of appends, syncs, failures and checkpoints; and
- * when.
+ * The records that a node recovers after each of several crashes during appends, syncs, failures and checkpoints, with
+ * the times.
  */
 const crashes = (seed: string) =>
   run(seed, ({ disk, nowMillis, open }) =>
@@ -18,7 +18,7 @@ const crashes = (seed: string) =>
       let synced: ReadonlyArray<number> = []
       for (let life = 0; life < 8; life++) {
         const { log, recovered } = yield* open
-        // All that was synced is there, in order, and of what came after it some beginning.
+        // All synced records are recovered in order, followed by a prefix of the later records.
         assert.deepStrictEqual(recovered.slice(0, synced.length), synced, `seed ${seed}, life ${life}`)
         assert.isTrue(recovered.every((item, index) => item === index))
         found.push([nowMillis(), recovered.length - synced.length])

@@ -9,13 +9,13 @@ type Register = readonly [f: "r" | "w", key: string, value: number | null]
 
 const registers = ({ completion }: Transaction) => completion!.value as ReadonlyArray<Register>
 
-/** What a transaction read of a key before it did anything else there. */
+/** The value that a transaction read from a key as its first operation on that key. */
 const read = (transaction: Transaction, key: string): number | null | undefined => {
   const [f, , value] = registers(transaction).find((register) => register[1] === key) ?? []
   return f === "r" ? value : undefined
 }
 
-/** What it left there. */
+/** The last value that a transaction wrote to a key. */
 const written = (transaction: Transaction, key: string): number | null | undefined =>
   registers(transaction).findLast((register) => register[0] === "w" && register[1] === key)?.[2]
 

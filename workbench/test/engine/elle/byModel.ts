@@ -1,4 +1,4 @@
-/** Histories of transactions judged by one model at a time, and the models that are told by what is visible. */
+/** Judges histories of transactions by one model at a time, and lists the models that are defined by visibility. */
 import type { ConsistencyModelName } from "../../../engine/elle/ConsistencyModel.ts"
 import type { History } from "../../../engine/history/History.ts"
 import { check } from "../../../engine/workloads/TxnRwRegister.ts"
@@ -10,6 +10,6 @@ export const models = [...session, "PRAM", "causal", ...atomic] as const
 export const judged = (model: ConsistencyModelName, history: History) =>
   check(history, { consistencyModels: [model], concurrency: 3, nodeCount: 3 })
 
-// That nothing depends on anything is no anomaly of a model.
+// A graph without dependencies is not an anomaly of any model.
 export const found = (model: ConsistencyModelName, history: History) =>
   judged(model, history).anomalies.flatMap(({ name }) => (name === "empty-transaction-graph" ? [] : [name]))

@@ -3,7 +3,7 @@ import * as Draw from "../../../engine/simulation/Draw.ts"
 import * as Seeds from "../../../engine/simulation/Seeds.ts"
 import type { History, Operation } from "../../../engine/history/History.ts"
 
-/** What happens next at a node: it runs a transaction of its client, or hears of something that another node wrote. */
+/** The next step of a node: it runs a transaction of its client, or receives an update from another node. */
 export const CausalSteps = Schema.Array(
   Schema.Struct({
     node: Schema.Literals([0, 1, 2]),
@@ -50,9 +50,8 @@ interface Replica {
 }
 
 /**
- * The history of one client each of three replicas, where an update is heard of after its causes, and the last one
- * wins. With `whole` an update has all that a transaction wrote, otherwise one write. Without `ordered` causes do not
- * matter.
+ * The history of three replicas with one client each. An update arrives after its causes, and the last update wins.
+ * With `whole`, an update has all writes of a transaction, otherwise one write. Without `ordered`, causes are ignored.
  */
 export const causalRuns = (
   steps: ReadonlyArray<CausalStep>,

@@ -2,8 +2,8 @@ import { Schema } from "effect"
 import type { History, Operation } from "../../../engine/history/History.ts"
 
 /**
- * What a client does next: end the transaction that it is in, or begin one. Whatever the actions are, at least two
- * transactions are run, so that there is something to judge.
+ * The next step of a client: it ends its current transaction, or begins one. At least two transactions always run, so
+ * there is something to judge.
  */
 export const Steps = Schema.Array(
   Schema.Struct({

@@ -7,7 +7,7 @@ interface Settings {
   readonly seed: string
   readonly transactions: number
   readonly clients: number
-  /** How likely a read returns what its key had before the last write. */
+  /** The probability that a read returns the key's value from before the last write. */
   readonly stale?: number
   readonly over?: Objects
 }
@@ -44,7 +44,7 @@ export const storeRuns = ({ clients, over = "registers", seed, stale = 0, transa
       store.set(key, f === "append" ? [current ?? [], value!].flat() : value)
       return [f, key, value]
     })
-  // What a client does whenever it is its turn.
+  // The steps of a client, one for each of its turns.
   const client = function* (first: number): Generator<undefined> {
     for (let process = first; begun < transactions; begun++) {
       const asked = Array.from({ length: 1 + Draw.integerBelow(random, 4) }, microOperation)

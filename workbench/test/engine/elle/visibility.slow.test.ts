@@ -27,7 +27,7 @@ describe("visibility in long histories", () => {
     for (const history of histories) {
       assert.deepStrictEqual(found("causal", history), [])
     }
-    // It takes a read of both keys before the rest of the transaction is heard of, moments later.
+    // The anomaly needs a read of both keys in the moments before the rest of the transaction arrives.
     assert.isAbove(histories.filter((history) => found("read-atomic", history).length > 0).length, 1)
   })
 })

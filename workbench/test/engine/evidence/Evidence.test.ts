@@ -32,7 +32,7 @@ const message = (
   return arrives ? [send, { ...send, timeNanos: sent + 1, event: "recv" }] : [send]
 }
 
-// The history begins at 10, when both nodes were told of each other.
+// The history begins at 10, after both nodes have received `init`.
 const journal = [
   ...message("c0", "n0", "init", 0),
   ...message("n0", "c0", "init_ok", 5),

@@ -10,7 +10,7 @@ import { type WorkloadName, workloads } from "../../../engine/workloads/Workload
 import * as Broadcast from "../nodes/reference/broadcast.ts"
 import * as Kafka from "../nodes/reference/kafka.ts"
 
-/** The explanations of all that is wrong with a run, of which a node's loss of its memory is the only cause. */
+/** The explanations of all anomalies of a run whose only fault is that a node loses its memory. */
 const explain = Effect.fnUntraced(function* (
   layer: NodeLayer,
   workload: WorkloadName,
@@ -44,10 +44,10 @@ const explain = Effect.fnUntraced(function* (
 
 const seeds = [0, 1, 2, 3, 4]
 
-/** A node that tells the others of a value once and never again. */
+/** A node that sends each value to its peers only once. */
 const once = Broadcast.make({ repeat: () => Effect.void })
 
-/** A node that tells nobody. */
+/** A node that sends nothing to its peers. */
 const forgetful = Broadcast.make({
   alter: (replica) => ({ ...replica, broadcast: () => Effect.void }),
   repeat: () => Effect.void

@@ -12,7 +12,7 @@ import * as Kafka from "../nodes/reference/kafka.ts"
 import { storedCounter } from "../nodes/broken/counter.ts"
 import { copies } from "../nodes/broken/replicatedRegisters.ts"
 
-/** What is told of an anomaly in the first run that has it. */
+/** The evidence for an anomaly in the first run that has it. */
 const find = Effect.fnUntraced(function* (
   layer: NodeLayer,
   workload: WorkloadName,
@@ -40,7 +40,7 @@ const find = Effect.fnUntraced(function* (
   return yield* Effect.die(`no run has the anomaly ${name}`)
 })
 
-/** The messages that are shown of it, a line each, and what became of its value. */
+/** The messages in the evidence, one per line, and the fate of the value. */
 const tell = (...args: Parameters<typeof find>) => Effect.map(find(...args), linesOf)
 
 const linesOf = ({ life, messages }: Evidence.Evidence) => [
@@ -110,7 +110,7 @@ describe("the messages that explain an anomaly", () => {
       assert.deepStrictEqual(
         yield* tell(storedCounter.broken[0]!.layer, "g-counter", storedCounter.broken[0]!.finds, storedCounter.options),
         [
-          // What the store answered was out of date.
+          // The store's reply was stale.
           'n0 → seq-kv write {"key":"n0","value":55}',
           "c4 → n1 read {}",
           'n1 → seq-kv read {"key":"n0"}',

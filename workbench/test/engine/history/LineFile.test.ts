@@ -5,7 +5,7 @@ import { LongLines, type Take } from "../../../engine/history/LineFile.ts"
 
 const upTo = (length: number) => Array.from({ length }, (_, index) => index)
 
-/** Reads lists of one source, and gives what was parsed of each to know it: nothing but numbers are in these lists. */
+/** Reads lists from one source, and returns the part of each that had to be parsed. The lists contain only numbers. */
 const parsedOf = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
   const longLines = new LongLines(() => "n0")
   const lists = new GrowingLists<string>()

@@ -9,7 +9,7 @@ layer(NodeServices.layer)("a history file", (it) => {
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const file = `${yield* fileSystem.makeTempDirectoryScoped()}/history.jsonl.gz`
-      // One after the other, gzip takes them for one file.
+      // gzip reads concatenated pieces as one file.
       const piece = Zlib.gzipSync(Buffer.alloc(2 ** 26, "x"))
       yield* fileSystem.writeFile(file, Buffer.concat(Array.from({ length: 9 }, () => piece)))
       const error = yield* Effect.flip(load(file))

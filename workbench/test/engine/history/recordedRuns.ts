@@ -36,7 +36,7 @@ export const recordedRuns = Effect.gen(function* () {
 /** The path of a run's history. */
 export const recordedHistory = (run: string): string => `${folder}/${run}/history.jsonl.gz`
 
-/** A recorded run with what Maelstrom says of it. */
+/** A recorded run with Maelstrom's results. */
 export const loadRun = Effect.fnUntraced(function* (name: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const run = yield* decodeRun(yield* fileSystem.readFileString(`${folder}/${name}/run.json`))

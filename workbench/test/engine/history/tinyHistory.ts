@@ -1,6 +1,6 @@
 import type { Operation, OperationType } from "../../../engine/history/History.ts"
 
-/** An entry without its index and time: process, type, function, value, and what else it carries. */
+/** An entry without its index and time: process, type, function, value, and any other fields. */
 export type TinyEntry = readonly [
   process: Operation["process"],
   type: OperationType,

@@ -25,7 +25,7 @@ interface Settings extends Partial<
   readonly disks?: number
 }
 
-/** A cluster of nodes that do nothing but remember what is done to them, and its nemesis. */
+/** A nemesis, and a cluster of nodes that only record its faults. */
 const cluster = Effect.fnUntraced(function* (kinds: ReadonlyArray<Nemesis.Kind>, settings: Settings = {}) {
   const { count = 5, disks = count, faults = Network.reliable, seed = "1", ...options } = settings
   const events: Array<() => void> = []
@@ -96,7 +96,7 @@ const cluster = Effect.fnUntraced(function* (kinds: ReadonlyArray<Nemesis.Kind>,
   return { nemesis, network, entries, steps, links, states: states_, clocks, diskFaults, ids }
 })
 
-/** What was recorded, without times. */
+/** The recorded entries, without times. */
 const recorded = (entries: ReadonlyArray<Entry>) => entries.map(({ f, value }) => [f, value] as const)
 
 const toOperation = (entry: Entry, index: number) => ({ ...entry, index, time: index }) as Operation
@@ -107,7 +107,7 @@ const runFor = Effect.fnUntraced(function* (nemesis: Nemesis.Nemesis<string>, se
   return yield* Fiber.interrupt(fiber)
 })
 
-/** Seconds from the beginning of each action to that of the next. */
+/** Seconds from the start of each action to the start of the next. */
 const gapsBetween = (entries: ReadonlyArray<{ readonly seconds: number }>) => {
   const begun = entries.filter((_, index) => index % 2 === 0).map(({ seconds }) => seconds)
   return begun.slice(1).map((seconds, index) => seconds - begun[index]!)

@@ -17,7 +17,7 @@ const Instant = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 200 }))
 
 const millis = (count: number) => count * 1_000_000
 
-/** A network with four members and a latency of 100 ms, and what arrives at each: who sent what, and when. */
+/** A network with four members and a latency of 100 ms. Records the sender, body and time of each arriving message. */
 const makeCluster = (options: Partial<Network.NetworkOptions> = {}) => {
   const time = VirtualTime.make()
   const received: Array<readonly [dest: string, name: string, millis: number]> = []
@@ -193,7 +193,7 @@ describe("Network", () => {
 
   it.effect("journals every send and receipt with its time and size", () =>
     Effect.gen(function* () {
-      // Where a request overtakes what was sent before it.
+      // In this model, a request may overtake earlier messages.
       const { at, network, send } = makeCluster({ model: "ideal" })
       yield* at([5, () => send(n0, n1, "x")], [7, () => send(c0, n1, "y")])
       assert.deepStrictEqual(

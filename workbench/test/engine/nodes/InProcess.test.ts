@@ -24,7 +24,7 @@ const Draw = Rpc.make("draw", { reply: { number: Schema.Finite } })
 
 const n0 = NodeId.make("n0")
 
-/** A node that remembers what it is told, answers late if asked to, and tells its time and its luck. */
+/** A node that stores values, replies late on request, and reports its clock and a random number. */
 const remembering: NodeLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     const node = yield* Node
@@ -50,7 +50,7 @@ const remembering: NodeLayer = Layer.effectDiscard(
   })
 )
 
-/** A node that answers once its disk has what it was told. */
+/** A node that replies once the value is on its disk. */
 const storing: NodeLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     const node = yield* Node
@@ -71,7 +71,7 @@ interface Setting {
   readonly skewMillis?: (node: string) => number
 }
 
-/** Runs a program around one node that nobody has initialised yet, in simulated time. */
+/** Runs a program with one uninitialised node, in simulated time. */
 const withNode = <A, E>(
   program: (parts: {
     readonly time: VirtualTime.VirtualTime
@@ -356,7 +356,7 @@ describe("InProcess", () => {
         Effect.gen(function* () {
           yield* init
           const added = yield* Effect.forkChild(connect(n0).call(Add, { item: "a" }), { startImmediately: true })
-          // It has the request, and its disk takes longer than that.
+          // The node has received the request, and its disk is still writing.
           yield* Effect.yieldNow
           yield* node.pause
           yield* Effect.sleep("1 second")

@@ -40,11 +40,11 @@ export const make = Effect.fnUntraced(function* (
   return { network, host, connect, init }
 }, Effect.provide(NodeServices.layer))
 
-/** Waits until there is no process of that id any more. */
+/** Waits until the process with that id is gone. */
 export const awaitGone = (pid: number): Effect.Effect<void> =>
   eventually(Effect.sync(() => Result.isFailure(Result.try(() => process.kill(pid, 0)))))
 
-/** Waits until a node has logged a line, and hands out what the pattern's first group matches. */
+/** Waits until a node has logged a matching line, and returns the pattern's first group. */
 export const logged = Effect.fnUntraced(function* (node: RunningNode, pattern: RegExp) {
   const find = Effect.map(node.log, (lines) => pattern.exec(lines.join("\n")))
   yield* eventually(Effect.map(find, (match) => match !== null))

@@ -16,7 +16,7 @@ export interface Oracle {
   readonly history: (seed: number) => History
   /** Whether the history is right. */
   readonly isRight: (history: History) => boolean
-  /** What the checker finds. */
+  /** The checker's anomalies. */
   readonly findings: (history: History) => ReadonlyArray<Anomaly>
 }
 
@@ -274,7 +274,7 @@ const kafka: Oracle = {
       isOneLog &&
       wasSent &&
       wasRead &&
-      // Each client gets all records in order, and nothing only if there are no more.
+      // Each client gets all records in order, and an empty poll only if no records are left.
       [0, 1].every((client) => {
         const own = polls.filter(({ process }) => process === client)
         const offsets = own.flatMap(({ records }) => records.map(([offset]) => offset))

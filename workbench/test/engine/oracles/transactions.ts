@@ -1,4 +1,4 @@
-/** Tiny random histories of transactions, and what each model says of them by its definition: all orders are tried. */
+/** Tiny random histories of transactions, and each model's verdict by its definition, found by trying all orders. */
 import type { ClientOperation, History } from "../../../engine/history/History.ts"
 import * as Draw from "../../../engine/simulation/Draw.ts"
 import * as Seeds from "../../../engine/simulation/Seeds.ts"
@@ -19,8 +19,8 @@ interface Transaction {
 export type Objects = "registers" | "lists"
 
 /**
- * A few transactions over two keys. Most reads return what some order of the writes could have left there, as others
- * would be wrong for too simple a reason.
+ * A few transactions over two keys. Most reads return a value that some order of the writes could produce, since other
+ * values would be trivially wrong.
  */
 export const tinyTransactions = (seed: number, over: Objects): History => {
   const random = Seeds.random(String(seed), over)

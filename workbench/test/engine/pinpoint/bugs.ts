@@ -18,7 +18,7 @@ import * as wrong from "./wrong.ts"
 export interface Bug {
   readonly name: string
   readonly language: "Effect" | "JavaScript" | "Go"
-  /** What has to happen at the wrong time. */
+  /** The kind of event that must happen at the wrong time. */
   readonly kind: "message" | "timer" | "fault" | "restart"
   readonly workload: WorkloadName
   readonly nodes: () => Nodes
@@ -35,7 +35,7 @@ export interface Cause {
 
 const at = (time: number): Cause => ({ from: time, to: time })
 
-/** What the nodes logged about a value, or about all. Log lines have whole milliseconds. */
+/** The causes that the nodes logged for one value, or for all values. Log lines have whole milliseconds. */
 export const causesOf = (bug: Bug, record: TestRecord, about: ReadonlyArray<string>): ReadonlyArray<Cause> =>
   bug.causes?.(record, about) ??
   Object.values(record.logs).flatMap((lines) =>

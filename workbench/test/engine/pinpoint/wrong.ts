@@ -14,7 +14,7 @@ const Share = OneWay.make("share", { values: Schema.Array(Schema.Json) })
 const Totals = OneWay.make("totals", { total: Schema.Int })
 const Back = Rpc.make("back", { request: { state: Schema.Json }, reply: { state: Schema.Json } })
 
-/** What went wrong may have taken a while. */
+/** The faulty step may have taken a while. */
 const causeFor = (millis: number) =>
   Effect.flatMap(Clock.currentTimeMillis, (now) => Effect.log(`cause "*" ${now} ${millis}`))
 const cause = causeFor(0)
@@ -80,7 +80,7 @@ export const counter = Counter.toLayer(
   })
 )
 
-/** Copies a map now and then, which takes a while. What is written meanwhile is lost. */
+/** Copies a map periodically, which takes a while. Writes during the copy are lost. */
 const compacted = <V>() =>
   Effect.gen(function* () {
     const timers = yield* Timers
@@ -148,7 +148,10 @@ export const transactions = Txn.toLayer(
   })
 )
 
-/** The first node has the store. The others answer a read from what they saw last if that takes too long. */
+/**
+ * The first node has the store. If it replies too slowly, the other nodes answer a read with the last value that they
+ * saw.
+ */
 export const store = Layer.unwrap(
   Effect.gen(function* () {
     const node = yield* Node

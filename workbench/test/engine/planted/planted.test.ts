@@ -7,7 +7,7 @@ import { findAll, planOf, problems, rightNode } from "./run.ts"
 
 describe("planted bugs", () => findAll(bugs.filter(({ isQuick }) => isQuick === true)))
 
-/** Reads the sum and stores another one, so that it loses what other nodes add in between. */
+/** Reads the sum and writes a new sum, so it loses the additions of other nodes in between. */
 const readThenWrite = Counter.toLayer(
   Effect.gen(function* () {
     const store = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })

@@ -23,7 +23,7 @@ export interface Design {
   readonly rate: number
   /** The faults that the design survives. Under each of them, requests may fail. */
   readonly survives: ReadonlyArray<Fault>
-  /** What the design needs besides. */
+  /** Additional settings that the design needs. */
   readonly settings?: Settings
 }
 

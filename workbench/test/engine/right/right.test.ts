@@ -4,7 +4,7 @@ import { designs } from "./designs.ts"
 import { run, searches } from "./run.ts"
 
 describe("a correct node is judged valid", () => {
-  // One run of each; right.slow.test.ts has more seeds, and every fault.
+  // One run of each design. right.slow.test.ts has more seeds, and every fault.
   it.effect.each(designs)("$workload by $program.1", (design) =>
     Effect.gen(function* () {
       const search = searches[designs.indexOf(design) % searches.length]!

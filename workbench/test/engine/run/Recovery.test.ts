@@ -10,7 +10,7 @@ import { run } from "../testRuns.ts"
 
 const quiet = { nodeCount: 3, timeLimit: "2 seconds", recovery: "10 seconds", silence: "1 second" } as const
 
-/** Nodes that tell each other every value once, when they are told themselves or later, and never repeat it. */
+/** Nodes that send each value to their peers only once, at once or after a delay. */
 const telling = (delay: "0 seconds" | "3 seconds") =>
   broadcastNode.make({
     alter: (replica) => ({

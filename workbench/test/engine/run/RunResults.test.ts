@@ -34,7 +34,7 @@ describe("the results of a run", () => {
     const schema = resultsOf(workload)
     const read = Schema.decodeUnknownSync(schema)(written)
     assert.strictEqual(canonical(Schema.encodeSync(schema)(read)), canonical(written))
-    // What is not in the form of ours has its validity alone.
+    // Results in an unknown form keep only their validity.
     assert.isTrue(read.stats !== undefined && "byF" in read.stats)
     assert.isTrue(read.net !== undefined && "servers" in read.net)
     const { okFraction, serverMessagesPerOperation } = figures(workload, read)

@@ -11,7 +11,7 @@ const Tell = Rpc.make("tell", { request: { value: Schema.Int } })
 const Known = Rpc.make("known", { reply: { values: Schema.Array(Schema.Int) } })
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 
-/** A node that tells the others once what it is told, and counts in the store. */
+/** A node that sends each value to its peers once, and counts in the store. */
 const gossip = Layer.effectDiscard(
   Effect.gen(function* () {
     const node = yield* Node

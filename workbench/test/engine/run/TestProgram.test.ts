@@ -39,7 +39,7 @@ const strayNode = Layer.unwrap(
 
 const News = OneWay.make("news", { value: Schema.Json })
 
-/** Forwards every value to all peers, also one that it already has. */
+/** Forwards every value to all peers, even a value that it already has. */
 const floodingNode = Layer.unwrap(
   Effect.gen(function* () {
     const node = yield* Node

@@ -16,7 +16,7 @@ const options = TestOptions.make({
   nemesis: ["partition", "pause", "crash", "crash-for-good", "disk", "clock", "loss", "duplicate"]
 })
 
-/** The faults of so many runs, each of which reaches what `reaches` says. */
+/** The faults of `count` runs, where `reaches` gives the states that each run reaches. */
 const faultsOf = (count: number, reaches: (run: number) => ReadonlyArray<number>) => {
   const guide = Guide.make("7")
   return Array.from({ length: count }, (_, run) => {

@@ -1,6 +1,6 @@
 /**
- * Broadcast nodes that number what they send, and are wrong about numbers that come late: bugs of an order that
- * latencies hardly ever make.
+ * Broadcast nodes that number their messages, and mishandle numbers that arrive late. Latencies hardly ever produce the
+ * orders that show these bugs.
  */
 import { Effect, Schema } from "effect"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"

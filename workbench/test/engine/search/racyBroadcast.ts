@@ -1,6 +1,6 @@
 /**
- * Broadcast nodes that keep all values under one key of lin-kv, and write it without comparing: what another node
- * writes between a read and a write is lost.
+ * Broadcast nodes that keep all values under one key of lin-kv, and write it without comparing. Another node's write
+ * between the read and the write is lost.
  */
 import { Effect, Layer, Option, Schema } from "effect"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"

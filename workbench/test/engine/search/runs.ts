@@ -8,13 +8,13 @@ import * as TestOptions from "../../../engine/run/TestOptions.ts"
 import { judge } from "../../../engine/run/TestResult.ts"
 import { workloads } from "../../../engine/workloads/Workloads.ts"
 
-/** Options for so many values that the first node is told, a millisecond apart. */
+/** Options for a run in which the first node receives `count` values, a millisecond apart. */
 export const values = (size: number, count: number): TestOptions.TestOptions => ({
   ...TestOptions.make({ nodeCount: size, concurrency: size, timeLimit: "20 millis", recovery: "5 seconds" }),
   operations: Array.from({ length: count }, (_, value) => ({ time: value * 1e6, client: 0, f: "broadcast", value }))
 })
 
-/** What is lost in a run, by the names of anomalies. */
+/** The names of a run's anomalies. */
 export const lost = Effect.fnUntraced(function* (
   layer: NodeLayer,
   options: TestOptions.TestOptions,

@@ -11,7 +11,7 @@ import { mistakes } from "../../services/raft/mistakes.ts"
 const atMost = 200_000
 const replicas = { size: 2, operations: 2, topology: Topology.direct, hasSnapshots: true }
 
-/** The same machine, with nodes taken for one only if the same has happened to them. */
+/** The same machine, but two nodes count as equal only if they have seen the same events. */
 const withHistories = <Node extends object, Event, Message, Fact, History>(
   machine: Machine<Node, Event, Message, Fact, History>
 ): Machine<Node, Event, Message, Fact, History> => {
@@ -68,8 +68,8 @@ describe("searching all states", () => {
   })
 
   /**
-   * Mistakes that take many steps to show. The first of them are those of the figures in the papers, and the search
-   * continues from there. It finds nothing wrong with the right server in as many states.
+   * Mistakes that take many steps to show. The first steps come from the figures in the papers, and the search
+   * continues from there. It finds no problem in the correct server within as many states.
    */
   const figures: ReadonlyArray<{
     readonly mistake: keyof typeof mistakes

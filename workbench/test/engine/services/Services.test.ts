@@ -17,7 +17,7 @@ interface Reply {
 /** Chooses the first replica of `lww-kv`, and the oldest state of `seq-kv`, always. */
 const first: Random.Random = { nextDoubleUnsafe: () => 0, nextIntUnsafe: () => 0 }
 
-/** Sends bodies to the services, one by one, and returns what comes back. */
+/** Sends bodies to the services, one by one, and returns the replies. */
 const cluster = (random: (name: string) => Random.Random = (name) => Seeds.random("1", name)) => {
   const events: Array<() => void> = []
   const replies: Array<Message> = []
@@ -98,7 +98,7 @@ describe("Services", () => {
     assert.deepInclude(call("lin-tso", { type: "ts", msg_id: 3 })[0]!, { ts: 0 })
   })
 
-  // What is stored, what is asked, and what is answered: of a value that is stored, or of an error its code and text.
+  // Each row has the stored value, the request, and the reply: the new stored value, or an error's code and text.
   const absent = undefined
   const requests: ReadonlyArray<readonly [stored: unknown, cas: object, answer: unknown, ofLwwKv?: unknown]> = [
     [absent, {}, [20, "key does not exist"]],

@@ -11,7 +11,7 @@ import {
 import * as Seeds from "../../../engine/simulation/Seeds.ts"
 import { outcome } from "./outcome.ts"
 
-/** Counts its changes, so that an answer tells which state was seen, or made. */
+/** Counts its changes, so a reply shows which state a request saw or made. */
 const versions: StateMachine<number> = {
   initial: 0,
   step: (version, { type }) => {

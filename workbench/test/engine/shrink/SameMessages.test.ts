@@ -6,7 +6,7 @@ import { renumber } from "../../../engine/shrink/Scenario.ts"
 
 const [n0, n1, n2] = ["n0", "n1", "n2"].map((name) => NodeId.make(name)) as [NodeId, NodeId, NodeId]
 
-/** What a run left behind in which messages were sent at these times. */
+/** The record of a run in which messages were sent at these times. */
 const recordOf = (
   originNanos: number,
   sent: ReadonlyArray<readonly [time: number, src: NodeId, dest: NodeId, body?: { readonly [key: string]: Json }]>

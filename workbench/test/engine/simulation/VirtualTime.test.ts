@@ -5,7 +5,7 @@ import { MachineClock } from "../../../engine/simulation/VirtualTime.ts"
 import * as VirtualTime from "../../../engine/simulation/VirtualTime.ts"
 import { simulate } from "./simulate.ts"
 
-/** Runs a program that notes what happens, and hands out its notes. */
+/** Runs a program that takes notes of events, and returns its notes. */
 const notes = (program: (time: VirtualTime.VirtualTime, note: (text: string) => void) => Effect.Effect<unknown>) =>
   Effect.suspend(() => {
     const time = VirtualTime.make()

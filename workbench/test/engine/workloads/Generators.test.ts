@@ -31,7 +31,7 @@ describe("UniqueWrites", () => {
           written.set(operation.key, operation.value)
         }
       }
-      // Each key beyond the first ones came for one that was full.
+      // Each later key replaced a key that was full.
       const full = [...written.values()].filter((count) => count === maxWritesPerKey).length
       assert.isAtMost(newest - keyCount + 1, full)
     }

@@ -28,7 +28,7 @@ const check = (...entries: ReadonlyArray<TinyEntry>) => {
   return verdict
 }
 
-/** The same history as a run has it, in which reads that begin alike are kept once. */
+/** The history as a run stores it: reads with a common prefix share that prefix. */
 const sharing = (history: History): History => {
   let list = new GrowingList()
   return history.map((operation) => {
@@ -47,7 +47,7 @@ const found = (...entries: ReadonlyArray<TinyEntry>) => {
   return warnings.map(({ name, operations }) => [name, operations.map(({ index }) => index)])
 }
 
-/** What is said of 0 that was acknowledged and comes back as another value at the end. */
+/** The messages about the value 0 if it was acknowledged, and the final read returns another value instead. */
 const messagesOf = (value: unknown) => {
   const reads = [...broadcast(0), ...broadcast(1), ...read(1, 0), ...finalRead(1, 1, value)]
   const { anomalies, warnings } = check(...reads)

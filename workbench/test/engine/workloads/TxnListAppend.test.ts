@@ -4,7 +4,7 @@ import type { History } from "../../../engine/history/History.ts"
 import { check } from "../../../engine/workloads/TxnListAppend.ts"
 import { concurrent, indices, registerHistory, serial } from "../elle/registerHistory.ts"
 
-/** The same with lists: what was read as 12 is [1, 2]. */
+/** Converts a history to lists: a read of 12 becomes [1, 2]. */
 const ofLists = (history: History): History =>
   history.map((operation) => ({
     ...operation,
@@ -18,7 +18,7 @@ const under = (model: ConsistencyModelName, history: History) =>
 
 const anomalies = (model: ConsistencyModelName, history: History) => under(model, history).results.anomalyTypes
 
-/** Reads after two appends, of which nobody knows what became of the first. */
+/** Reads after two appends, the first of which has an unknown outcome. */
 const later = (...reads: ReadonlyArray<string>) =>
   registerHistory(
     "0 begins append x 1",
@@ -70,7 +70,7 @@ describe("TxnListAppend", () => {
     {
       anomaly: "G1b",
       history: concurrent("append x 1, append x 2", "r x 1"),
-      // What it read was overwritten by whom it read from.
+      // The transaction that it read from also overwrote the value that it read.
       also: ["G-single-item"],
       forbidding: ["serializable"],
       allowing: ["read-uncommitted"]

@@ -33,7 +33,7 @@ const registerNode = () => {
 
 type Transactions = ReadonlyArray<ReadonlyArray<MicroOperation>>
 
-/** What a sequence of transactions looks like as a whole. */
+/** Statistics of a sequence of transactions. */
 const figures = (transactions: Transactions) => {
   const all = transactions.flat()
   const keys = all.map(([, key]) => Number(key))
@@ -155,7 +155,7 @@ const anomalies = (model: ConsistencyModelName, history: History, binding = apar
 const warnings = (model: ConsistencyModelName, history: History, binding = apart) =>
   under(model, history, binding).warnings.map(({ name, operations }) => [name, indices(operations)])
 
-// Both read nothing of what the other one wrote.
+// Neither transaction read the other's write.
 const writeSkew = concurrent("r x _, w y 1", "r y _, w x 1")
 const lostUpdate = serial("w x 1", "r x 1, w x 2", "r x 1, w x 3")
 const circularInformation = concurrent("w x 1, r y 1", "w y 1, r x 1")
@@ -602,7 +602,7 @@ describe("TxnRwRegister", () => {
   )
 })
 
-/** What a history shows that Maelstrom calls valid. */
+/** The warnings about a history that Maelstrom calls valid. */
 const warningsOf = (model: ConsistencyModelName, history: History) => {
   const { validity, warnings } = under(model, history)
   assert.isTrue(validity)

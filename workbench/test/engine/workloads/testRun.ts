@@ -34,7 +34,7 @@ export const answering = <R extends AnyRpc>(
   answer: (request: Request<R>) => Effect.Effect<Reply<R>, CallError>
 ): Answer => ({ type: rpc.type, answer })
 
-/** A node that answers at once. `calls` lists what it was asked, in order. */
+/** A node that answers at once. `calls` lists its requests, in order. */
 export const testNode = (...answers: ReadonlyArray<Answer>) => {
   const calls: Array<readonly [type: string, request: unknown]> = []
   const connection: Connection = {
@@ -51,7 +51,7 @@ export const testNode = (...answers: ReadonlyArray<Answer>) => {
   return { connection, calls }
 }
 
-/** Carries out operations with one client and gives what became of each. */
+/** Runs operations with one client, and returns the outcome of each. */
 export const invokeAll = (workload: AnyWorkload, connection: Connection, operations: ReadonlyArray<Invocation>) => {
   const client: WorkloadClient = workload.client(connection, options)
   return Effect.forEach(operations, (operation) =>

@@ -27,14 +27,14 @@ const context = { task: { name: "isn't (right)", file: { filepath: `${process.cw
 
 const again = String.raw`GLOMERS_SEED=3 npx vitest run test/counter.test.ts -t 'isn'\''t \(right\)'`
 
-/** What a test fails with, and the files that it has left behind. */
+/** The error of a test, and the files that it has written. */
 const failureOf = Effect.fnUntraced(function* <E>(test: Effect.Effect<unknown, E, Scope.Scope>) {
   const fileSystem = yield* FileSystem.FileSystem
   const directory = yield* fileSystem.makeTempDirectoryScoped()
   const exit = yield* Effect.exit(Effect.provideService(test, FailedTest.Directory, directory))
   assert.isTrue(Exit.isFailure(exit))
   const { message } = Cause.squash((exit as Exit.Failure<unknown, E>).cause) as Error
-  // In a clone that was built, it has a page.
+  // In a clone that was built, the run has a page.
   const folder = /^All of it: (.*?)(\/report\.html)?$/m.exec(message)?.[1]
   const results = folder === undefined ? "" : yield* fileSystem.readFileString(`${folder}/results.json`)
   const messages = folder === undefined ? "" : yield* fileSystem.readFileString(`${folder}/messages.jsonl`)

@@ -58,7 +58,7 @@ const endless: Clock.Clock = Object.assign(Object.create(Clock.Clock.defaultValu
   sleep: () => Effect.never
 })
 
-/** The same for the smallest case, without any time to search for the moment at which it went wrong. */
+/** Runs only the search for the smallest case, with no time to find the moment at which it went wrong. */
 const onlySmallest = Effect.provideService(
   Clock.Clock,
   Object.assign(Object.create(endless), { sleep: () => Effect.void })

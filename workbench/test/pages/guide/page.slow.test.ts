@@ -33,7 +33,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
             command.evaluate((pre) => [pre.scrollWidth - pre.clientWidth, pre.innerText] as const)
           )
           assert.strictEqual(excess, 0)
-          // It is copied as one line.
+          // The command is copied as one line.
           assert.match(text, /^npx glomers test 4 --strategy shared-cas .* # invalid$/)
           const flag = command.getByText("--strategy shared-cas", { exact: true })
           assert.strictEqual(yield* Effect.promise(() => flag.evaluate((each) => each.getClientRects().length)), 1)

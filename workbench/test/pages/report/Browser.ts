@@ -4,7 +4,7 @@ import { existsSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import { chromium } from "playwright-core"
 
-/** Where the browser is; undefined where there is none, which is said once. */
+/** The path of the browser. Undefined if none is installed, which is reported once. */
 export const browserPath = (process.env["PATH"] ?? "")
   .split(delimiter)
   .flatMap((folder) => ["chromium", "chromium-browser", "google-chrome"].map((name) => join(folder, name)))
@@ -14,10 +14,7 @@ if (browserPath === undefined) {
   process.stderr.write("There is no Chromium here: no page was looked at.\n")
 }
 
-/**
- * Opens a page. `complaints` are the errors in its console, and what it asks of anybody but `server`, whose address
- * this is; without one, of anybody.
- */
+/** Opens a page. `complaints` are the errors in its console, and its requests to any address other than `server`. */
 export const open = Effect.fnUntraced(function* (url: string, server?: string) {
   const browser = yield* Effect.acquireRelease(
     // Chromium has no sandbox for root.

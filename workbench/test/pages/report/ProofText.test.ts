@@ -3,7 +3,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Evidence } from "../../../engine/evidence/Evidence.ts"
 import { shivizLog } from "../../../pages/report/ProofText.ts"
 
-/** How ShiViz takes a log apart unless it is told otherwise. */
+/** ShiViz's default parser for logs. */
 const parser = /(?<host>\S*) (?<clock>{.*})\n(?<event>.*)/g
 
 const message = (id: number, src: string, dest: string, sent: number, received?: number) => ({

@@ -32,7 +32,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       assert.match(life, /n0 → n3\s+✕ did not arrive: n0 was cut off from n3/)
       assert.include(yield* textOf(page, ".last-word"), "n2, n3 and n4 never had 0.")
 
-      // Its messages are copied also where the page has no Clipboard API, as those of another machine.
+      // Messages are copied even without the Clipboard API, which a page from another machine lacks.
       yield* Effect.promise(() =>
         page.evaluate(`
           Object.defineProperty(navigator, "clipboard", { value: undefined })
@@ -82,7 +82,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       yield* Effect.promise(() => page.keyboard.up("Control"))
       yield* changed(unzoomed)
 
-      // Whatever was lost ends in a cross, whether it is looked at or not: colours alone say nothing.
+      // Every lost message ends in a cross, selected or not, so no information depends on colour alone.
       yield* Effect.promise(() =>
         page.evaluate(`
           globalThis.crosses = 0
@@ -155,7 +155,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       const { complaints, page } = yield* openReport(["3d"])
       assert.match(yield* textOf(page, "[role=status]"), /^2\d{4} messages$/)
 
-      // What keeps it smooth: of messages that cover each other only some are drawn.
+      // To stay smooth, the diagram draws only some of the messages that overlap.
       yield* Effect.promise(() =>
         page.evaluate(`
           globalThis.lines = 0

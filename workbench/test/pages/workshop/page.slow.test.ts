@@ -9,7 +9,7 @@ import { tasks } from "../../../pages/workshop/tasks.ts"
 import { browserPath, open } from "../report/Browser.ts"
 import { Site } from "../Site.ts"
 
-/** What the page says of the program that each challenge begins with. */
+/** The page's verdict on the starting program of each challenge. */
 const findings: { readonly [challenge: string]: string } = {
   "1": "That was another word.",
   "2": "One id, given out twice.",
@@ -229,7 +229,7 @@ async function later() {
           yield* run(page)
           assert.include(yield* textOf(page, ".reason"), 'node.on("news", …) is missing')
 
-          // Clients cannot read what they have asked for either.
+          // Clients cannot read the reply to their request either.
           yield* goTo(page, "5a")
           yield* write(page, programOf("send", "({ offset: 0 })"))
           yield* run(page)

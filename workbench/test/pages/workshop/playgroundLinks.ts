@@ -1,4 +1,4 @@
-/** Links to the eleven steps of the playground, which the workshop has replaced, with what the checker finds. */
+/** Links to the eleven steps of the playground, which the workshop has replaced, with the checker's findings. */
 export const playgroundLinks: ReadonlyArray<{ readonly hash: string; readonly finding?: string }> = [
   { hash: "#step=1&challenge=1&rate=2&time-limit=5&latency=100&network=ideal" },
   { hash: "#step=2&challenge=2&strategy=counter&rate=5&time-limit=10&latency=100&network=ideal" },

@@ -13,7 +13,7 @@ import * as Process from "../../cli/Process.ts"
 const folder = join(import.meta.dirname, "../../fixtures/workshop")
 const library = join(import.meta.dirname, "../../../cli/init/templates/js/maelstrom.mjs")
 
-/** Programs as beginners write them, whose names begin with their challenge, and what the page says of wrong ones. */
+/** Programs as beginners write them, whose names begin with their challenge, and the page's verdict on each. */
 const programs: { readonly [name: string]: RegExp | "valid" } = {
   "1-return": "valid",
   "2-random": /^What makes an id different/,
@@ -36,7 +36,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "5b-1": /^Where does a node look for the records of a log/,
   "5b-3": /even if another client is not as far\?$/,
   "5b-even-odd": /^A client got records on both sides of the missing one\./,
-  // It misses the limit that the workshop adds, and in some runs a later commit is replaced by an earlier one.
+  // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c-store": /^A message between the nodes can carry many requests\./,
   "6a-switch": "valid",
   "6b-1": /^The network may lose any message\./,

@@ -19,10 +19,10 @@ const Confirm = Rpc.make("confirm", { request: { seq: Schema.Int } })
 const Element = Schema.Tuple([NodeId, Schema.Int, Schema.Int, Schema.Int])
 type Element = typeof Element.Type
 
-/** What a node has in memory. */
+/** The memory of a node. */
 export interface Replica {
   readonly replication: Replication.Replication<number>
-  /** What it was given, by itself or in a snapshot, in order: whose item, and the item. */
+  /** The items delivered to the node, singly or in a snapshot, in order and with their origins. */
   readonly delivered: ReadonlyArray<readonly [origin: string, item: number]>
 }
 

@@ -13,7 +13,7 @@ const timed = <A, E>(effect: Effect.Effect<A, E>, seconds: number) =>
     return Option.isSome(done) ? (yield* Clock.currentTimeMillis) - start : undefined
   })
 
-/** Nodes that have just started ask each other, and that tells of items as well. */
+/** Nodes that have just started ask each other for reports, which mention items as well. */
 const untilSettled = Effect.sleep("4 seconds")
 
 describe("whenConfirmed", () => {

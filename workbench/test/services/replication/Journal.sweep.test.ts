@@ -5,7 +5,7 @@ import * as Cluster from "./Cluster.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
-/** What happens next, and for how many milliseconds nothing else does: often less than a write to a disk takes. */
+/** The next event, and the milliseconds until the event after it: often less than a write to a disk takes. */
 const Step = Schema.Struct({
   what: Schema.Literals([
     ...(["append", "append", "append", "append", "many", "crash", "crash", "crash of all", "restart"] as const),
@@ -23,7 +23,7 @@ const Fate = Schema.Struct({
 /** As many items at a time as make a checkpoint pay, after a few times. */
 const many = 400
 
-/** Lets a cluster have its fate. Gives what was appended, and what of it was acknowledged. */
+/** Applies a sequence of events to a cluster. Returns the appended items, and which of them were acknowledged. */
 const suffer = Effect.fnUntraced(function* (cluster: Cluster.Cluster, { size, steps }: typeof Fate.Type) {
   const { nodes } = cluster
   const acknowledged = new Set<number>()
@@ -73,7 +73,7 @@ const suffer = Effect.fnUntraced(function* (cluster: Cluster.Cluster, { size, st
     yield* Effect.sleep(wait)
   }
   yield* cluster.heal
-  // What is not on the disks now is nowhere.
+  // After this crash, only the items on the disks remain.
   yield* Effect.forEach(all, crash)
   yield* Effect.forEach(all, restart, { concurrency: "unbounded" })
   return { acknowledged, appended }

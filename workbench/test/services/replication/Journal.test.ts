@@ -93,7 +93,7 @@ describe("a replica whose items are synced", () => {
 
 const nodeIds = ["n0", "n1"].map((id) => NodeId.make(id))
 
-/** A journal over what a disk holds, of which the first checkpoints fail. */
+/** A journal over a disk's records, whose first checkpoints fail. */
 const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failures = 0) {
   const done: Array<string> = []
   let left = failures

@@ -30,7 +30,7 @@ export interface Machine {
   settled: Map<number, number>
 }
 
-/** What a journal returns after a restart. */
+/** The state that a journal returns after a restart. */
 interface Stored {
   readonly state: State
   readonly started: Omit<Extract<Replica.Event, { _tag: "Started" }>, "_tag">
@@ -224,7 +224,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       }
     },
 
-    /** Restarts a node while its clock shows this, with empty memory or with what its journal had `stored`. */
+    /** Restarts a node at this time of its clock, with empty memory or with the state that its journal had `stored`. */
     restart: (index: number, clock: number, stored?: Stored) => {
       machines[index] = begin(index, clock)
       const { started = { includes: [], runs: [] }, state = new Map() } = stored ?? {}
@@ -260,7 +260,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       for (let round = 0; round < rounds; round++) {
         now += 1_000
         for (const [index, { replica }] of machines.entries()) {
-          // Those that are running now, without the ones that they start.
+          // Fires the timers that are armed now, but not the timers that they start.
           for (const timer of Array.from(replica.armed)) {
             run(index, { _tag: "TimerFired", timer })
           }
@@ -278,12 +278,12 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
   return cluster
 }
 
-/** The number of the start that opened a log, whatever the clock showed. */
+/** The number of the start that opened a log, regardless of the clock. */
 const startOf = (incarnation: number) => incarnation % 2 ** 14
 
 export type Machines = ReturnType<typeof make>
 
-/** Holds at any time: a node has what it counts, which is the beginning of each log. */
+/** An invariant: a node has the items that it counts, and they are a prefix of each log. */
 export const isConsistent = ({ machines, written }: Machines): void => {
   for (const [index, { replica, state }] of machines.entries()) {
     for (const [log, items] of state) {

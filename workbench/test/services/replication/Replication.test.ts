@@ -72,7 +72,7 @@ describe("Replication", () => {
   it.effect("sends no items that all nodes already have, and compares counts periodically", () =>
     Cluster.run({ size: 5 }, (cluster) =>
       Effect.gen(function* () {
-        // Until every node has found somebody who knows something.
+        // Waits until every node has found a peer that has items.
         yield* cluster.append(1, 0)
         yield* Effect.sleep("3300 millis")
         const first = cluster.messages()

@@ -114,7 +114,7 @@ describe("Replication, when a node crashes", () => {
       Cluster.run({ size: 5, topology }, (cluster) =>
         Effect.gen(function* () {
           const { nodes, replicas } = cluster
-          // What one node has not heard of none forgets.
+          // No node drops an item that some node has not received.
           yield* cluster.cut([4], [0, 1, 2, 3])
           yield* appendAll(cluster, [0, 1], 1)
           yield* nodes[0]!.crash
@@ -257,7 +257,8 @@ describe("Replication, when a node crashes", () => {
               assert.deepStrictEqual(Cluster.deliveredOf(replicas[other]!, `n${origin}`), appended[origin])
             }
           }
-          // What it told nobody before it crashed is lost; on all else everyone agrees, as its last incarnation does.
+          // Items that a node sent to no peer before it crashed are lost. All nodes agree on the rest, including its
+          // last incarnation.
           const sorted = (node: number) => Cluster.deliveredOf(replicas[node]!, "n0").toSorted((a, b) => a - b)
           assert.deepStrictEqual([sorted(2), sorted(3)], [sorted(1), sorted(1)])
           assert.includeMembers(appended[0]!, [...sorted(1)])

@@ -14,7 +14,7 @@ export const topologies = {
   nobody: Topology.neighbours(() => ({ targets: [] }))
 }
 
-/** What happens next: mostly that something is said and arrives. */
+/** The next event. Mostly a message is sent and arrives. */
 const Happening = Schema.Struct({
   what: Schema.Literals([
     ...(["append", "append", "append", "fire", "fire", "fire", "pass", "lose", "repeat", "restart"] as const),
@@ -31,7 +31,7 @@ const Fate = Schema.Struct({
   happenings: Schema.Array(Happening).check(Schema.isMinLength(60), Schema.isMaxLength(400))
 })
 
-/** Lets machines have their fate; gives what was confirmed to those that are no more. */
+/** Applies a sequence of events to machines. Returns the items that were confirmed to incarnations that have ended. */
 export const suffer = (cluster: Machines.Machines, { happenings, size }: typeof Fate.Type) => {
   const { machines, network } = cluster
   const confirmed: Machines.Machine["confirmed"] = []
@@ -109,7 +109,7 @@ describe("step", () => {
     network.length = 0
     cluster.restart(0, 1_010)
     cluster.catchUp(0)
-    // Until it has been given three of the four items.
+    // Runs until the node has received three of the four items.
     while (machines[0]!.replica.logs.all.every(({ count }) => count < 3)) {
       cluster.deliver(0)
     }

@@ -6,7 +6,7 @@ import { flushes, isWhole, topologies } from "./everyReplication.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
-/** A cluster's fate: what happens at which node, and for how many milliseconds nothing else does. */
+/** An event at a node, and the milliseconds until the next event. */
 const Step = Schema.Struct({
   what: Schema.Literals(["append", "append", "append", "cut", "heal", "pause", "resume"]),
   node: between(0, 6),
@@ -21,7 +21,7 @@ const Fate = Schema.Struct({
   steps: Schema.Array(Step).check(Schema.isMinLength(25))
 })
 
-/** Lets a cluster have its fate, until all is well again. Returns what each node has appended. */
+/** Applies a sequence of events to a cluster, and lets it recover. Returns the items that each node has appended. */
 const suffer = Effect.fnUntraced(function* (cluster: Cluster.Cluster, { faults, size, steps }: typeof Fate.Type) {
   const { nodes } = cluster
   const appended = nodes.map((): Array<number> => [])

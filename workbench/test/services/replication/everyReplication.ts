@@ -1,4 +1,4 @@
-/** The topologies and the flushes that replication is tested with, and what has to come of all. */
+/** The topologies and flushes that replication is tested with, and the result that all of them must reach. */
 import { assert } from "@effect/vitest"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
@@ -19,7 +19,7 @@ export const flushes: { readonly [name: string]: Flush.Flush } = {
   grid: Flush.onGrid("400 millis", "50 millis")
 }
 
-/** Every node has delivered what each of the others has appended, once and in order. */
+/** Every node has delivered the items of every other node, once and in order. */
 export const isWhole = ({ replicas }: Cluster.Cluster, appended: ReadonlyArray<ReadonlyArray<number>>) => {
   for (const [self, replica] of replicas.entries()) {
     assert.deepStrictEqual(

@@ -60,7 +60,7 @@ describe("Replication", () => {
         while (delivered.length === 0) {
           yield* Effect.sleep("10 millis")
         }
-        // One goes there and one comes back for each further part.
+        // Each further part takes one request and one reply.
         yield* Effect.sleep("170 millis")
         assert.lengthOf(delivered, 5000)
         yield* Effect.sleep("10 seconds")

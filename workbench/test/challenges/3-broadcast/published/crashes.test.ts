@@ -5,7 +5,7 @@ import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import { calls } from "../../../../engine/history/History.ts"
 import { run } from "../../runs.ts"
 
-/** What each of two nodes shows in the end if the first is sent a value, and one of them crashes and restarts. */
+/** The values that two nodes show in the end if the first receives a value, and one of them crashes and restarts. */
 const shown = (strategy: string, crashed: "n0" | "n1", seconds: number) =>
   Effect.map(
     run(challenge3b.strategies[strategy]!.layer, "broadcast", {

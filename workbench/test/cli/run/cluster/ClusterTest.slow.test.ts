@@ -24,8 +24,8 @@ const start = (layer: NodeLayer<any>) =>
   )
 
 /**
- * Stands in for the supervisor of a node, which ends and starts nothing here. Once the test has the node, it is away for
- * a while, like one that has not yet found a restarted server.
+ * Stands in for the supervisor of a node, but stops and starts nothing. Once the test controls the node, the supervisor
+ * is unreachable for a while, as if it had not yet found a restarted server.
  */
 const supervise = Effect.fnUntraced(function* (node: string) {
   let condition = Faults.condition.usual

@@ -5,12 +5,12 @@ import type { Settings } from "../../../../engine/run/TestOptions.ts"
 import type { WorkloadName } from "../../../../engine/workloads/Workloads.ts"
 
 export interface BrokenNode {
-  /** What is wrong with it, as the end of a sentence that begins with "a node that". */
+  /** The node's bug, as the end of a sentence that begins with "a node that". */
   readonly bug: string
   readonly layer: NodeLayer
   /** The name of the anomaly or anomaly that this bug is known by. */
   readonly finds: string
-  /** What else may come of the same bug. Anything beyond this would be found for the wrong reason. */
+  /** Other anomalies that the same bug may cause. Any further anomaly would be found for the wrong reason. */
   readonly besides?: ReadonlyArray<string>
   /** Maelstrom lets it through: it is found by a strict judge alone. */
   readonly strict?: true
@@ -22,7 +22,7 @@ export interface Scenario {
   readonly workload: WorkloadName
   readonly options: Settings
   readonly control: NodeLayer
-  /** Further nodes that pass it, by what they do. */
+  /** Further nodes that pass the test, by their behaviour. */
   readonly controls?: { readonly [does: string]: NodeLayer }
   readonly broken: ReadonlyArray<BrokenNode>
 }

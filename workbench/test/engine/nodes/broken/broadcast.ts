@@ -14,7 +14,7 @@ const options = {
   recovery: "5 seconds"
 } as const
 
-/** The same bugs, whoever asks. */
+/** The same bugs for broadcast and for sets. */
 const brokenNodes = (make: Correct.Make): Scenario["broken"] => [
   {
     bug: "now and then acknowledges a value and drops it",

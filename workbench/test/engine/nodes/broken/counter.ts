@@ -18,7 +18,7 @@ const options = {
   recovery: "5 seconds"
 } as const
 
-/** The nodes must not mind these. The store would: a write that arrives once more, late, undoes what came after it. */
+/** The nodes must tolerate these faults. The store would not: a late duplicate of a write undoes later writes. */
 const faults = { loss: 0.1, duplicate: 0.2, reorder: 0.2 }
 
 export const counter: Scenario = {
@@ -98,8 +98,8 @@ export const storedCounter: Scenario = {
 }
 
 /**
- * As our own counter over seq-kv, each node's total in a key of its own and the others' read in rounds, but for one
- * thing: no write goes before a round, so that it may see what it saw in the last.
+ * Like our own counter on seq-kv: each node has a key for its total, and reads the other keys in rounds. But no write
+ * precedes a round, so a round may see the same stale values as the last.
  */
 const readingRounds = Layer.unwrap(
   Effect.gen(function* () {

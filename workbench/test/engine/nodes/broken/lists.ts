@@ -1,4 +1,4 @@
-/** Transactions over lists that see, lose, or reorder what they should not. */
+/** Transactions over lists that wrongly see, lose or reorder elements. */
 import { Effect } from "effect"
 import { Abort } from "../../../../../src/protocol/RpcError.ts"
 import type { ListOperation } from "../../../../../src/protocol/WorkloadCalls.ts"
@@ -86,7 +86,7 @@ export const lists: Scenario = {
   broken: [
     {
       bug: "now and then acknowledges appends and drops them",
-      // The transaction itself still saw what it appended.
+      // The transaction itself still saw its own appends.
       finds: "incompatible-order",
       besides: ["G0-realtime", "G1c-realtime", "G-single-item", "G-single-item-realtime", "lost-update", "lost-write"],
       layer: make(

@@ -81,7 +81,7 @@ const refuseEvery =
     return (...request) => (++count % nth === 0 ? busy : answer(...request))
   }
 
-/** Sends messages before what they report is on the disk. Clients still get no answer before that. */
+/** Sends messages before the state that they report is on the disk. Replies to clients still wait for the disk. */
 const sendingBeforeSync = (right: NodeLayer): NodeLayer =>
   Layer.unwrap(
     Effect.gen(function* () {
@@ -102,7 +102,7 @@ const sendingBeforeSync = (right: NodeLayer): NodeLayer =>
     })
   )
 
-/** Says of a request without a confirmation that it has not taken place. */
+/** Reports an unconfirmed request as definitely failed. */
 const unconfirmedAsFailed =
   <R extends AnyRpc>(answer: Handler<R>): Handler<R> =>
   (...request) =>
@@ -110,7 +110,7 @@ const unconfirmedAsFailed =
 
 type Records = typeof Kafka.poll.reply.Type.msgs
 
-/** The second node answers polls with less than it has. */
+/** The second node omits records from its replies to polls. */
 const secondShows = (change: (msgs: Records) => Records) =>
   alter(
     Kafka.poll,

@@ -1,4 +1,4 @@
-/** Transactions that see, or undo, what they should not. */
+/** Transactions that wrongly see or undo writes. */
 import { Effect, Semaphore } from "effect"
 import type { CompletedMicroOperation, MicroOperation } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { Abort } from "../../../../../src/protocol/RpcError.ts"
@@ -77,7 +77,7 @@ export const readCommitted: Scenario = {
             const done = apply(registers, operation)
             const [f, key, value] = done
             const other: CompletedMicroOperation = ["w", key, 1_000_000 + Number(value)]
-            // Maelstrom notices a change of what the transaction itself replaces.
+            // Maelstrom notices a change of a value that the transaction itself overwrites.
             const isLast = index === transaction.length - 1
             return sometimes(f === "w" && isLast ? 0.05 : 0, Effect.succeed(other), Effect.succeed(done))
           })

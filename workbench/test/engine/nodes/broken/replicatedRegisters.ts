@@ -1,7 +1,4 @@
-/**
- * Copies of registers that show what transactions wrote too early, in parts, in the wrong order, or though they were
- * aborted.
- */
+/** Replicas of registers that show writes too early, in parts, in the wrong order, or after an abort. */
 import { Effect } from "effect"
 import { Abort } from "../../../../../src/protocol/RpcError.ts"
 import { think } from "../reference/registers.ts"

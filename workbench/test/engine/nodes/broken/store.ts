@@ -1,4 +1,4 @@
-/** Stores that are not linearizable, or refuse what they should not. */
+/** Stores that are not linearizable, or that wrongly refuse requests. */
 import { Effect } from "effect"
 import { KeyDoesNotExist, PreconditionFailed, TemporarilyUnavailable } from "../../../../../src/protocol/RpcError.ts"
 import { think } from "../reference/registers.ts"

@@ -71,7 +71,7 @@ export const converging: Scenario = {
   ]
 }
 
-/** A node that lets the others see the first half of what a transaction wrote up to 4 ms before the rest. */
+/** A node that shows its peers the first half of a transaction's writes up to 4 ms before the rest. */
 const inHalves = make({
   receive: (replica) => (writeSet) => {
     const half = Math.ceil(writeSet.writes.length / 2)

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { onNode, simulated } from "./wasiCalls.ts"
 import { programs, run } from "./wasiPrograms.ts"
 
-/** Where a file was not opened for a call, `node:wasi` says ENOTCAPABLE; a node gets the error that it gets natively. */
+/** If a file was not opened for a call, `node:wasi` returns ENOTCAPABLE. A node gets the native error instead. */
 const posix: Readonly<Record<string, string>> = {
   "fd_read 3": "isdir",
   fd_filestat_set_size: "inval",

@@ -10,7 +10,7 @@ const Ask = Rpc.make("ask", { request: { how: Schema.String }, reply: { atMillis
 
 const millisOf = (machine: Machine) => Number(machine.monotonicNanos()) / 1e6 - 1000
 
-/** A guest that does what it is asked before it answers, with the time at which it was asked. */
+/** A guest that runs an action before it replies, and passes it the time of the request. */
 const guest =
   (ways: Readonly<Record<string, (machine: Machine) => void>> = {}): Program =>
   (machine) => ({

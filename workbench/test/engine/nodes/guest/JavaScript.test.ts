@@ -11,7 +11,7 @@ import { nodeOf, removeAll, write } from "./programs.ts"
 
 afterAll(removeAll)
 
-/** What one node of a program answers to `echo`. */
+/** The reply of a program's single node to `echo`. */
 const ask = (program: string, seed = "0") =>
   Simulation.run({ program, args: ["--loud"] }, { size: 1, seed }, ({ nodes: [node] }) =>
     Effect.map(node.call(Echo.echo, { echo: "hi" }), ({ echo }) => echo)

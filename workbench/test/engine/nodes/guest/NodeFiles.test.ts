@@ -9,7 +9,7 @@ import { nodeOf, removeAll, write } from "./programs.ts"
 
 afterAll(removeAll)
 
-/** Keeps every `echo` in a file, and answers with all that the file holds. */
+/** Appends every `echo` to a file, and replies with the file's contents. */
 const keeping = {
   "synchronous calls": nodeOf(
     "keep(echo)",
@@ -50,7 +50,7 @@ const keepLines = (variant: string, settings: Omit<JudgedTest.Settings, "workloa
     { workload: "broadcast", nodeCount: 1, rate: 10, timeLimit: "5 seconds", ...settings }
   )
 
-/** What is wrong in runs with many crashes, for a few seeds. */
+/** The anomalies of runs with many crashes, for a few seeds. */
 const wrongAfterCrashes = Effect.fnUntraced(function* (variant: string) {
   const crashes = { nemesis: ["crash"], nemesisInterval: "1 second" } as const
   const runs = yield* Effect.forEach(["1", "2", "3", "4", "5"], (seed) => keepLines(variant, { seed, ...crashes }))

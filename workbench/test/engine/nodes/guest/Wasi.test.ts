@@ -63,7 +63,7 @@ const inC = built((output) =>
 )
 
 const inZig = built((output) => {
-  // The compiler writes beside the source unless it is told otherwise.
+  // By default, the compiler writes its caches beside the source.
   const caches = ["--cache-dir", join(folder, "zig"), "--global-cache-dir", join(folder, "zig")]
   execFileSync(
     Toolchains.zig!,
@@ -96,7 +96,7 @@ const buildGo = (source: string, output: string, target: NodeJS.ProcessEnv = { G
 
 const inGo = built((output) => buildGo("set.go", output))
 
-/** What a node has after it has added some elements, and its machine has crashed. */
+/** The elements that a node has after it has added some and its machine has crashed. */
 const afterCrash = (nodes: ProgramFile, elements: ReadonlyArray<number>, seed: string) =>
   Simulation.run(nodes, { size: 1, seed }, ({ nodes: [node] }) =>
     Effect.gen(function* () {
@@ -109,7 +109,7 @@ const afterCrash = (nodes: ProgramFile, elements: ReadonlyArray<number>, seed: s
     })
   )
 
-/** Adds an element while the disk of a node fails, and says how that ended, and what the node has afterwards. */
+/** Adds an element while a node's disk fails. Returns the outcome, and the node's elements afterwards. */
 const strike = (fault: (typeof faults)[number]) =>
   Simulation.run(inRust(), { size: 1 }, ({ nodes: [node] }) =>
     Effect.gen(function* () {

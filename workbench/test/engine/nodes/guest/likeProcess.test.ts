@@ -1,4 +1,4 @@
-/** What a program can tell about its process, pipes and clocks is the same in simulated time as under Maelstrom. */
+/** A program observes the same process, pipes and clocks in simulated time as under Maelstrom. */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs"

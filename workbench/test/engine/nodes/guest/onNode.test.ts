@@ -1,4 +1,4 @@
-/** Runs the same programs on Node itself and in a simulation, and compares what their calls return. */
+/** Runs the same programs on Node itself and in a simulation, and compares the results of their calls. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { spawnSync } from "node:child_process"

@@ -16,12 +16,10 @@ export const write = (files: Readonly<Record<string, string>>): string => {
   return join(own, Object.keys(files)[0]!)
 }
 
-/** Removes what was written, after the last test of a file. */
+/** Removes the written programs, after the last test of a file. */
 export const removeAll = (): void => rmSync(folder, { recursive: true, force: true })
 
-/**
- * A node that answers `echo` with what `answer` makes of it: an expression with `echo` in it, which may be a promise.
- */
+/** A node that replies to `echo` with the value of `answer`: an expression that uses `echo`, and may be a promise. */
 export const nodeOf = (answer: string, before = ""): string => `
   import { createInterface } from "node:readline"
   ${before}

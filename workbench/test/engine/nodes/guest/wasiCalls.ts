@@ -1,6 +1,6 @@
 /**
- * Makes WASI's calls one by one, and notes what each returns: on `node:wasi`, with a folder of this machine, and in a
- * simulated node. Both run the same module, which only passes on its calls.
+ * Makes WASI's calls one by one, and records each result: on `node:wasi` with a real folder, and in a simulated node.
+ * Both run the same module, which only forwards its calls.
  */
 import { Effect } from "effect"
 import { mkdtempSync, rmSync } from "node:fs"

@@ -1,10 +1,10 @@
-/** Small programs that print what WASI's calls return, one call a line. */
+/** Small programs that print the results of WASI's calls, one call per line. */
 import type { Calls } from "./wasiCalls.ts"
 
 type Print = (line: string) => void
 type Program = (program: ReturnType<typeof make>) => Promise<void>
 
-/** Runs a program, and returns what it has printed. */
+/** Runs a program, and returns its output. */
 export const run =
   (program: Program) =>
   async (calls: Calls): Promise<ReadonlyArray<string>> => {
@@ -22,14 +22,14 @@ const writing = 0x0fff_ffffn & ~((1n << 1n) | (1n << 14n))
 const both = 0x0fff_ffffn
 
 const make = ({ call, memory }: Calls, print: Print) => {
-  /** Where calls put their results, vectors, and data. */
+  /** The addresses of the calls' results, vectors and data. */
   const [results, vector, data] = [0x100, 0x200, 0x1000]
   const u32 = (at = results) => memory().getUint32(at, true)
   const u64 = (at = results) => memory().getBigUint64(at, true)
   const bytes = (at: number, length: number) => new Uint8Array(memory().buffer, at, length)
   const textAt = (at: number, length: number) => new TextDecoder().decode(bytes(at, length))
 
-  /** Makes a call and prints what it returns, and on success what it has found. */
+  /** Makes a call, and prints its error code and, on success, its result. */
   const tell = async (
     name: Parameters<Calls["call"]>[0],
     args: ReadonlyArray<number | bigint | string>,

@@ -160,7 +160,7 @@ describe("Process", () => {
         [directory]: "a directory",
         [script]: "a script whose interpreter does not exist"
       }
-      // Node throws these, where it tells of others in an event.
+      // Node throws these errors, whereas it reports others in an event.
       yield* fs.symlink(`${directory}/loop`, `${directory}/loop`)
       const errors = {
         [`${script}/node`]: "not a directory (ENOTDIR)",

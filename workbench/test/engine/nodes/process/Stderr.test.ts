@@ -3,7 +3,7 @@ import { Effect, Stream } from "effect"
 import { keepLast } from "../../../../engine/nodes/NodeHost.ts"
 import { eachLine } from "../../../../engine/nodes/process/Process.ts"
 
-/** What is kept of a log that comes in these pieces. */
+/** The part of a log that is kept if it arrives in these pieces. */
 const record = (...pieces: ReadonlyArray<string>) => {
   const log: Array<string> = []
   const stderr = Stream.encodeText(Stream.fromIterable(pieces))

@@ -5,7 +5,7 @@ import { decodeLine, Unfinished } from "../../../../engine/nodes/process/Stdout.
 
 const decode = (line: string) => decodeLine(NodeId.make("n0"), line)
 
-/** What is odd about the output before and after each piece of it. */
+/** The complaints about the output before and after each piece. */
 const complaintsOf = (...pieces: ReadonlyArray<string>) => {
   const unfinished = new Unfinished()
   return [

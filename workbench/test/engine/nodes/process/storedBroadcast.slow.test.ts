@@ -30,7 +30,7 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })("a process that store
         yield* node.restart
       }
       assert.isAtLeast(acknowledged.length, 200)
-      // A checkpoint, its seal, and what came afterwards.
+      // A checkpoint, its seal, and the later records.
       assert.match(yield* fileSystem.readFileString(`${folder}/n0/values.log`), /^[0-9a-f]{8} \[\]$/m)
     }).pipe(Effect.scoped)
   )

@@ -1,6 +1,6 @@
 /**
- * Broadcast for any number of nodes: a new value is sent to every peer at once and, since that may be lost, a node now
- * and then swaps all that it knows with a peer chosen at random.
+ * Broadcast for any number of nodes. A node sends a new value to every peer at once. Since that message may be lost, it
+ * also swaps all its values with a random peer periodically.
  */
 import { Effect, Layer, Random, Schedule, Schema, type Scope } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
@@ -12,7 +12,7 @@ import type { RpcError } from "../../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../../src/services/Node.ts"
 import { Timers } from "../../../../../src/services/Timers.ts"
 
-/** What clients ask of a node. */
+/** The operations that clients request from a node. */
 export interface Replica {
   broadcast(value: Schema.Json): Effect.Effect<void>
   readonly read: Effect.Effect<ReadonlyArray<Schema.Json>>
@@ -29,7 +29,7 @@ const broadcast = ({ broadcast, read }: Replica) =>
     Node.serve(Broadcast.read, () => Effect.map(read, (messages) => ({ messages })))
   )
 
-/** Answers those of a grow-only set. */
+/** Answers the requests of a grow-only set. */
 const set = ({ broadcast, read }: Replica) =>
   Layer.mergeAll(
     Node.serve(GrowOnlySet.add, ({ element }) => Effect.as(broadcast(element), {})),
@@ -41,7 +41,7 @@ interface Options {
   readonly repeat?: Repeat
 }
 
-/** Makes nodes that keep what the protocol promises, unless `alter` or `repeat` see to something else. */
+/** Makes correct nodes, unless `alter` or `repeat` adds a bug. */
 export type Make = (options?: Options) => NodeLayer
 
 const answering =
@@ -96,7 +96,7 @@ export const makeSet = answering(set)
 /** A value that the sender has just heard of. */
 const News = OneWay.make("news", { value: Schema.Json })
 
-/** All that the sender knows, for all that the receiver knows. */
+/** Swaps all values of the sender for all values of the receiver. */
 const Swap = Rpc.make("swap", {
   request: { values: Schema.Array(Schema.Json) },
   reply: { values: Schema.Array(Schema.Json) }

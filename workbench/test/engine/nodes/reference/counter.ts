@@ -16,7 +16,7 @@ import { Timers } from "../../../../../src/services/Timers.ts"
 export const Total = Schema.Struct({ sum: Schema.Int, additions: Schema.Int })
 export type Total = typeof Total.Type
 
-/** What clients ask of a node. */
+/** The operations that clients request from a node. */
 export interface Replica {
   add(delta: number): Effect.Effect<void>
   readonly read: Effect.Effect<number>
@@ -28,7 +28,7 @@ export const make = ({
   alter = (replica) => replica
 }: {
   readonly alter?: (replica: Replica, id: string) => Replica
-  /** What the node `id` takes for `owner`'s total after it was told one. */
+  /** The total that node `id` keeps for `owner` after it has received a total. */
   readonly accept?: (owner: string, current: Total, told: Total, id: string) => Total
 } = {}): NodeLayer =>
   Layer.unwrap(

@@ -1,4 +1,4 @@
-/** Append-only logs on the first node; all others pass on to it what they are asked. */
+/** Append-only logs on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, Schema } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
 import { Kafka } from "../../../../../src/protocol/WorkloadCalls.ts"
@@ -6,7 +6,7 @@ import type { Reply, Request } from "../../../../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../../src/services/Node.ts"
 
-/** What clients ask of a node. */
+/** The operations that clients request from a node. */
 export interface Broker {
   send(request: Request<typeof Kafka.send>): Effect.Effect<Reply<typeof Kafka.send>, RpcError>
   poll(request: Request<typeof Kafka.poll>): Effect.Effect<Reply<typeof Kafka.poll>, RpcError>
@@ -16,10 +16,7 @@ export interface Broker {
   ): Effect.Effect<Reply<typeof Kafka.list_committed_offsets>, RpcError>
 }
 
-/**
- * A node that keeps what the protocol promises, unless `alter` sees to something else, or `alterOthers` where it passes
- * on.
- */
+/** A correct node, unless `alter` adds a bug to the first node, or `alterOthers` to the forwarding nodes. */
 export const make = (
   alter: (broker: Broker, logs: Logs) => Broker = (broker) => broker,
   alterOthers: (broker: Broker) => Broker = (broker) => broker

@@ -1,4 +1,4 @@
-/** Transactions over lists on the first node; all others pass on to it what they are asked. */
+/** Transactions over lists on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, type Schema, Semaphore } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
 import {

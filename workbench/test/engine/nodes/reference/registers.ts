@@ -1,4 +1,4 @@
-/** Transactions over registers on the first node; all others pass on to it what they are asked. */
+/** Transactions over registers on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, Random, type Schema, Semaphore } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
 import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../../../src/protocol/WorkloadCalls.ts"

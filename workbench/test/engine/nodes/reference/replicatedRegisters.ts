@@ -1,6 +1,6 @@
 /**
- * Transactions over registers of which every node has a copy. A transaction runs on its own node's copy in one step;
- * what it wrote is told to the others, where of two writes to a key the later one wins, by counts and then by node.
+ * Transactions over registers that every node replicates. A transaction runs on its own node's replica in one step, and
+ * its writes are sent to the other nodes. Of two writes to a key the later wins, by count and then by node.
  */
 import { Effect, Layer, Schema, Semaphore } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
@@ -9,7 +9,7 @@ import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../..
 import { Node } from "../../../../../src/services/Node.ts"
 import { apply, type Registers, type Transact } from "./registers.ts"
 
-/** What a transaction wrote, and its place among all. */
+/** A transaction's writes, and its position in the order of all transactions. */
 export const WriteSet = Schema.Struct({
   count: Schema.Int,
   by: Schema.String,
@@ -20,7 +20,7 @@ export type WriteSet = typeof WriteSet.Type
 /** A node's copy. */
 export interface Replica {
   readonly values: Registers
-  /** What a transaction reads and writes, which nobody sees yet. */
+  /** Computes a transaction's reads and writes, without making the writes visible. */
   execute(transaction: ReadonlyArray<MicroOperation>): {
     readonly done: ReadonlyArray<CompletedMicroOperation>
     readonly writes: WriteSet["writes"]
@@ -46,7 +46,7 @@ export const atOnce =
       return Effect.as(replica.tellOthers(writeSet), done)
     })
 
-/** Hands on what a primary has written in the order in which it did. */
+/** Applies a primary's writes in the order in which it made them. */
 export const inOrder = (apply: (replica: Replica, writeSet: WriteSet) => Effect.Effect<void>) => (replica: Replica) => {
   const waiting = new Map<number, WriteSet>()
   const turn = Semaphore.makeUnsafe(1)
@@ -65,8 +65,8 @@ export const inOrder = (apply: (replica: Replica, writeSet: WriteSet) => Effect.
 }
 
 /**
- * A node that keeps what is said above, unless it transacts, receives or compares in another way. With `primary`, the
- * first node runs all that writes.
+ * A correct node, unless an option replaces how it transacts, receives or compares. With `primary`, the first node runs
+ * every transaction that writes.
  */
 export const make = ({
   isLater = (a, b) => a.count > b.count || (a.count === b.count && a.by >= b.by),
@@ -127,5 +127,5 @@ export const make = ({
 
 export const layer = make()
 
-/** What a transaction of the sender's has written. */
+/** The writes of one of the sender's transactions. */
 const Written = OneWay.make("written", WriteSet.fields)

@@ -1,11 +1,11 @@
-/** A key-value store on the first node; all others pass on to it what they are asked. */
+/** A key-value store on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, type Schema } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
 import { KeyValue } from "../../../../../src/protocol/Services.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../../src/services/Node.ts"
 
-/** What clients ask of a store. */
+/** The operations that clients request from a store. */
 export interface Store {
   read(key: Schema.Json): Effect.Effect<Schema.Json, RpcError>
   write(key: Schema.Json, value: Schema.Json): Effect.Effect<void, RpcError>

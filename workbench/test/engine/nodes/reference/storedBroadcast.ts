@@ -19,11 +19,11 @@ const checkpointEvery = 20
 interface Options {
   /** Puts another log in place of the node's. */
   readonly alter?: (log: Log) => Log
-  /** Whether a checkpoint has what the log has, or else only what may be shown. */
+  /** Whether a checkpoint has all values of the log, or only the values that readers may see. */
   readonly checkpointsAll?: boolean
 }
 
-/** A node that keeps what it promises, unless the options see to something else. */
+/** A correct node, unless the options add a bug. */
 export const make = ({ alter = (log) => log, checkpointsAll = true }: Options = {}): NodeLayer =>
   Broadcast.toLayer(
     Effect.gen(function* () {

@@ -1,6 +1,6 @@
 /**
- * A counter in a key-value store, where each node has a key of its own that it alone writes; a read sums up all keys.
- * That is right on `lin-kv`.
+ * A counter in a key-value store. Each node writes only its own key, and a read sums all keys. This design is correct
+ * on `lin-kv`.
  */
 import { Effect, Layer, Option, Schema, Semaphore } from "effect"
 import { Counter } from "../../../../../src/protocol/WorkloadCalls.ts"

@@ -59,7 +59,7 @@ const designs = {
 
   "lists as ids": () => [node.id, start, ++count],
 
-  // A token goes round. Its holder answers all that wait.
+  // A token goes round. Its holder answers all waiting requests.
   "a token": () => new Promise((resolve) => waiting.push(resolve))
 }
 

@@ -28,7 +28,7 @@ const designs = {
     return { add: async (name, value) => learn([[name, value]]), all }
   },
 
-  // Asks a random node for what it lacks.
+  // Asks a random node for missing values.
   "pulls what it lacks": () => {
     node.on("missing", (_, { names }) => {
       const has = new Set(names)
@@ -64,7 +64,7 @@ const designs = {
     all: async () => (await retry(() => read(node, "set", []))).map(([, value]) => value)
   }),
 
-  // Each node has a key of its own, which it alone writes, and reads those of all.
+  // Each node writes only its own key, and reads the keys of all nodes.
   "a key for each node": () => ({
     add: (name, value) =>
       inTurn(async () => {

@@ -1,4 +1,4 @@
-/** What the nodes of this folder share. */
+/** Helpers for the nodes of this folder. */
 export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis))
 
 /** Tries until it succeeds, with ever longer pauses of random length. */

@@ -82,7 +82,7 @@ const commitOf1 = [
   })
 ]
 
-/** Two records, and whatever warnings there are of a valid history. */
+/** Two records, and the warnings about a valid history. */
 const both = { k: [[0, 1] as const, [1, 2] as const] }
 const hidden = (...entries: ReadonlyArray<ReadonlyArray<TinyEntry>>) => {
   const verdict = judgeTwo(sends("k", 2), ...entries)

@@ -39,7 +39,7 @@ const unseenBefore = (history: ReadonlyArray<Operation>, index: number): Readonl
   return [...newest].flatMap(([key, offset]) => ((seen.get(key) ?? -1) < offset ? [key] : [])).toSorted()
 }
 
-/** What a main phase looks like as a whole. */
+/** Statistics of a main phase. */
 const figures = (main: ReadonlyArray<Operation>) => {
   const begun = main.filter(({ type }) => type === "invoke")
   const of = (f: string) => begun.filter((operation) => operation.f === f)

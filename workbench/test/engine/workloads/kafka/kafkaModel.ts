@@ -2,8 +2,8 @@ import { Schema } from "effect"
 import type { Operation, OperationType } from "../../../../engine/history/History.ts"
 
 /**
- * What a client does next: end the operation that it is in, or begin one. `late` operations take effect when they end
- * rather than when they begin. `size` bounds how many records a poll returns of a key, and makes offsets sparse.
+ * The next step of a client: it ends its current operation, or begins one. `late` operations take effect when they end
+ * rather than when they begin. `size` limits the records that a poll returns per key, and makes offsets sparse.
  */
 export const Step = Schema.Struct({
   client: Schema.Literals([0, 1, 2]),
@@ -29,7 +29,7 @@ export const modelHistory = (steps: ReadonlyArray<Step>, fault: Fault = {}): Rea
     ["b", []]
   ])
   const committed = new Map<string, number>()
-  // A node may answer with what was committed, or with what comes after it.
+  // A node may reply with the committed offset, or with the offset after it.
   const answersNext = (steps[0]?.size ?? 0) % 2
   let sent = 0
   let isFinal = false
