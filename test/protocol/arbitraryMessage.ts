@@ -11,7 +11,7 @@ const reserved = Schema.Struct({
 
 const envelope = Schema.Struct({ id: Schema.optionalKey(Schema.Int), src: NodeId, dest: NodeId })
 
-/** Messages with any payload, that come out of JSON text as they went in: without -0. */
+/** Messages with any payload that survives a round trip through JSON text, so without -0. */
 export const arbitraryMessage: Arbitrary.Arbitrary<Message> = Arbitrary.map(
   parsable(Arbitrary.schema(Schema.Struct({ envelope, reserved, payload: Schema.Record(Schema.String, Schema.Json) }))),
   ({ envelope, payload, reserved }) =>

@@ -1,9 +1,9 @@
 import { Arbitrary, Schema } from "effect"
 
 /**
- * Leaves out values with an escape in a key. Once V8's `JSON.parse` (13.6, in Node 24.21) has seen a key with a
- * backslash, in any test of the process, it takes other keys with escapes for it: `{"\\":0}` and then `{"\u0000":0}`
- * both come out as `{"\\":0}`.
+ * Omits values with an escape in a key. Once V8's `JSON.parse` (13.6, in Node 24.21) has seen a key with a backslash,
+ * in any test of the process, it confuses other keys with escapes with that key: `{"\\":0}` and then `{"\u0000":0}`
+ * both parse as `{"\\":0}`.
  */
 export const parsable = <A>(arbitrary: Arbitrary.Arbitrary<A>): Arbitrary.Arbitrary<A> =>
   Arbitrary.filter(arbitrary, (value) => !keysOf(JSON.stringify(value)).some((key) => key.includes("\\")))
@@ -12,5 +12,5 @@ export const parsable = <A>(arbitrary: Arbitrary.Arbitrary<A>): Arbitrary.Arbitr
 const keysOf = (text: string): ReadonlyArray<string> =>
   Array.from(text.matchAll(/"(?:[^"\\]|\\.)*"(:?)/g), ([string, colon]) => (colon === ":" ? string : ""))
 
-/** Any JSON that comes out of its text as it went in; with -0, which comes out as 0. */
+/** Any JSON value that survives a round trip through text, and -0, which becomes 0. */
 export const anyJson: Arbitrary.Arbitrary<Schema.Json> = parsable(Arbitrary.schema(Schema.Json))

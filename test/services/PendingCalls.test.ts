@@ -49,7 +49,7 @@ describe("a call", () => {
         for (const [i, { isAnsweredAfterMillis: answeredAfter, startsMillis, timeoutMillis }] of given.entries()) {
           const after = Math.min(answeredAfter ?? timeoutMillis, timeoutMillis)
           assert.strictEqual(ended[i]![1], startsMillis + after)
-          // Either may come first where both are due at once.
+          // If both are due at once, either may come first.
           if (answeredAfter !== timeoutMillis) {
             assert.strictEqual(ended[i]![0], answeredAfter !== undefined && answeredAfter < timeoutMillis)
           }

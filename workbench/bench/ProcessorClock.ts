@@ -1,7 +1,4 @@
-/**
- * ProcessorClock: a clock that shows how long the processor has worked for this process, so that a measurement says the
- * same however busy the machine is.
- */
+/** A clock that shows the CPU time of this process, so a measurement does not depend on how busy the machine is. */
 import { Clock, Duration, Effect } from "effect"
 
 const nowMicros = (): number => {
@@ -11,10 +8,10 @@ const nowMicros = (): number => {
 
 const nowNanos = (): bigint => BigInt(nowMicros()) * 1000n
 
-/** Sleeps look at it now and then, since nothing says when the processor has worked for so long. */
+/** Sleeps poll the clock, since no event reports that an amount of CPU time has passed. */
 const lookEvery = Duration.millis(20)
 
-/** Runs an effect whose time is the processor's. */
+/** Runs an effect with CPU time as its clock. */
 export const provide = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.flatMap(Clock.Clock, (clock) => {
     const processor: Clock.Clock = {

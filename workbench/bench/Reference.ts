@@ -25,9 +25,9 @@ export const Reference = Schema.Struct({
   ),
   /** The program, with all challenges. */
   start: Schema.Finite,
-  /** The program, with `--seeds` of a challenge, from 1 to so many. */
+  /** The program, with `--seeds` of a challenge, from 1 to the given number. */
   sweeps: Schema.Record(Schema.String, Schema.Struct({ seeds: Schema.Int, cpu: Schema.Finite })),
-  /** The program, with a history of a workload and of so many operations. */
+  /** The program, checking a history of a workload with the given number of operations. */
   histories: Schema.Record(
     Schema.String,
     Schema.Record(Schema.String, Schema.Struct({ cpu: Schema.Finite, peakMegabytes: Schema.Finite }))
@@ -42,7 +42,7 @@ export const load = Effect.gen(function* () {
   return yield* Schema.decodeEffect(Schema.fromJsonString(Reference))(text)
 })
 
-/** How a figure compares with a stored one, where there is one. */
+/** The ratio of a figure to the stored figure, if there is one. */
 export const ratio = (figure: number, stored: number | undefined): string =>
   stored === undefined ? "-" : (figure / stored).toFixed(2)
 

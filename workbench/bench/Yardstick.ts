@@ -4,10 +4,7 @@
  */
 import { Effect } from "effect"
 
-/**
- * Runs an effect with the yardstick before and after it. Gives its result and the CPU milliseconds that a yardstick
- * took meanwhile.
- */
+/** Runs the yardstick before and after an effect. Returns the effect's result, and the yardstick's CPU milliseconds. */
 export const beside = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
   const [before] = yield* cpuMillis(Effect.sync(work))
   const result = yield* effect
@@ -23,7 +20,7 @@ export const cpuMillis = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Ef
   return [(system + user) / 1000, result] as const
 })
 
-/** Of the kind that a test consists of. */
+/** The work resembles the work of a test. */
 const work = () => {
   let characters = 0
   for (let index = 0; index < 200_000; index++) {

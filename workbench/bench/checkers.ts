@@ -69,7 +69,7 @@ export const checkers = Command.make(
 /** Workloads whose histories would fill a disk at 100,000 operations. */
 const readsAll: ReadonlySet<WorkloadName> = new Set(["broadcast", "g-set"])
 
-/** How many times as much n log n is as for a tenth of n. */
+/** The factor by which n log n grows when n grows tenfold. */
 const linearithmic = (n: number) => (10 * Math.log(n)) / Math.log(n / 10)
 
 const usage = Effect.fnUntraced(function* (name: WorkloadName, operations: number) {

@@ -28,7 +28,7 @@ export const cluster = Command.make(
       yield* Console.log(
         `${cpus()[0]?.model ?? "unknown CPU"}, ${cpus().length} cores, load ${loadavg()[0]?.toFixed(1)} before\n`
       )
-      // In turns, so that a busy moment of the machine hits all alike. The first round warms up.
+      // The subjects take turns, so a busy moment of the machine affects all alike. The first round warms up.
       const measured = yield* Effect.forEach(Array.range(0, rounds), () =>
         Effect.forEach(clusters, ([, cluster]) => measure(cluster, clients, seconds))
       )

@@ -10,7 +10,7 @@ interface Options {
   readonly requests: number
 }
 
-/** Takes one seed after the other until there was enough, and fails where a node did not hold out. */
+/** Runs seeds until the time is up, and fails if a node misbehaved. */
 export const fuzzFor = Effect.fn("fuzz")(function* ({ megabytes, requests, seconds, seed }: Options) {
   const end = (yield* Clock.currentTimeMillis) + seconds * 1000
   let characters = 0

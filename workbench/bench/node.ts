@@ -81,7 +81,10 @@ export const node = Command.make(
   )
 )
 
-/** All subjects once, then all again, so that a busy moment of the machine hits all alike. A result list for each. */
+/**
+ * Runs all subjects in each round, so a busy moment of the machine affects all alike. Returns a list of results for
+ * each subject.
+ */
 const takeTurns = <Subject, A, E, R>(
   rounds: number,
   subjects: ReadonlyArray<Subject>,

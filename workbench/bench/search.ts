@@ -51,11 +51,11 @@ const overtaken: Scenario = {
 
 interface Setting {
   readonly atMost: number
-  /** How many clients begin at most. */
+  /** The maximum number of operations that clients begin. */
   readonly operations: number
 }
 
-/** How many runs it takes to find a bug; one more than there may be if none does. */
+/** The number of runs until a bug is found, or one more than the limit if it is not found. */
 const runsUntilFound = Effect.fnUntraced(function* (
   { options: settings, workload }: Scenario,
   { finds, layer }: BrokenNode,
@@ -83,7 +83,7 @@ export const search = Command.make(
   "search",
   {
     atMost: Flag.Int("at-most").pipe(Flag.withDescription("After how many runs to give up"), Flag.withDefault(20)),
-    // So few that not every run shows every bug.
+    // The default is so low that not every run shows every bug.
     operations: Flag.Int("operations").pipe(Flag.withDescription("How many a run has"), Flag.withDefault(30)),
     repetitions: Flag.Int("repetitions").pipe(
       Flag.withDescription("How often each bug is looked for, of which the median counts"),
@@ -101,7 +101,7 @@ export const search = Command.make(
         const medians: Array<string> = []
         for (const [name, search] of Object.entries(searches)) {
           const runs: Array<number> = []
-          // The median is known once most have not found it.
+          // The median is known once most searches have failed.
           while (runs.length < repetitions && 2 * runs.filter((count) => count > atMost).length <= repetitions) {
             runs.push(yield* runsUntilFound(scenario, broken, { ...setting, search, seed: runs.length }))
           }

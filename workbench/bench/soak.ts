@@ -73,14 +73,17 @@ const officialFlags = (challenge: string): Flags => official[challenge as keyof 
 /** How many nodes a challenge has in its official runs. */
 const nodeCountOf = (challenge: string) => officialFlags(challenge).nodeCount
 
-/** Whether a challenge can be run so: one of a single node has no other that stays, and is not the same with more. */
+/**
+ * Whether a challenge can run this way. In a challenge of a single node no peer survives, and more nodes would change
+ * the challenge.
+ */
 const isPossible = (challenge: string, column: string) =>
   nodeCountOf(challenge) > 1 || !(column === "gone for good" || column.endsWith("nodes"))
 
 /** The command line of a cell. With the challenge's own number of nodes, it is the command of the official runs. */
 const flagsOf = (challenge: string, chosen: string, durability: string, seeds: number) => {
   const column = columns[chosen]?.join(" ") === `--node-count ${nodeCountOf(challenge)}` ? "official" : chosen
-  // Apart from the challenges with an official latency, only one column has any.
+  // Apart from the challenges with an official latency, only one column has a latency.
   const hasLatency = columns[column]?.includes("--latency") === true || officialFlags(challenge).latency !== undefined
   const added = column === "gone for good" ? ["--nemesis", "crash-for-good", "--node-count", "3"] : columns[column]!
   return ["test", challenge, "--seeds", `1..${seeds}`, "--search", "random", "--strict"].concat(

@@ -81,7 +81,7 @@ export const workbench = Command.make(
   }, Effect.scoped)
 ).pipe(Command.withDescription("Measure what tests in the workbench cost"))
 
-/** The half of runs beside which a yardstick took the least: a busy machine slows all work down, but not alike. */
+/** The half of the runs whose yardsticks were fastest. A busy machine slows down all work, but not equally. */
 const calmest = (runs: ReadonlyArray<ChallengeRun>): ReadonlyArray<ChallengeRun> =>
   runs.toSorted((a, b) => a.yardstick - b.yardstick).slice(0, Math.ceil(runs.length / 2))
 

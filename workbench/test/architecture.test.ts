@@ -25,7 +25,7 @@ const layers: { readonly [layer: string]: ReadonlyArray<string> } = {
   exports: ["protocol", "services", "services/replication", "services/raft", "engine", "runner", "pages"]
 }
 
-/** The layer of a file: the longest of their names that its path begins with. */
+/** The layer of a file: the longest layer name with which its path begins. */
 const layerOf = (file: string): string =>
   Object.keys(layers)
     .filter((layer) => file.startsWith(`${layer}/`))

@@ -280,7 +280,7 @@ describe("a counter that stores one total per node", () => {
   )
 })
 
-/** A store to which the network brings every compare-and-set twice, and whose last answer comes first. */
+/** A store that receives every compare-and-set twice, and whose second reply arrives first. */
 const repeated = () => {
   const store = TestStore.make()
   const twice: TestPeer = (message) =>
@@ -357,7 +357,7 @@ describe("a counter in one key", () => {
   )
 })
 
-/** Gives an effect under way some more time. */
+/** Advances the clock while an effect is running. */
 const askAtLeisure = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.gen(function* () {
     const fiber = yield* Effect.forkChild(effect, { startImmediately: true })

@@ -79,7 +79,7 @@ const make = (size: number) => {
       has.set(log, log.items.length)
     },
 
-    /** Brings the next item of a log from a node that has it. */
+    /** Delivers the next item of a log from a node that has it. */
     deliver: (index: number, from: number, which: number) => {
       const machine = machines[index]!
       const known = [...machines[from]!.has.keys()].filter(
@@ -97,7 +97,7 @@ const make = (size: number) => {
       }
     },
 
-    /** Restarts a node, which gets the state of another one before it goes on. */
+    /** Restarts a node, which takes over another node's state before it continues. */
     restart: (index: number, from: number) => {
       const others = machines.filter((_, other) => other !== index)
       const giver = others[from % Math.max(1, others.length)]
@@ -113,14 +113,14 @@ const make = (size: number) => {
       machine.order.advance(Math.ceil(Math.max(0, ...given) / size) + 1)
     },
 
-    /** Lets a node know that all have the same of the closed logs, where that is so. */
+    /** Tells a node that all nodes have the same items of the closed logs, if they do. */
     settle: (index: number) => {
       if (closed().every((log) => machines.every((machine) => count(machine, log) === count(machines[0]!, log)))) {
         machines[index]!.order.settle(machines.map(({ log }) => log.origin))
       }
     },
 
-    /** Brings everything everywhere. */
+    /** Delivers all items to all nodes. */
     finish: () => {
       for (let round = 0; round < 3; round++) {
         for (const [index, machine] of machines.entries()) {
@@ -215,7 +215,7 @@ describe("TotalOrder", () => {
     cluster.append(0)
     cluster.deliver(1, 0, 0)
     cluster.append(1)
-    // n2 has not heard of the first record when n0 is back, behind the second.
+    // n2 has not received the first record when n0 restarts, after the second record.
     cluster.restart(0, 0)
     cluster.promise(0)
     cluster.deliver(2, 1, 1)

@@ -198,7 +198,7 @@ describe("Replication, given bad input", () => {
       yield* send("n0", { stable: [9, 9, 9] })
       yield* truncate
       assert.strictEqual(yield* retained, 1)
-      // But it does if the claim can be true.
+      // The node does drop items if the claim can be true.
       yield* send("n0", { stable: [0, 1, 0] })
       yield* truncate
       assert.strictEqual(yield* retained, 0)
@@ -265,7 +265,7 @@ describe("Replication, given bad input", () => {
       }))
       yield* append(1)
       assert.lengthOf(sentTo("n2"), 1)
-      // Nor does it ask them for a sign.
+      // Nor does the node ask them for a sign of life.
       yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual([...sentTo("n9"), ...sentTo("n1")], [])
     })

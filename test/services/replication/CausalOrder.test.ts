@@ -14,7 +14,7 @@ const size = 4
 const log = (index: number, incarnation = 1) => ({ node: NodeId.make(`n${index}`), incarnation })
 const after = (index: number, count: number, incarnation = 1) => [NodeId.make(`n${index}`), incarnation, count] as const
 
-/** Nodes that do things, and the things that are on their way between them: in order from one node to another. */
+/** Nodes that append items, and the items in flight between them, which arrive in order on each link. */
 const makeCluster = () => {
   const make = (self: number) => {
     const applied: Array<Item & { readonly origin: number }> = []
@@ -26,7 +26,7 @@ const makeCluster = () => {
       applied,
       order,
       inboxes: Array.from({ length: size }, (): Array<Item> => []),
-      /** How many of each log have arrived, applied or not. */
+      /** The number of items that have arrived of each log, applied or not. */
       counts: Array.from({ length: size }, () => 0)
     }
   }

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Schedule, Schema } from "effect"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 
-/** How long each kind of node waits that has something to send at these times. */
+/** How long each kind of node waits if it has items to send at these times. */
 const waits = (flush: Flush.Flush, ...times: ReadonlyArray<number>) =>
   Effect.gen(function* () {
     const leaf = yield* Schedule.toStep(flush.leaf)
@@ -14,7 +14,7 @@ const waits = (flush: Flush.Flush, ...times: ReadonlyArray<number>) =>
 
 const Time = Schema.Int.check(Schema.isBetween({ minimum: -1e13, maximum: 1e13 }))
 const Period = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2000 }))
-/** How long a hub waits that has just begun, on a grid of 450 ms. */
+/** How long a hub that has just started waits, on a grid of 450 ms. */
 const firstWait = (now: number, news: Flush.News) =>
   Effect.gen(function* () {
     const hub = yield* Schedule.toStep(Flush.onGrid(450, "100 millis").hub)

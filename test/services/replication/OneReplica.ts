@@ -36,7 +36,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
     // A replica asks a random peer when it starts, and does not ask the same peer again at once.
     Random.withSeed("one replica")
   )
-  // Without the questions of the start.
+  // Skips the requests that the node sends when it starts.
   const before = node.sent.length
   /** The present log of each node, so a report counts items of n0, n1 and n2. */
   const logs = [
@@ -53,7 +53,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
       .filter(({ body, dest: to }) => to === dest && body.type.startsWith("replicate"))
       .map(({ body }) => body)
   const warnings = () => recorder.entries.filter(({ level }) => level === "Warn").map(({ text }) => text)
-  /** Lets time pass until items are dropped that all nodes have. It happens when messages arrive. */
+  /** Advances time until the node drops the items that all nodes have. It drops them when messages arrive. */
   const truncate = Effect.repeat(
     Effect.andThen(TestClock.adjust("5 seconds"), () => send("n0", {})),
     { times: 1 }

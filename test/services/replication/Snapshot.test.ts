@@ -102,7 +102,7 @@ describe("a snapshot", () => {
       yield* append(7)
       yield* send("n0", { have: [0, 1, 0], stable: [0, 1, 0] })
       yield* send("n2", { ask: "difference" })
-      // Items are kept for some seconds, as questions may be under way.
+      // Items are kept for some seconds, as requests for them may be in flight.
       assert.deepInclude(sentTo("n2").at(-1), { answer: "items" })
       yield* truncate
       assert.strictEqual(yield* retained, 0)

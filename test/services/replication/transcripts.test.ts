@@ -19,7 +19,7 @@ const nameOf = ([node, incarnation]: LogName): string => `${nodeIds[node]}${"′
 
 const json = (value: unknown): string => JSON.stringify(value).replaceAll(",", ", ")
 
-/** A message as the comment of `Step.ts` writes it. Most name the view of their sender only by its id. */
+/** A message in the notation of `Step.ts`. Most messages name their sender's view only by its id. */
 const written = ({ answer, ask, have, logs, runs }: Gossip): string =>
   [
     ...(typeof logs === "number" ? [] : [`logs [${logs.map(nameOf).join(", ")}]`]),

@@ -10,8 +10,10 @@ import * as Store from "./store.ts"
 const node = NodeId.make("n0")
 const concurrency = 10
 
-/** As many operations of ten clients, which take turns: each ends an operation and begins its next. One of
- * them goes through the final phase. */
+/**
+ * A history of ten clients that take turns: each ends an operation and begins its next. One client runs the final
+ * phase.
+ */
 export const longHistory = (workload: AnyWorkload, operations: number): History => {
   const store = Store.make(workload.name)
   const options = {

@@ -1,4 +1,4 @@
-/** A store that does one thing after the other: all workloads' calls, answered as they should be. */
+/** A correct store that handles the calls of all workloads, one at a time. */
 import { Effect } from "effect"
 import type { ListOperation, MicroOperation } from "../../../src/protocol/WorkloadCalls.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../../src/protocol/RpcError.ts"

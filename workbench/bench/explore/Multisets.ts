@@ -1,7 +1,7 @@
 /** Multisets of numbers, each with a number of its own: the messages that are under way to a node. */
 
 export interface Multisets {
-  /** The number of the multiset that has these; 0 is empty. */
+  /** The number of the multiset with these elements; 0 is the empty multiset. */
   readonly of: (elements: ReadonlyArray<number>) => number
   /** Its elements, in ascending order. */
   elements(multiset: number): ReadonlyArray<number>

@@ -1,4 +1,4 @@
-/** Numbers for values that are JSON: the same for those that are the same. */
+/** Assigns numbers to JSON values. Equal values get the same number. */
 
 export interface Names<A> {
   add(value: A): number

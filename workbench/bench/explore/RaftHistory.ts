@@ -5,7 +5,7 @@
 import type { Schema } from "effect"
 import { Wrong } from "./Machine.ts"
 
-/** Commands and operations are numbers, each of its own. */
+/** Each command and each operation is a distinct number. */
 export type Fact =
   /** A node leads in a term from now on, with a log of these commands. */
   | { readonly leads: number; readonly commands: ReadonlyArray<Schema.Json> }
@@ -15,9 +15,9 @@ export type Fact =
       readonly previous: number
       readonly entries: ReadonlyArray<readonly [term: number, command: Schema.Json]>
     }
-  /** A node applies a command to a state that has so many. */
+  /** A node applies a command to a state of the given length. */
   | { readonly applies: number; readonly as: number }
-  /** A client begins an operation, or has an answer, which shows so many commands. */
+  /** A client begins an operation, or gets a reply that shows a number of commands. */
   | { readonly begins: number }
   | { readonly answered: number; readonly shows: number }
 
@@ -27,7 +27,7 @@ export interface History {
   /** The contents of each entry, by its place. */
   readonly entries: { readonly [place: string]: string }
   readonly applied: ReadonlyArray<number>
-  /** How many commands anyone has been shown, and how many that were when an operation began that is not answered. */
+  /** The number of commands that any client has seen, now and when each pending operation began. */
   readonly shown: number
   readonly begun: { readonly [operation: number]: number }
 }

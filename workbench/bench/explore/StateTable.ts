@@ -11,7 +11,7 @@ export interface StateTable {
   read(place: number, into: Int32Array): void
 }
 
-/** An empty table of states with so many numbers each. */
+/** An empty table of states with `width` numbers each. */
 export const make = (width: number): StateTable => {
   let words = new Int32Array(width * 2 ** 12)
   let slots = new Int32Array(2 ** 13).fill(-1)

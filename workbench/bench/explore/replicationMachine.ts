@@ -212,7 +212,7 @@ export const make = ({
       if (shown.some(({ state }) => JSON.stringify(state) !== JSON.stringify(first!.state))) {
         return "not every item is everywhere"
       }
-      // Two nodes had it, and one of them has not crashed.
+      // Two nodes had the item, and one of them has not crashed.
       const isKept = shown.reduce((sum, { life }) => sum + life, 0) <= 1
       const lost = Object.entries(confirmed).find(([log, count]) => (first!.state[log] ?? 0) < count)
       return isKept && lost !== undefined ? `an item of ${lost[0]} is lost that was confirmed` : undefined
@@ -220,7 +220,7 @@ export const make = ({
   }
 }
 
-/** Random numbers with which the next two choices between so many nodes turn out in each of the ways. */
+/** Random numbers that produce each outcome of the next two choices among `choices` nodes. */
 const seedsOf = (choices: number): ReadonlyArray<number> => {
   const seeds = new Map<string, number>()
   for (let seed = 0; seeds.size < choices ** 2; seed++) {

@@ -26,7 +26,7 @@ export interface Searched {
   readonly states: number
   /** How often a state was reached that was known already. */
   readonly pruned: number
-  /** How many steps the machines took: all others are known from these. */
+  /** The number of steps that the machines computed. All other steps are looked up. */
   readonly steps: number
   /** Whether all states were visited. If not, the search found a problem or reached its limit. */
   readonly isComplete: boolean
@@ -45,7 +45,7 @@ export const searchStates = <Node, Event, Message, Fact, History>(
   const table = StateTable.make(cluster.width)
   table.add(after.reduce((state, step) => walk(cluster, state, step), cluster.begin()))
   const state = new Int32Array(cluster.width)
-  /** From where each state was reached first, and how often in all. */
+  /** The state from which each state was first reached, and how often it was reached. */
   const origins: Array<number> = [-1]
   const arrivals: Array<number> = [0]
   let pruned = 0
@@ -102,7 +102,7 @@ export const searchStates = <Node, Event, Message, Fact, History>(
     ...(found !== undefined && { found }),
 
     orders: () => {
-      // Each state after all from which it is reached, so that the number of ways to it is known by then.
+      // Visits each state after all its predecessors, so the number of paths to it is known by then.
       const ways = new Float64Array(table.size)
       ways[0] = 1
       const ready = [0]

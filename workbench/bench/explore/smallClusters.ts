@@ -32,7 +32,7 @@ const search = ({ bounds, name, operations: count, size }: Row): Searched => {
 const columns =
   "nodes | operations | drops | crashes | timers | states | reached again | steps | orders | CPU seconds | states/s"
 
-/** Prints a table, and fails where something is wrong. */
+/** Prints a table, and fails if a search finds a problem. */
 export const smallClusters = Effect.gen(function* () {
   yield* Console.log(`\n | ${columns}\n${"--- | ".repeat(11)}---`)
   for (const row of rows) {

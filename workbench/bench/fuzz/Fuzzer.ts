@@ -25,7 +25,7 @@ export interface Findings {
   readonly problems: ReadonlyArray<string>
 }
 
-/** Sends a strategy's node so many requests, each behind a hostile line. */
+/** Sends a number of requests to a strategy's node, each after a hostile line. */
 export const run = (
   layer: NodeProgram.NodeLayer,
   workload: WorkloadName,

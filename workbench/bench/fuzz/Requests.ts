@@ -3,7 +3,7 @@ import type { Random, Schema } from "effect"
 import type { WorkloadName } from "../../engine/workloads/Workloads.ts"
 import * as Draw from "../../engine/simulation/Draw.ts"
 
-/** The body of a request but for its `msg_id`. */
+/** The body of a request, without its `msg_id`. */
 export type Body = { readonly type: string; readonly [key: string]: Schema.Json }
 
 /** A request of this workload. */

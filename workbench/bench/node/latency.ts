@@ -6,7 +6,7 @@ import type { Subject } from "./subjects.ts"
 /** How many requests a second are sent. */
 export const perSecond = 10_000
 
-/** Of a second in which the node is still being compiled, nothing is counted. */
+/** The first second is not counted, as the node is still being compiled. */
 const warmUp = perSecond
 
 /** Quantiles of the time from when a request was due to its answer, in milliseconds. */
@@ -16,7 +16,7 @@ export interface Latencies {
   readonly p999: number
 }
 
-/** Sends echo requests at a steady rate for so many seconds, whether or not the node keeps up. */
+/** Sends echo requests at a steady rate for a number of seconds, whether or not the node keeps up. */
 export const latency = Effect.fnUntraced(function* ({ args, command }: Subject, seconds: number) {
   const clock = yield* Clock.Clock
   const nowMillis = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6

@@ -65,7 +65,7 @@ const withNode = Effect.fnUntraced(function* <A, E, R>(
     pid: handle.pid,
     endInput: Queue.end(input),
     terminate: Effect.sync(() => void process.kill(handle.pid, "SIGTERM")),
-    // A node that a signal ends has no exit code, which is a failure to the process module, but an end all the same.
+    // A node that is ended by a signal has no exit code. The process module reports that as a failure.
     exit: Effect.ignore(handle.exitCode)
   })
   return { startUp, ...result }

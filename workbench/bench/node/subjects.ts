@@ -61,7 +61,7 @@ export const subjects = Effect.gen(function* () {
   return all.flatMap(Option.toArray)
 })
 
-/** The names of those that are not given. */
+/** The names of the subjects that were not given. */
 export const absentSubjects = Effect.gen(function* () {
   return [...(Option.isNone(yield* jsDemoPath) ? [jsDemo] : []), ...(Option.isNone(yield* goNodePath) ? [goNode] : [])]
 })

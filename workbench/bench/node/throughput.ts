@@ -11,7 +11,7 @@ class LostReplies extends Schema.TaggedError<LostReplies>()("LostReplies", {
   override readonly message = `${this.subject} wrote ${this.count} lines`
 }
 
-/** A request's body but for its `msg_id`, by its number. */
+/** The body of the request with this number, without its `msg_id`. */
 export type Request = (i: number) => { readonly [key: string]: Schema.Json }
 
 /** The requests of the `echo` workload. */
@@ -26,7 +26,7 @@ export const transaction: Request = (i) => ({
   type: "txn"
 })
 
-/** Hands on a file with an `init` and so many requests as Maelstrom writes them. It is warm: just written. */
+/** Provides a file with an `init` and a number of requests, as Maelstrom writes them. The file is in the page cache. */
 export const withRequests = Effect.fnUntraced(function* <A, E, R>(
   request: Request,
   count: number,

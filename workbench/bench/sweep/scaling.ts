@@ -19,8 +19,8 @@ const start = (args: ReadonlyArray<string>) =>
   )
 
 /**
- * Runs a sweep with one worker that is warm. Gives how many seeds it ran a second, and the milliseconds for which each
- * kept a processor busy, which others on the machine change less.
+ * Runs a sweep with one warm worker. Returns the seeds per second, and the CPU milliseconds per seed, which depend less
+ * on other load.
  */
 export const scaling = Effect.fnUntraced(function* (url: string, cores: number, seeds: number) {
   const worker = yield* start(["worker", "--transport", url, "--cores", String(cores)])

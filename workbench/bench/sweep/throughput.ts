@@ -24,7 +24,7 @@ const plan: TestPlan = {
   strict: false
 }
 
-/** So many cores work on the sweep. */
+/** The number of cores that work on the sweep. */
 const takers = 64
 
 export const connection = (url: string) => Nats.layer({ address: Option.getOrThrow(Settings.parse(url)) })
@@ -33,7 +33,7 @@ export const connection = (url: string) => Nats.layer({ address: Option.getOrThr
 export const answerAtOnce = Effect.gen(function* () {
   const { answers, tasks } = yield* Workers.openQueues()
   const take = yield* tasks.taker(Workers.build)
-  // As much as a second of work, which is said to have taken one: so each seed is a range.
+  // About a second of work, reported as one second, so each seed becomes a range.
   const counted = { ...(yield* countSeeds(plan, { first: 1, last: 30 })), millis: 1000 }
   const next = Effect.gen(function* () {
     for (const { done, value } of yield* take(1, Duration.seconds(30))) {
@@ -44,10 +44,7 @@ export const answerAtOnce = Effect.gen(function* () {
   yield* Effect.all(Array.replicate(Effect.forever(next), takers), { concurrency: takers, discard: true })
 })
 
-/**
- * Sweeps over so many ranges. Gives how many a second were done, and the milliseconds that each kept the processes
- * busy.
- */
+/** Sweeps a number of ranges. Returns the ranges per second, and the CPU milliseconds per range. */
 export const throughput = Effect.fnUntraced(function* (ranges: number, server: number) {
   const fileSystem = yield* FileSystem.FileSystem
   const store = yield* fileSystem.makeTempDirectoryScoped()

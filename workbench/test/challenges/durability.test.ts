@@ -11,7 +11,7 @@ import * as Simulation from "../../engine/run/Simulation.ts"
 
 const at = (level: DurabilityLevel, layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, level))
 
-/** All nodes crash in the moment in which the first has acknowledged something, and are back a second later. */
+/** All nodes crash at the moment when the first node acknowledges a write, and restart a second later. */
 const crashAll = Effect.fnUntraced(function* ({ nodes }: Simulation.SimulatedCluster) {
   yield* Effect.forEach(nodes, (node) => node.crash)
   yield* Effect.sleep("1 second")
@@ -138,7 +138,7 @@ describe("a write", () => {
     it.effect(`survives a simultaneous crash of all nodes if it was synced: ${name}`, () =>
       Simulation.run(at("synced", layer), { size }, (cluster) =>
         Effect.gen(function* () {
-          // Nodes that have just started ask each other, which would tell of it.
+          // Nodes that have just started ask each other for items, which would spread the write.
           yield* Effect.sleep("5 seconds")
           yield* keep(cluster)
           yield* crashAll(cluster)

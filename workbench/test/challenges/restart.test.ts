@@ -9,7 +9,7 @@ import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import * as Simulation from "../../engine/run/Simulation.ts"
 
-/** Long enough for everyone to have everything, and to keep nothing for anyone. */
+/** Long enough for all nodes to receive all items, and to drop them from their logs. */
 const quiet = Effect.sleep("60 seconds")
 
 /** A node crashes and restarts. No other node sends anything meanwhile. */

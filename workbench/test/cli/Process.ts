@@ -1,4 +1,4 @@
-/** The built program as a child process whose ends of the pipes a test holds in its own hands. */
+/** The built program as a child process, whose pipes the test controls. */
 import { spawn } from "node:child_process"
 import * as NodeStream from "@effect/platform-node/NodeStream"
 import { Array, Deferred, Effect, Queue, Schedule, Schema, Stream } from "effect"
@@ -13,8 +13,7 @@ export interface Ending {
 }
 
 /**
- * Starts `glomers` with these arguments. Its stdout is read no faster than lines are taken. A scope's end kills it if
- * it is still there.
+ * Starts `glomers` with these arguments. Its stdout is read only as lines are taken. It is killed when the scope ends.
  */
 export const start = Effect.fnUntraced(function* (
   args: ReadonlyArray<string>,
@@ -48,13 +47,13 @@ export const start = Effect.fnUntraced(function* (
   }).pipe(Stream.decodeText(), Stream.splitLines, Stream.toQueue({ capacity: 1 }))
 
   return {
-    /** Puts text on its way to stdin without waiting until it is read. */
+    /** Writes text to stdin without waiting until it is read. */
     write: (text: string) => Effect.sync(() => void child.stdin.write(text)),
     endInput: Effect.sync(() => void child.stdin.end()),
     signal: (signal: NodeJS.Signals) => Effect.sync(() => void child.kill(signal)),
-    /** The reader of its stdout goes away. */
+    /** Closes the reading end of its stdout. */
     closeOutput: Effect.sync(() => void child.stdout.destroy()),
-    /** The reader of its stderr goes away. */
+    /** Closes the reading end of its stderr. */
     closeErrors: Effect.sync(() => void child.stderr.destroy()),
     /** The next line of its stdout. */
     line: Queue.take(lines),

@@ -23,7 +23,7 @@ export const go: string | undefined = programs("go", globSync("/usr/lib/go-1.*/b
   (path) => Number(/go1\.(\d+)/.exec(printed(path, "version"))?.[1]) >= 21
 )
 
-/** The environment in which `go` is that one. */
+/** The environment in which `go` is that version. */
 export const goEnvironment: NodeJS.ProcessEnv = {
   ...process.env,
   ...(go !== undefined && { PATH: [dirname(go), ...folders].join(delimiter) })
@@ -67,7 +67,7 @@ export const buildGo = (folder: string): void => {
   build("node", {})
 }
 
-/** Does the same with the Rust program in a folder. */
+/** Builds the Rust program in a folder in the same two forms. */
 export const buildRust = (folder: string): void => {
   const build = (output: string, ...args: ReadonlyArray<string>) =>
     execFileSync(rust!.rustc, ["--edition", "2021", "-O", ...args, "-o", output, "src/main.rs"], {

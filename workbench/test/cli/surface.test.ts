@@ -59,7 +59,7 @@ const single = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
           .split(", ")
           .map((name) => `${command} ${name}`)
       : [names]
-    // A flag that gets choices takes less than before.
+    // A flag that gains a list of choices accepts fewer values than before.
     const values = choices?.split(", ") ?? ["any value"]
     return subjects.flatMap((subject) => [subject].concat(values.map((value) => `${subject} ${value}`)))
   })

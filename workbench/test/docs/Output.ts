@@ -28,5 +28,5 @@ const words = (line: string): ReadonlyArray<string> => line.trim().split(/\s+/)
 const isLike = (actual: string, expected: string): boolean =>
   actual === expected || Math.abs(Number(actual) - Number(expected)) <= tolerance(expected)
 
-/** A twentieth, or a twentieth of a message where there are few. */
+/** 5 %, or 0.05 messages for small figures. */
 const tolerance = (expected: string): number => Math.max(0.05, Number(expected) / 20)

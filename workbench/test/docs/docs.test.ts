@@ -65,7 +65,7 @@ const missing = (page: string): string | undefined =>
 const isRealTime = (line: string) => line.includes("--bin ")
 
 layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it) => {
-  // Two at once, and besides those that mostly wait.
+  // Two commands run at once, in addition to the commands that mostly wait.
   const cores = Semaphore.makeUnsafe(2)
   /** Comparisons write nothing that later commands need, so a comparison on several pages runs once. */
   const comparisons = new Map<string, Effect.Effect<Ending>>()

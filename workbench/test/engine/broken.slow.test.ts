@@ -8,7 +8,7 @@ import { workloads } from "../../engine/workloads/Workloads.ts"
 import type { BrokenNode, Scenario } from "./nodes/broken/BrokenNode.ts"
 import { scenarios } from "./nodes/broken/scenarios.ts"
 
-/** A bug that shows in none of so many runs counts as not found. */
+/** A bug that shows in none of this many runs counts as not found. */
 const seedLimit = 20
 
 /** How many runs every control has to pass, however soon bugs are found. */

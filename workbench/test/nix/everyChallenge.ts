@@ -1,7 +1,4 @@
-/**
- * Says which of the official challenges `nix flake show --json` lists, whose output is in the file that is named, and
- * fails if one is missing.
- */
+/** Prints the official challenges in a file with the output of `nix flake show --json`, and fails if one is missing. */
 import * as assert from "node:assert/strict"
 import { readFileSync } from "node:fs"
 import { official } from "../../../src/challenges/Official.ts"

@@ -76,13 +76,13 @@ describe("the arguments of a stored run", () => {
       assert.isNotNull(official.limits)
       assert.deepStrictEqual(yield* argumentsOf(official), ["3d"])
 
-      // A strict test has more clients than others, but for the limits.
+      // A strict test has more clients than other tests, unless it has limits.
       assert.deepStrictEqual(yield* argumentsOf(yield* planOf(["3d", "--strict"])), ["3d", "--strict"])
       const strict = yield* planOf(["3c", "--strict"])
       assert.strictEqual(strict.options.concurrency, 4 * strict.options.nodeCount)
       assert.deepStrictEqual(yield* argumentsOf(strict), ["3c", "--strict"])
 
-      // Without any fault, where the challenge has some.
+      // A run without faults, although the challenge has some.
       const calm = yield* planOf(["3c", "--nemesis", ""])
       assert.deepStrictEqual(yield* argumentsOf(calm), ["3c", "--nemesis", ""])
     }).pipe(Effect.provide(NodeServices.layer))

@@ -51,7 +51,7 @@ describe("a log whose owner is silent", () => {
           [1, 1]
         ]
       })
-      // The owner goes on behind them.
+      // The owner continues after those records.
       const back = yield* owner(store)
       assert.strictEqual((yield* askWithTime(back, { type: "send", key: foreign, msg: 2 })).offset, 2)
     })
@@ -63,7 +63,7 @@ describe("a log whose owner is silent", () => {
       const slow = yield* owner(store)
       const { asked, node } = yield* besideSilent(store)
       const sent = yield* askWithTime(node, { type: "send", key: foreign, msg: "first here" })
-      // The owner, which does not know of it yet, gets the request late.
+      // The owner does not know of the record yet, and receives the request late.
       const [request] = asked
       assert.strictEqual(request!.type, "forward_send")
       const late = yield* askWithTime(slow, withoutId(request!))

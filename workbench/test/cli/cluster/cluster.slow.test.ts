@@ -43,7 +43,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.match((yield* call("demo", "n9", "send")).stderr, /no node n9, only n0, n1, n2/)
       assert.match((yield* Fiber.join(silent)).stderr, /no reply to read from lin-kv .*: is glomers services up\?$/m)
 
-      // A test begins with nodes that know nothing of this.
+      // A test begins with empty nodes.
       const store = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
       const load = ["--rate", "100", "--time-limit", "1", "--recovery", "0", "--out", store]
       const faults = ["--nemesis", "pause", "--nemesis-interval", "0.3"]

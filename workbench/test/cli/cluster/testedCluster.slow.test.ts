@@ -24,7 +24,7 @@ const up = Effect.fnUntraced(function* (challenge: string) {
   }
 })
 
-/** Raft needs most of its nodes at once, and a run in which nothing succeeds is invalid. */
+/** Raft needs a majority of its nodes, and a run in which nothing succeeds is invalid. */
 const faultsOf: { readonly [challenge: string]: ReadonlyArray<string> } = {
   "3c": ["partition,loss,pause,crash"],
   "4": ["partition,loss,pause,crash"],

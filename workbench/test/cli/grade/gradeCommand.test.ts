@@ -52,7 +52,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           assert.isTrue(yield* fileSystem.exists(ben.report))
           assert.match(cem.problem, /no such file/)
 
-          // This path begins and ends as the other does, which leaves nothing that is its own.
+          // This path shares its beginning and its end with the other path, so no part of it is unique.
           const other = yield* run([
             "grade",
             "1",

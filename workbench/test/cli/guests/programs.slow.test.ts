@@ -105,7 +105,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.strictEqual(found.status, 1, found.printed)
         const [, seed] = /seed (\d+), invalid/.exec(found.printed)!
         const shrunk = glomers(...small(3), ...simulated, "--seed", seed!, "--search", "pct", "--out", "shrunk")
-        // How small it gets depends on how many runs this computer tries in 20 seconds.
+        // The size depends on how many runs this computer tries in 20 seconds.
         assert.match(
           shrunk.printed,
           /The smallest run (so far )?with lost has [23] nodes, \d+ operations? and (no|\d+) faults?/

@@ -32,7 +32,7 @@ const served = HttpRouter.serve(WorkloadRoutes.routes("n0", "A store.", KeyValue
   disableLogger: true
 }).pipe(Layer.provideMerge(NodeHttpServer.layerTest))
 
-/** Sends a body, and gives status and text of the response. */
+/** Sends a body, and returns the status and text of the response. */
 const post = Effect.fnUntraced(function* (path: string, body: string) {
   const response = yield* HttpClient.post(path, { body: HttpBody.text(body, "application/json") })
   return [response.status, yield* response.text] as const

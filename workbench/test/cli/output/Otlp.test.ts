@@ -33,7 +33,7 @@ const Request = Schema.Struct({
   )
 })
 
-/** A collector that keeps the traces it gets. It answers with `statuses` in turn, the last of them for good. */
+/** A collector that keeps the traces it receives. It replies with `statuses` in turn, and repeats the last. */
 const collector = Effect.fnUntraced(function* (statuses = [200], answer: object = {}) {
   const requests: Array<typeof Request.Type> = []
   const server = yield* Effect.acquireRelease(
@@ -138,7 +138,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
             return scopeSpans.flatMap(({ spans }) => spans.map((span) => ({ span, service })))
           })
         )
-        // More than one request takes.
+        // The spans do not fit into one request.
         assert.isAbove(spans.length, 3000)
         assert.strictEqual(new Set(spans.map(({ span }) => span.traceId)).size, 1)
         const largest = requests.map(({ resourceSpans }) =>

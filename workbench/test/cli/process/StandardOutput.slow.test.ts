@@ -40,7 +40,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   it.effect("receives all output before the program exits, however slowly it is read", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      // Invalid, and so it does not end by itself but by an exit code.
+      // The test is invalid, so the program ends with an exit code other than 0.
       const test = `glomers test 3a -w echo --time-limit 30 --rate 100 --json --out '${out}'`
       const { stdout } = yield* bash(`${test} | { sleep 2; cat; }`)
       assert.isAbove(stdout.length, 200_000)

@@ -4,7 +4,7 @@ import { Effect, FileSystem, Path } from "effect"
 import { Store } from "../../../cli/serve/Store.ts"
 import { temporaryDirectory } from "../Printed.ts"
 
-/** A store with a run, beside a file that is none of its business. */
+/** A store with a run, beside a file that it must not serve. */
 const withStore = <A, E>(use: Effect.Effect<A, E, Store | FileSystem.FileSystem | Path.Path>) =>
   Effect.gen(function* () {
     const fileSystem = yield* FileSystem.FileSystem

@@ -11,7 +11,7 @@ export const flood = "3b --strategy flood --nemesis partition --node-count 2 --t
 export const counted = (stdout: string) =>
   parsed(stdout).map(({ arguments: args, done, tally }) => ({ args, done, tally }))
 
-/** Gives the exit codes and the records of both, for a range of seeds. */
+/** Returns the exit codes and the records of both sweeps, for a range of seeds. */
 export const bothWays = Effect.fnUntraced(function* (seeds: string) {
   const { url } = yield* NatsServer.NatsServer
   const out = yield* temporaryDirectory

@@ -11,7 +11,7 @@ const all = await Effect.runPromise(recordedRuns)
 // The transactional workloads and kafka have tests of their own.
 const compared = all.filter((run) => /^(echo|uid|bc|gc|gs|pn|lin)-/.test(run))
 
-/** Ours, among which some are not that were recorded. */
+/** Our results, some of which the recording lacks. */
 const named: { readonly [name: string]: AnyWorkload | undefined } = workloads
 
 const checkRun = Effect.fnUntraced(function* (name: string) {

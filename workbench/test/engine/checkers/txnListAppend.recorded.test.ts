@@ -37,7 +37,7 @@ describe("TxnListAppend, on recorded runs of Maelstrom", () => {
         assert.strictEqual(verdict.validity, expected.valid)
         assert.deepStrictEqual(
           figures(verdict),
-          // Of a valid history Elle says no more in lists.
+          // For a valid history of lists, Elle reports nothing else.
           expected.valid === true ? { "valid?": true, "anomaly-types": [], anomalies: {} } : expected.workload
         )
       })

@@ -18,7 +18,7 @@ describe("SimulatedDisk", () => {
         }
         // Each item is written, synced and sealed.
         assert.closeTo((nowMillis() - began) / 2000, 1.2, 0.1)
-        // Most are faster than the mean, and some take several times as long.
+        // Most operations are faster than the mean, and some take several times as long.
         assert.closeTo(times.toSorted((a, b) => a - b)[1000]!, 0.92, 0.1)
         assert.isAbove(Math.max(...times), 5)
       })

@@ -20,8 +20,8 @@ interface CausalStep extends Pick<(typeof CausalSteps.Type)[number], "node" | "h
 }
 
 /**
- * Many steps at random, of more keys than by {@link CausalSteps}. A share of `hearing` keeps replicas some updates
- * behind: less, and they hear of nothing recent; more, and of everything at once.
+ * Many random steps, over more keys than {@link CausalSteps} has. The share of `hearing` steps keeps replicas a few
+ * updates behind: with fewer they get nothing recent, and with more they get everything at once.
  */
 export const longRun = (seed: string, length: number, hearing = 0.6): ReadonlyArray<CausalStep> => {
   const random = Seeds.random(seed, "steps")

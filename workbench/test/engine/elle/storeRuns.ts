@@ -16,8 +16,8 @@ type Content = number | ReadonlyArray<number> | null
 type MicroOperation = readonly [f: "r" | "w" | "append", key: number, value: Content]
 
 /**
- * The history of many clients of a store that runs one transaction after the other, each at any time between its
- * beginning and its end. Some fail, and of some the outcome is unknown. Keys come and go.
+ * The history of many clients of a store that runs transactions one at a time, each at some instant between its start
+ * and its end. Some transactions fail, and some have an unknown outcome. Keys come and go.
  */
 export const storeRuns = ({ clients, over = "registers", seed, stale = 0, transactions }: Settings): History => {
   const random = Seeds.random(seed, "store")

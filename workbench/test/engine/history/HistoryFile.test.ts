@@ -33,7 +33,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
   describe.each(["history.jsonl", "history.jsonl.gz"])("%s", (name) => {
     it.effect.prop("loads a saved history", [Schema.Array(Schema.Json)], ([values]) =>
       Effect.gen(function* () {
-        // As a node would have sent them, so that numbers beyond a double are kept as such.
+        // Parsed as a node's messages are, so numbers beyond a double keep their digits.
         const history = tinyHistory(
           ...values.map((value) => [0, "ok", "echo", parse(JSON.stringify(value)), { final: true, unseen: 1 }] as const)
         )
@@ -367,7 +367,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
 })
 
 describe("a history in columns", () => {
-  // As Jepsen prints these, but for the keywords within a value, which a history in JSON has as strings.
+  // As Jepsen prints these entries, except for keywords within a value, which a history in JSON has as strings.
   it.each([
     [{ process: 0, type: "invoke", f: "read", value: null }, "0\t:invoke\t:read\tnil"],
     [{ process: 12, type: "ok", f: "txn", value: [["r", 8, null]] }, '12\t:ok\t:txn\t[["r" 8 nil]]'],

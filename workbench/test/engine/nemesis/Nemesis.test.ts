@@ -21,7 +21,7 @@ interface Settings extends Partial<
   readonly seed?: string
   readonly count?: number
   readonly faults?: Faults
-  /** How many nodes use their disk; none of the others does. */
+  /** The number of nodes that use their disk. */
   readonly disks?: number
 }
 

@@ -30,7 +30,7 @@ const makeCluster = (options: Partial<Network.NetworkOptions> = {}) => {
     network.attach(id, ({ body }) => void received.push([id, body.type, time.nowNanos() / 1_000_000]))
   }
   const send = (src: NodeId, dest: NodeId, type: string) => network.send({ src, dest, body: { type } })
-  /** Does things at some milliseconds, and lets everything happen that comes of them. */
+  /** Runs actions at the given milliseconds, and then all events that they cause. */
   const at = (...events: ReadonlyArray<readonly [millis: number, event: () => void]>) => {
     for (const [after, event] of events) {
       time.after(millis(after), event)

@@ -7,7 +7,7 @@ import { type TinyEntry, tinyHistory } from "../history/tinyHistory.ts"
 type Content = ReadonlyArray<number>
 type MicroOperation = readonly [f: "r" | "w" | "append", key: number, value: number | Content | null]
 
-/** A transaction that may have taken place. The reads of one of unknown outcome are unknown. */
+/** A transaction that may have taken place. If its outcome is unknown, so are its reads. */
 interface Transaction {
   readonly began: number
   readonly ended: number | undefined

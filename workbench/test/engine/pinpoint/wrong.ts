@@ -49,7 +49,7 @@ export const broadcast = (every: "0 millis" | "1 second") =>
     })
   )
 
-/** Keeps a total on the next node as well, from where it takes it after a restart: all but the last additions. */
+/** Copies a total to the next node, and restores it from there after a restart, without the last additions. */
 export const counter = Counter.toLayer(
   Effect.gen(function* () {
     const node = yield* Node

@@ -50,7 +50,7 @@ export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
   options: { ...plan.options, seed: String(seed) }
 })
 
-/** A bug that shows in none of so many runs counts as not found. */
+/** A bug that shows in none of this many runs counts as not found. */
 const seedLimit = 20
 
 /** Tests that each bug is found, and that the right node is valid with the same seeds. */

@@ -32,7 +32,7 @@ const slowStarter = () => {
   })
 }
 
-/** Answers nothing but its setup. */
+/** Answers only its setup request. */
 const silentNode = Layer.mergeAll(
   Node.serve(Broadcast.topology, () => Effect.succeed({})),
   Node.serve(Broadcast.broadcast, () => Effect.never),
@@ -96,7 +96,7 @@ describe("Interpreter", () => {
       }
       assert.strictEqual(open.size, 0)
       assert.strictEqual(most, 4)
-      // Each of the four is at it all the time, four operations a second.
+      // Each of the four clients is always busy, with four operations a second.
       assert.approximately(invocations(operations).length, 80, 4)
     })
   )

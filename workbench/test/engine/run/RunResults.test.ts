@@ -10,7 +10,7 @@ import { loadRun, recordedRuns } from "../history/recordedRuns.ts"
 
 const folder = `${import.meta.dirname}/../../recorded`
 
-/** The runs of which all of Maelstrom's results are kept, with these. */
+/** The runs whose Maelstrom results are recorded in full, with those results. */
 const results = Effect.gen(function* () {
   const fileSystem = yield* FileSystem.FileSystem
   const names = yield* Effect.filter(yield* recordedRuns, (name) =>

@@ -30,7 +30,7 @@ const askingNode = Layer.unwrap(
 
 const Stray = OneWay.make("echo", { echo: Schema.Json })
 
-/** Sends every echo to a node that there is not as well. */
+/** Also sends every echo to a node that does not exist. */
 const strayNode = Layer.unwrap(
   Node.use((node) =>
     Effect.succeed(Node.serve(Echo.echo, (request) => Effect.as(node.send(Stray, NodeId.make("n9"), request), request)))

@@ -51,7 +51,7 @@ const run = ({ node, workload }: (typeof subjects)[number], seed: string) =>
 
 const guest = (name: string) => ({ program: fileURLToPath(new URL(`../../fixtures/guests/${name}`, import.meta.url)) })
 
-/** The parts of a record as texts, so that also the order of keys counts. */
+/** The parts of a record as texts, so the order of keys counts too. */
 const texts = ({ history, journal, logs }: TestRecord) => ({
   history: JSON.stringify(history),
   journal: JSON.stringify(journal),

@@ -14,7 +14,7 @@ import { bugs } from "./numberedBroadcast.ts"
 import { lost } from "./runs.ts"
 
 describe("random priorities", () => {
-  // A thousand seeds with latencies do not, see explore.slow.test.ts.
+  // A thousand seeds with latencies do not show these bugs, see explore.slow.test.ts.
   it.effect.each(bugs)("show within twenty seeds that a node $bug", ({ layer }) =>
     Effect.gen(function* () {
       for (let seed = 0; seed < 20; seed++) {

@@ -10,7 +10,10 @@ import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
 
 const Tell = OneWay.make("tell", { number: Schema.Int, value: Schema.Json })
 
-/** Which values a node learns from one of the other's, which are numbered from 1; it is made for each peer. */
+/**
+ * The values that a node learns from a peer's message. Messages are numbered from 1, and each peer has its own
+ * function.
+ */
 type Receive = (number: number, value: Schema.Json) => ReadonlyArray<Schema.Json>
 
 const layer = (makeReceive: () => Receive): NodeLayer =>

@@ -26,7 +26,7 @@ const withHistories = <Node extends object, Event, Message, Fact, History>(
   }
 }
 
-/** Whether nodes that are taken for one go on alike: otherwise there would be another number of orders. */
+/** Whether nodes that count as equal also behave alike. Otherwise the number of orders would differ. */
 const isAlike = <N extends object, E, M, F, H>(machine: Machine<N, E, M, F, H>, bounds: Omit<Bounds, "atMost">) => {
   const few = searchStates(machine, { ...bounds, atMost })
   const many = searchStates(withHistories(machine), { ...bounds, atMost })

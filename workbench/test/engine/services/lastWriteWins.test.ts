@@ -8,7 +8,9 @@ import { outcome } from "./outcome.ts"
 
 const client = NodeId.make("n0")
 
-/** Draws these replicas in turn: for every request the source of a merge, its destination, and who answers. */
+/**
+ * Draws these replicas in turn: for every request the source of a merge, its destination, and the replica that answers.
+ */
 const draws = (...replicas: ReadonlyArray<0 | 1>): Random.Random => {
   let next = 0
   return { nextDoubleUnsafe: () => replicas[next++]! / 2, nextIntUnsafe: () => 0 }

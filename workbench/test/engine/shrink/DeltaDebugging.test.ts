@@ -25,7 +25,7 @@ describe("delta debugging", () => {
     [Schema.Array(Schema.Int), Schema.Int],
     ([items, salt]) =>
       Effect.gen(function* () {
-        // Anything but regular: a part may fail where a larger one does not.
+        // The predicate is not monotonic: a part may fail although a larger part does not.
         const fails = (part: ReadonlyArray<number>) =>
           part.length === items.length || (part.length > 0 && part.reduce((sum, item) => sum ^ item, salt) % 3 === 0)
         const found = yield* DeltaDebugging.minimize(items, (part) => Effect.succeed(fails(part)))

@@ -59,7 +59,7 @@ describe("shrinking", () => {
         { isRepeatable: false }
       )
       assert.deepStrictEqual(size, { nodes: 2, operations: 1, faults: 1 })
-      // Each takes seconds where nodes are processes.
+      // Each attempt takes seconds if nodes are processes.
       assert.isAtMost(tried, 10)
     })
   )

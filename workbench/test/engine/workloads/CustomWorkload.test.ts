@@ -13,7 +13,7 @@ const next = Option.match({ onNone: () => 1, onSome: (ticket: number) => ticket 
 
 const keys = { key: Schema.String, value: Schema.Int }
 
-/** Counts tickets in the store, as one has to. */
+/** Counts tickets in the store atomically. */
 const atomic = Tickets.toLayer(
   Effect.gen(function* () {
     const tickets = (yield* LinKv).collection(keys)
@@ -21,7 +21,7 @@ const atomic = Tickets.toLayer(
   })
 )
 
-/** Reads the last ticket and writes the next, in whose midst another node may do the same. */
+/** Reads the last ticket and writes the next. Another node may do the same in between. */
 const racy = Tickets.toLayer(
   Effect.gen(function* () {
     const tickets = (yield* SeqKv).collection(keys)

@@ -52,7 +52,7 @@ describe("UniqueWrites", () => {
   })
 })
 
-/** How many reads a client makes that are answered so, one after the other. */
+/** The number of reads that a client makes if they fail with these errors in turn. */
 const readsWith = (...errors: ReadonlyArray<unknown>) => {
   const generator = finalRead()(0)
   let count = 0

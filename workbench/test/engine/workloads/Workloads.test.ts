@@ -40,7 +40,7 @@ const cases: { readonly [name in WorkloadName]: readonly [node: () => { connecti
     ],
     "g-counter": [counter, "gc-double-1"],
     "pn-counter": [counter, "pn-ok-1"],
-    // Maelstrom does not mark the final reads of this one, so that entries have other keys.
+    // Maelstrom does not mark the final reads of this workload, so its entries have other keys.
     "g-set": [
       () =>
         testNode(

@@ -3,7 +3,7 @@ import { KeyValue } from "../../../../src/protocol/Services.ts"
 import { KeyDoesNotExist, PreconditionFailed } from "../../../../src/protocol/RpcError.ts"
 import { answering } from "./testRun.ts"
 
-/** The answers of a store that is as it should be. */
+/** The answers of a correct store. */
 export const testStore = () => {
   const values = new Map<Schema.Json, Schema.Json>()
   const absent = Effect.fail(new KeyDoesNotExist({ text: "not found" }))

@@ -8,7 +8,7 @@ import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import * as simulate from "../../../exports/vitest/simulate.ts"
 import * as TestReport from "../../../runner/TestReport.ts"
 
-/** A counter that says nothing to other nodes. */
+/** A counter that sends nothing to other nodes. */
 const lonely = Counter.toLayer(
   Effect.sync(() => {
     let sum = 0

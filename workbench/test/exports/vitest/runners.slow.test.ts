@@ -52,7 +52,7 @@ const total = ({ chaos, inputs }: Application.DataCentre<2>) =>
     assert.strictEqual(Number.sumAll(yield* Effect.forEach(["a0", "a1", "a2"], last)), deposits.length)
   })
 
-/** A clock with which searches have all the time that they need, however busy this machine is. */
+/** A clock with which searches never run out of time, however busy this machine is. */
 const endless: Clock.Clock = Object.assign(Object.create(Clock.Clock.defaultValue()), {
   currentTimeMillis: Effect.succeed(0),
   sleep: () => Effect.never

@@ -47,7 +47,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
             file.endsWith(".html")
           )
           const targets = pages.flatMap((file) =>
-            // Of the workshop only its header: the rest is scripts.
+            // Only the workshop's header is checked, as scripts draw the rest.
             Array.from(
               readFileSync(join(site, file), "utf8")
                 .split("<script")[0]!

@@ -43,7 +43,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       yield* Effect.promise(() => page.getByText("Copied").first().waitFor())
       assert.match(yield* Effect.promise(() => page.evaluate<string>("globalThis.copied")), /^sequenceDiagram/)
 
-      // Keys alone lead through its messages, each with its answer.
+      // The keyboard alone moves through the messages, each with its reply.
       yield* Effect.promise(() => page.locator(".diagram canvas").press("."))
       assert.match(yield* textOf(page, ".picked"), /c10 → n0.*"message":0/s)
       yield* Effect.promise(() => page.locator(".diagram canvas").press("."))

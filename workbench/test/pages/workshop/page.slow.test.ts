@@ -444,7 +444,7 @@ async function later() {
           while (stops.at(-1)?.startsWith("Next") !== true && stops.length < 50) {
             stops.push(yield* press("Tab"))
           }
-          // All links and nodes are one stop, within which arrows lead on.
+          // All links and nodes are one tab stop, within which the arrow keys move.
           assert.strictEqual(stops.filter((stop) => /^(Cut|Crash)/.test(stop)).length, 1)
           yield* press("Enter")
           yield* Effect.promise(() => page.locator("h1:focus", { hasText: tasks["3c"]!.title }).waitFor())

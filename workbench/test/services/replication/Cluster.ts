@@ -15,7 +15,7 @@ import * as Simulation from "../../../engine/run/Simulation.ts"
 const Append = Rpc.make("append", { request: { item: Schema.Int }, reply: { seq: Schema.Int } })
 const Confirm = Rpc.make("confirm", { request: { seq: Schema.Int } })
 
-/** Whose item, in which incarnation, its sequence number, and the item. */
+/** An item's origin, the origin's incarnation, the sequence number, and the item. */
 const Element = Schema.Tuple([NodeId, Schema.Int, Schema.Int, Schema.Int])
 type Element = typeof Element.Type
 
@@ -27,7 +27,7 @@ export interface Replica {
 }
 
 export interface Cluster extends Simulation.SimulatedCluster {
-  /** Every node's memory, which is another one after a restart. */
+  /** Every node's memory, which a restart replaces. */
   readonly replicas: ReadonlyArray<Replica>
   append(node: number, item: number): Effect.Effect<number, CallError>
   confirm(node: number, seq: number): Effect.Effect<unknown, CallError>
@@ -128,7 +128,7 @@ export const run = <A, E>(
     })
   })
 
-/** The items that a node was given of another one. */
+/** The items that a node has delivered from another node. */
 export const deliveredOf = ({ delivered }: Replica, origin: string): ReadonlyArray<number> =>
   delivered.filter(([from]) => from === origin).map(([, item]) => item)
 

@@ -20,7 +20,7 @@ const Fate = Schema.Struct({
   steps: Schema.Array(Step).check(Schema.isMinLength(20), Schema.isMaxLength(60))
 })
 
-/** As many items at a time as make a checkpoint pay, after a few times. */
+/** A batch this large makes a checkpoint worthwhile after a few appends. */
 const many = 400
 
 /** Applies a sequence of events to a cluster. Returns the appended items, and which of them were acknowledged. */

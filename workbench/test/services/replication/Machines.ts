@@ -23,7 +23,7 @@ export interface Machine {
   /** The items of this node that were confirmed to it, and the machine that has them. */
   confirmed: Array<{ readonly items: ReadonlyArray<Item>; readonly by: Machine }>
   appended: Array<Item>
-  /** Whether it wants to have everything that its peers have, and does. */
+  /** Whether the node wants to catch up with its peers, and has done so. */
   catchesUp: boolean
   caughtUp: boolean
   /** The present log of each node when the logs were settled here last. */
@@ -314,7 +314,7 @@ export const isWhole = (cluster: Machines): void => {
   }
 }
 
-/** No confirmed item is lost while the node is up that has confirmed it. */
+/** No confirmed item is lost while the node that confirmed it is up. */
 export const keepsConfirmed = ({ machines }: Machines, confirmed: Machine["confirmed"]): void => {
   for (const { by, items } of confirmed) {
     for (const [log, seq] of machines.includes(by) ? items : []) {

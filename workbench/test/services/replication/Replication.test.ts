@@ -82,7 +82,7 @@ describe("Replication", () => {
         yield* Effect.sleep("60 seconds")
         const before = cluster.messages()
         yield* Effect.sleep("50 seconds")
-        // Each node every four seconds.
+        // Each node sends one message every four seconds.
         assert.closeTo(cluster.messages() - before, 62, 10)
       })
     )

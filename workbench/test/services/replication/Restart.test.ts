@@ -87,7 +87,7 @@ describe("Replication, when a node crashes", () => {
         Effect.gen(function* () {
           yield* cluster.nodes[0]!.crash
           yield* cluster.append(4, 1)
-          // Once the flush is over, and the question that followed a second later has not been answered either.
+          // Waits until the flush is over, and the request that followed a second later has gone unanswered too.
           yield* Effect.sleep("2250 millis")
           assert.deepStrictEqual(counts(cluster, "n4", [1]), [1])
         })
@@ -122,7 +122,7 @@ describe("Replication, when a node crashes", () => {
           yield* cluster.heal
           yield* cluster.nodes[0]!.restart
           assert.strictEqual(yield* cluster.append(1, 10), 10)
-          // Before it can have heard of anything.
+          // The node appends before it can have received anything.
           assert.strictEqual(yield* cluster.append(0, 100), 0)
           yield* Effect.sleep("100 millis")
           assert.strictEqual(yield* cluster.append(0, 101), 1)

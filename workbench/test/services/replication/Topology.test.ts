@@ -6,14 +6,14 @@ import { topologies } from "../../../engine/network/Topologies.ts"
 
 const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
 
-/** The role of every node, where `suspected` are out of reach for all. */
+/** The role of every node if no node can reach the `suspected` nodes. */
 const roles = (topology: Topology.Topology, size: number, suspected: ReadonlyArray<string> = []) =>
   nodes(size).map((self) => topology({ self, nodeIds: nodes(size), isSuspected: (node) => suspected.includes(node) }))
 
 const targets = (topology: Topology.Topology, size: number, suspected?: ReadonlyArray<string>) =>
   roles(topology, size, suspected).map(({ targets }) => targets.map((node) => Number(node.slice(1))))
 
-/** How many hops from each node the farthest one is, and `Infinity` where one is not reached. */
+/** The number of hops from each node to the farthest node, or `Infinity` if a node is unreachable. */
 const eccentricities = (topology: Topology.Topology, size: number) => {
   const all = roles(topology, size)
   return all.map((_, start) => {

@@ -1,4 +1,4 @@
-/** A node that is wrong on purpose, and how the workbench is to find it out. */
+/** A node that is wrong on purpose, and the anomaly by which the workbench must find it. */
 import { Effect, Random } from "effect"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
 import type { Settings } from "../../../../engine/run/TestOptions.ts"
@@ -8,11 +8,11 @@ export interface BrokenNode {
   /** The node's bug, as the end of a sentence that begins with "a node that". */
   readonly bug: string
   readonly layer: NodeLayer
-  /** The name of the anomaly or anomaly that this bug is known by. */
+  /** The name of the anomaly that this bug is known by. */
   readonly finds: string
   /** Other anomalies that the same bug may cause. Any further anomaly would be found for the wrong reason. */
   readonly besides?: ReadonlyArray<string>
-  /** Maelstrom lets it through: it is found by a strict judge alone. */
+  /** Maelstrom accepts the node, so only `--strict` finds the bug. */
   readonly strict?: true
 }
 
@@ -27,7 +27,7 @@ export interface Scenario {
   readonly broken: ReadonlyArray<BrokenNode>
 }
 
-/** Does something else now and then: in a share of all cases, drawn from the node's own random source. */
+/** Runs the alternative in a share of all cases, drawn from the node's own random source. */
 export const sometimes = <A, E, R, B, F, S>(
   share: number,
   otherwise: Effect.Effect<A, E, R>,

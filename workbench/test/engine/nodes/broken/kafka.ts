@@ -9,7 +9,7 @@ import { type Scenario, sometimes } from "./BrokenNode.ts"
 
 type Records = ReadonlyArray<readonly [offset: number, record: Schema.Json]>
 
-/** A node whose polls return something else than there is. */
+/** A node whose polls return wrong records. */
 const polling = (change: (records: Records) => Records, share = 1) =>
   Correct.make((broker) => ({
     ...broker,

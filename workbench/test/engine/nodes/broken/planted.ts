@@ -31,13 +31,13 @@ import * as replicatedRegisters from "../reference/replicatedRegisters.ts"
 export interface Bug extends Pick<BrokenNode, "bug" | "finds"> {
   /** The arguments of `glomers test` that find it, without `--seeds 1..20`. They also name the right node. */
   readonly test: string
-  /** Whether it is found so quickly that `npm test` has time for it. */
+  /** Whether the bug is found quickly enough for `npm test`. */
   readonly isQuick?: true
   /** Makes the wrong node of the right one. */
   readonly plant: (right: NodeLayer) => NodeLayer
 }
 
-/** Replaces the handler of one call. The wrong one is given the right one. */
+/** Replaces the handler of one call. The wrong handler receives the right handler. */
 const alter =
   <R extends AnyRpc>(rpc: R, wrong: (answer: Handler<R>, node: Node["Service"]) => Handler<R>) =>
   (right: NodeLayer): NodeLayer =>
@@ -119,7 +119,7 @@ const secondShows = (change: (msgs: Records) => Records) =>
         Effect.map(answer(...request), ({ msgs }) => ({ msgs: isSecond(node) ? change(msgs) : msgs }))
   )
 
-/** Reads of lists that return something else than the list. */
+/** Reads of lists that return a changed list. */
 const showingLists = (change: (list: ReadonlyArray<Schema.Json>) => ReadonlyArray<Schema.Json>) =>
   alter(
     ListAppend.txn,

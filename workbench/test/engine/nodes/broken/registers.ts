@@ -7,7 +7,7 @@ import { type Scenario, sometimes } from "./BrokenNode.ts"
 
 const options = { nodeCount: 1, concurrency: 6, rate: 300, timeLimit: "3 seconds", keyCount: 4 } as const
 
-/** Carries out micro-operations one after another, each with its time to think, in the midst of all others. */
+/** Runs micro-operations one after another, with pauses in which other transactions run. */
 const interleaved = (transaction: ReadonlyArray<MicroOperation>, registers: Registers) =>
   Effect.forEach(transaction, (operation) =>
     Effect.tap(

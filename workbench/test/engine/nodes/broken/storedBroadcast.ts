@@ -1,4 +1,4 @@
-/** A broadcast node that keeps its values on its disk, and ones that lose some in crashes or on disks that fail. */
+/** A broadcast node that keeps its values on its disk, and variants that lose values in crashes or on failing disks. */
 import { Effect } from "effect"
 import * as Correct from "../reference/storedBroadcast.ts"
 import type { Scenario } from "./BrokenNode.ts"

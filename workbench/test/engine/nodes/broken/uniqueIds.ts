@@ -1,4 +1,4 @@
-/** Nodes whose ids are not unique, or not there. */
+/** Nodes whose ids are duplicated or missing. */
 import { Clock, Effect, Layer, Random } from "effect"
 import * as snowflake from "../../../../../src/challenges/2-unique-ids/further/snowflake.ts"
 import { TemporarilyUnavailable } from "../../../../../src/protocol/RpcError.ts"

@@ -1,6 +1,6 @@
 /**
- * Copies of registers that promise little and keep less: they never agree, show half of a transaction, or effects
- * before their causes. The nodes of challenges 6b and 6c pass where these do not.
+ * Replicas of registers that break even weak promises: they never converge, show half of a transaction, or show effects
+ * before their causes. The nodes of challenges 6b and 6c pass the same tests.
  */
 import { Effect } from "effect"
 import { challenge6c } from "../../../../../src/challenges/6-transactions/challenge.ts"

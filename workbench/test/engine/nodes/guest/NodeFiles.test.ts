@@ -64,7 +64,7 @@ describe("the files of a node in JavaScript", () => {
       const answers = Simulation.run({ program }, { size: 2 }, ({ nodes: [one, two] }) =>
         Effect.gen(function* () {
           const [duration, { echo }] = yield* Effect.timed(one.call(Echo.echo, { echo: "a" }))
-          // The answer waits for the disk, also where the program cannot.
+          // The reply waits for the disk, even if the program cannot.
           assert.isAbove(Duration.toMillis(duration), 0)
           yield* one.crash
           yield* one.restart

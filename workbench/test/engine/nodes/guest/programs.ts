@@ -6,7 +6,7 @@ import { dirname, join } from "node:path"
 const folder = mkdtempSync(join(import.meta.dirname, "programs-"))
 let programs = 0
 
-/** Writes the files of a program into a folder of its own, and gives the path of the first. */
+/** Writes the files of a program into a new folder, and returns the path of the first file. */
 export const write = (files: Readonly<Record<string, string>>): string => {
   const own = join(folder, String(programs++))
   for (const [name, content] of Object.entries(files)) {

@@ -22,7 +22,7 @@ export interface Replica {
   readonly read: Effect.Effect<number>
 }
 
-/** A node that counts right, unless `alter` or `accept` see to something else. */
+/** A correct counter, unless `alter` or `accept` adds a bug. */
 export const make = ({
   accept = (_owner, current, told) => newer(current, told),
   alter = (replica) => replica

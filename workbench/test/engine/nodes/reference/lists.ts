@@ -18,7 +18,7 @@ export type Transact = (
   transaction: ReadonlyArray<ListOperation>
 ) => Effect.Effect<ReadonlyArray<CompletedListOperation>, RpcError>
 
-/** A node whose first node carries out transactions in a way of one's choice. */
+/** A node whose first node runs transactions with the given function. */
 export const make = (transactOn: (lists: Lists) => Transact): NodeLayer =>
   Layer.unwrap(
     Effect.gen(function* () {

@@ -13,7 +13,7 @@ export type Transact = (
   transaction: ReadonlyArray<MicroOperation>
 ) => Effect.Effect<ReadonlyArray<CompletedMicroOperation>, RpcError>
 
-/** A node whose first node carries out transactions in a way of one's choice. */
+/** A node whose first node runs transactions with the given function. */
 export const make = (transactOn: (registers: Registers) => Transact): NodeLayer =>
   Layer.unwrap(
     Effect.gen(function* () {

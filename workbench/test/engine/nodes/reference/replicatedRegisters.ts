@@ -25,9 +25,9 @@ export interface Replica {
     readonly done: ReadonlyArray<CompletedMicroOperation>
     readonly writes: WriteSet["writes"]
   }
-  /** Gives writes the next place. */
+  /** Assigns the next position to a set of writes. */
   order(writes: WriteSet["writes"]): WriteSet
-  /** Makes writes visible here, save those to keys that have later ones. */
+  /** Makes writes visible here, except for keys that have later writes. */
   apply(writeSet: WriteSet): void
   tellOthers(writeSet: WriteSet): Effect.Effect<void>
 }

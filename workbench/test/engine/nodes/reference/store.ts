@@ -15,7 +15,7 @@ export interface Store {
 /** The value of each key that has one. */
 export type Values = Map<Schema.Json, Schema.Json>
 
-/** A node of a linearizable store, unless `alter` sees to something else. */
+/** A node of a linearizable store, unless `alter` adds a bug. */
 export const make = (alter: (store: Store, values: Values) => Store = (store) => store): NodeLayer =>
   Layer.unwrap(
     Effect.gen(function* () {

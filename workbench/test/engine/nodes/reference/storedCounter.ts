@@ -9,7 +9,7 @@ import { Node } from "../../../../../src/services/Node.ts"
 
 export const layer = Layer.unwrap(LinKv.use((store) => make(store)))
 
-/** The counter in a store of one's choice. */
+/** The counter in the given store. */
 export const make = Effect.fnUntraced(function* (store: Kv) {
   const node = yield* Node
   const totals = store.collection({ key: Schema.String, value: Schema.Int })

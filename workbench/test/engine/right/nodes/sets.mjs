@@ -20,7 +20,7 @@ const keep = (entry) => {
   learn([entry])
 }
 
-/** Each stores a value under a name, and returns all. */
+/** Each design stores a value under a name, and returns all values. */
 const designs = {
   // Everything to one random node, twice a second.
   "slow gossip": () => {

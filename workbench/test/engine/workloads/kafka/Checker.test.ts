@@ -28,7 +28,7 @@ const lost = (process: number, f: string, value: unknown): ReadonlyArray<TinyEnt
   [process, "info", f, value, { error: "net-timeout" }]
 ]
 
-/** The integer 2^53 and so much more: of two in a row, a double holds but one. */
+/** The integer 2^53 + `more`. A double holds only every second integer of that size. */
 const large = (more: number) => JSON.rawJSON(String(2n ** 53n + BigInt(more)))
 
 const check = (...entries: ReadonlyArray<ReadonlyArray<TinyEntry>>) =>

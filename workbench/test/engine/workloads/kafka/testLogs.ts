@@ -2,7 +2,7 @@ import { Effect } from "effect"
 import { Kafka } from "../../../../../src/protocol/WorkloadCalls.ts"
 import { answering } from "../testRun.ts"
 
-/** Answers the requests of the kafka workload from perfect logs, but for the newest records that it hides. */
+/** Answers the requests of the kafka workload from perfect logs, except that it hides the newest records. */
 export const testLogs = ({ hidden = 0 } = {}) => {
   const logs = new Map<string, Array<readonly [offset: number, message: unknown]>>()
   const committed = new Map<string, number>()
