@@ -14,16 +14,6 @@ const filled = (sizes: { readonly [key: string]: number }) => {
 
 const records = (count: number) => Array.from({ length: count }, (_, offset) => [offset, "record"] as const)
 
-/** Milliseconds that it takes to poll two records from the middle of a log, thousands of times. */
-const took = (size: number) => {
-  const logs = filled({ a: size })
-  const began = performance.now()
-  for (let i = 0; i < 2_000; i++) {
-    logs.poll([["a", size / 2]], { perKey: 2, total: 2 })
-  }
-  return performance.now() - began
-}
-
 const Key = Schema.Literals(["a", "b", "c"])
 const Offset = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 12 }))
 
@@ -136,10 +126,13 @@ describe("Logs", () => {
     assert.deepStrictEqual(limited, { a: records(2), c: records(3), d: records(1) })
   })
 
-  it("does work in proportion to the returned records, not to the length of the log", () => {
-    took(100)
-    // Looking through the log each time would take seconds.
-    assert.isBelow(took(400_000), 50 + 30 * took(100))
+  it("finds the first polled record by binary search", () => {
+    let comparisons = 0
+    // Comparing this offset with a number calls `valueOf`.
+    const offset = { valueOf: () => ++comparisons && 2_000 } as number
+    const polled = filled({ a: 2 ** 12 }).poll([["a", offset]], { perKey: 1, total: 1 })
+    assert.deepStrictEqual(polled, { a: [[2_000, "record"]] })
+    assert.isAtMost(comparisons, 13)
   })
 
   it.effect.prop(
