@@ -12,6 +12,8 @@ export const isJudged = (outcome: Outcome): outcome is TestReport.TestReport => 
 
 export const isValid = (outcome: Outcome): boolean => isJudged(outcome) && outcome.valid
 
+export const isUnknown = (outcome: Outcome): boolean => isJudged(outcome) && TestReport.verdict(outcome) === "unknown"
+
 /** Runs a test. If a node fails, the failure becomes the outcome instead of an error, so other runs can continue. */
 export const fromRun = <R>(
   run: Effect.Effect<TestReport.TestReport, CannotRun | RunFailed, R>

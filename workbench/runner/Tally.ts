@@ -12,7 +12,7 @@ import { problemsOf, RunFailed, type TestReport, verdict } from "./TestReport.ts
 import * as RunResults from "../engine/run/RunResults.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import { execute, reportOf } from "./execute.ts"
-import { isJudged, isValid, type Outcome } from "./Outcome.ts"
+import { isJudged, isUnknown, isValid, type Outcome } from "./Outcome.ts"
 import type { Seeds } from "./SeedSet.ts"
 
 /**
@@ -58,20 +58,22 @@ const Finding = Schema.Struct({
 })
 
 /**
- * - `runs`: the number of all runs, of which `valid` were valid, and `unjudged` had no verdict because a node failed.
+ * - `runs`: the number of all runs. Of these, `valid` were valid, `unknown` showed too little for a verdict, and
+ *   `unjudged` had a node that failed. Version 1 of a sweep's record counts unknown runs as not valid.
  * - `findings`: the problems, by name. A run may have several.
  * - `figures`: the distribution of each figure, by name.
  */
 export const Tally = Schema.Struct({
   runs: Schema.Int,
   valid: Schema.Int,
+  unknown: Schema.Int.pipe(Schema.withDecodingDefaultKey(Effect.succeed(0))),
   unjudged: Schema.Int,
   findings: Schema.Record(Schema.String, Finding),
   figures: Schema.Record(Schema.String, Distribution)
 })
 export interface Tally extends Schema.Schema.Type<typeof Tally> {}
 
-export const none: Tally = { runs: 0, valid: 0, unjudged: 0, findings: {}, figures: {} }
+export const none: Tally = { runs: 0, valid: 0, unknown: 0, unjudged: 0, findings: {}, figures: {} }
 
 /** The number of seeds stored for each finding. */
 const maxSeeds = 10
@@ -79,6 +81,7 @@ const maxSeeds = 10
 const of = (outcome: Outcome): Tally => ({
   runs: 1,
   valid: isValid(outcome) ? 1 : 0,
+  unknown: isUnknown(outcome) ? 1 : 0,
   unjudged: isJudged(outcome) ? 0 : 1,
   findings: Object.fromEntries(
     findings(outcome).map(({ faults, name }) => [
@@ -96,6 +99,7 @@ const sum = (left: number, right: number): number => left + right
 export const add = (left: Tally, right: Tally): Tally => ({
   runs: left.runs + right.runs,
   valid: left.valid + right.valid,
+  unknown: left.unknown + right.unknown,
   unjudged: left.unjudged + right.unjudged,
   findings: Record.union(left.findings, right.findings, (one, other) => ({
     runs: one.runs + other.runs,

@@ -21,6 +21,8 @@ import type { parameters } from "./command.ts"
 interface Grade {
   readonly program: string
   readonly valid: number
+  /** The number of tests that showed too little for a verdict. */
+  readonly unknown: number
   readonly seeds: number
   /** The findings of the first invalid test, or why the program could not be tested; null if all tests are valid. */
   readonly problem: string | null
@@ -58,6 +60,7 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
     const isTemplate = challenge !== undefined && (yield* isUntouched(program, challenge))
     return {
       valid: outcomes.filter(Outcome.isValid).length,
+      unknown: outcomes.filter(Outcome.isUnknown).length,
       problem: failed === undefined ? null : isTemplate ? "untouched template" : problemOf(failed),
       report:
         failed !== undefined && Outcome.isJudged(failed) && failed.stored !== undefined
@@ -70,8 +73,10 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
     programs,
     (program, index) =>
       gradeOf(program, names[index]!).pipe(
-        Effect.catchTag("CannotRun", ({ text }) => Effect.succeed({ valid: 0, problem: text, report: null })),
-        Effect.map(({ valid, ...found }): Grade => ({ program, valid, seeds: size([input.seeds]), ...found })),
+        Effect.catchTag("CannotRun", ({ text }) =>
+          Effect.succeed({ valid: 0, unknown: 0, problem: text, report: null })
+        ),
+        Effect.map((found): Grade => ({ program, seeds: size([input.seeds]), ...found })),
         Effect.tap((grade) => (input.json ? Console.log(JSON.stringify(grade)) : Effect.void))
       ),
     { concurrency: threads }
@@ -96,9 +101,9 @@ const problemOf = (failed: Outcome.Outcome): string => {
 const table = (grades: ReadonlyArray<Grade>, names: ReadonlyArray<string>): string =>
   Text.table(
     ["program", "valid", "first problem", "report"],
-    grades.map(({ problem, report, seeds, valid }, index) => [
+    grades.map(({ problem, report, seeds, unknown, valid }, index) => [
       names[index]!,
-      `${valid} of ${seeds}`,
+      `${valid} of ${seeds}${unknown === 0 ? "" : `, ${unknown} unknown`}`,
       problem ?? "",
       report ?? ""
     ])

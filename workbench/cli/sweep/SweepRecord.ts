@@ -40,7 +40,7 @@ export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
 
 export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
 
-const format: StoredFormat.StoredFormat = { name: "sweep", version: 1, since: "0.2.0" }
+const format: StoredFormat.StoredFormat = { name: "sweep", version: 2, since: "0.3.0" }
 
 const Line = fromText(StoredFormat.versioned(format, SweepRecord))
 /** The record as one line of JSON. */

@@ -32,8 +32,7 @@ export const runSweep = Effect.fn("runSweep")(function* (input: SweepInput) {
   yield* remark(ignored(input))
   const request = yield* TestInput.request({ ...input, seeds: Option.some(input.seeds), seed: Option.none() })
   if (request.program?.kind === "process") {
-    const text = `a sweep requires --simulated or WebAssembly; for processes, use glomers test --seeds`
-    return yield* cannotRun(text)
+    return yield* cannotRun("a sweep requires --simulated or WebAssembly; for processes, use glomers test --seeds")
   }
   if (request.program !== undefined && Option.isSome(input.transport)) {
     return yield* cannotRun("--bin cannot be combined with --transport: workers do not have your program")
@@ -159,18 +158,19 @@ const progress = ({ done, millis, seeds, tally }: SweepRecord.SweepRecord): stri
   return [
     `${number(counted)} of ${number(all)} seeds`,
     ...(counted === 0 ? [] : [`${rate(perSecond)}/s`, `${Duration.format(left)} left`]),
-    `${number(tally.runs - tally.valid)} failed`
+    `${number(tally.runs - tally.valid - tally.unknown)} failed`,
+    ...ifAny(tally.unknown, "unknown")
   ].join(", ")
 }
 
 /** The summary: the number of valid runs, the findings, and the figures of runs with a verdict. */
-const summary = (record: SweepRecord.SweepRecord): string => {
-  const { millis, tally } = record
-  const { figures, findings, runs, unjudged, valid } = tally
+const summary = ({ millis, plan, tally }: SweepRecord.SweepRecord): string => {
+  const { figures, findings, runs, unjudged, unknown, valid } = tally
   const seconds = millis / 1000
   const counts = [
     `${number(valid)} of ${number(runs)} valid`,
-    ...(unjudged > 0 ? [`${number(unjudged)} could not run`] : []),
+    ...ifAny(unknown, "unknown"),
+    ...ifAny(unjudged, "could not run"),
     `${seconds.toFixed(1)} s`,
     `${rate(runs / seconds)}/s`
   ]
@@ -185,12 +185,14 @@ const summary = (record: SweepRecord.SweepRecord): string => {
     return [name, `${minimum}`, `${median}`, `${p95}`, `${p99}`, `${maximum}`]
   })
   return [
-    `${ReportTable.titleOfPlan({ ...record.plan, seed: null })}: ${counts.join(", ")}`,
+    `${ReportTable.titleOfPlan({ ...plan, seed: null })}: ${counts.join(", ")}`,
     ...tableOf(["found", "runs", "share", "faults in force", "seeds such as"], findingRows),
-    ...(record.plan.options.changePoints === undefined ? [] : [priorities]),
+    ...(plan.options.changePoints === undefined ? [] : [priorities]),
     ...tableOf(["figure of a run", "least", "median", "95 %", "99 %", "most"], figureRows)
   ].join("\n\n")
 }
+
+const ifAny = (runs: number, text: string): ReadonlyArray<string> => (runs === 0 ? [] : [`${number(runs)} ${text}`])
 
 const tableOf: (...table: Parameters<typeof Text.table>) => ReadonlyArray<string> = (header, rows) =>
   rows.length === 0 ? [] : [Text.table(header, rows)]

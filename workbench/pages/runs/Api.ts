@@ -67,7 +67,7 @@ export interface LiveTest {
 }
 
 /** A sweep in the list: runs of one test with many seeds. */
-export interface Sweep extends Pick<Tally, "runs" | "valid" | "unjudged"> {
+export interface Sweep extends Pick<Tally, "runs" | "valid" | "unknown" | "unjudged"> {
   /** Its folder within the store, with slashes. */
   readonly path: string
   /** When it began, in milliseconds since 1970. */

@@ -77,7 +77,7 @@ export const SweepPage = ({ path }: { readonly path: string }) => {
 }
 
 const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
-  const { challenge, faults, figures, firstSeed, runs, seconds, seeds, strategy, unjudged, valid } = sweep
+  const { challenge, faults, figures, firstSeed, runs, seconds, seeds, strategy, unjudged, unknown, valid } = sweep
   // The default search depends on the number of seeds.
   const again = [...sweep.arguments, ...(sweep.arguments.includes("--search") ? [] : ["--search", "random"])]
   const varied = figures.filter(({ counts }) => counts.length > 1)
@@ -93,7 +93,8 @@ const Whole = ({ sweep }: { readonly sweep: SweepDetails }) => {
       <dl class="facts">
         <Fact name="Seeds" value={runs < seeds ? `${number(runs)} of ${number(seeds)}` : number(runs)} />
         <Fact name="Valid" value={percent(valid, runs)} />
-        <Fact name="Not valid" value={number(runs - valid - unjudged)} />
+        <Fact name="Not valid" value={number(runs - valid - unknown - unjudged)} />
+        {unknown > 0 && <Fact name="Unknown" value={number(unknown)} />}
         {unjudged > 0 && <Fact name="Could not run" value={number(unjudged)} />}
         <Fact name="Faults" value={faults.join(", ") || "none"} />
         <Fact name="Took" value={`${number(Math.round(seconds))} s, ${number(Math.round(runs / seconds))} a second`} />

@@ -67,6 +67,17 @@ describe("a tally", () => {
     strict: false
   } as const
 
+  it.effect("counts runs that show too little for a verdict as unknown, and no others", () =>
+    Effect.gen(function* () {
+      const seeds = { first: 1, last: 3 }
+      const idle = yield* countSeeds({ ...plan, options: { ...plan.options, operations: [] } }, seeds)
+      assert.deepInclude(idle.tally, { runs: 3, valid: 0, unknown: 3, unjudged: 0 })
+      const { tally } = yield* countSeeds({ ...plan, options: { ...plan.options, rate: 50 } }, seeds)
+      assert.isBelow(tally.valid, 3)
+      assert.strictEqual(tally.unknown, 0)
+    })
+  )
+
   it.effect("is the same however the seeds were distributed", () =>
     Effect.gen(function* () {
       const whole = yield* countSeeds(plan, { first: 1, last: 12 })

@@ -43,8 +43,8 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
             .map((line) => JSON.parse(line))
             .toSorted((a, b) => a.program.localeCompare(b.program))
           assert.deepStrictEqual(
-            grades.map(({ program, seeds, valid }) => ({ program, seeds, valid })),
-            programs.map((program, index) => ({ program, seeds: 3, valid: index === 0 ? 3 : 0 }))
+            grades.map(({ program, seeds, unknown, valid }) => ({ program, seeds, unknown, valid })),
+            programs.map((program, index) => ({ program, seeds: 3, unknown: 0, valid: index === 0 ? 3 : 0 }))
           )
           const [ada, ben, cem] = grades
           assert.deepInclude(ada, { problem: null, report: null })
@@ -64,6 +64,18 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           assert.match(other.stdout, /^ben-node\.mjs +0 of 3 /m)
           assert.match(other.stdout, /^node\.mjs +0 of 3 /m)
         })
+    )
+
+    it.effect("counts tests that show too little for a verdict as unknown", () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const folder = yield* fileSystem.makeTempDirectoryScoped()
+        const readsNothing = echo("null").replace("in_reply_to", `...(body.type === "read" && { messages: [] }), $&`)
+        yield* fileSystem.writeFileString(`${folder}/node.mjs`, readsNothing)
+        const flags = ["--simulated", "--seeds", "1..2", "--rate", "0", "--out", `${folder}/grades`]
+        const { stdout } = yield* run(["grade", "3a", `${folder}/node.mjs`, ...flags])
+        assert.match(stdout, / 0 of 2, 2 unknown /)
+      })
     )
 
     it.effect("names the line of a syntax error, and tells an untouched template from an attempt", () =>

@@ -34,6 +34,15 @@ describe("glomers sweep", () => {
     }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
   )
 
+  it.live("names the number of unknown runs", () =>
+    Effect.gen(function* () {
+      const flags = ["--rate", "0", "--seeds", "1..2", "--cores", "1", "--out", yield* temporaryDirectory]
+      const { code, stdout } = yield* run(["sweep", "3b", ...flags])
+      assert.strictEqual(code, 1)
+      assert.match(stdout, /: 0 of 2 valid, 2 unknown, /)
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
   it.live("resumes after an interruption, and counts no seed twice", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
