@@ -94,7 +94,7 @@ describe("a broadcast that permanently loses one of two hundred messages", () =>
       assert.isTrue(at >= from && at <= to, `${from} ${at} ${to}`)
       assert.match(
         text[0]!,
-        /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays from before that point \w+ lost the same value; of \d+ from after it, \w+ did\.$/
+        /^The run went wrong between \S+ s and \S+ s\. Replays that switched to other random numbers before this interval lost the same value \d+ of \d+ times; after it, \d+ of \d+ times\.$/
       )
       assert.match(text[1]!, /^The share message from n\d to n\d at \S+ s was lost\.$/)
       assert.deepStrictEqual(TurningPoint.decode(TurningPoint.encode(point)), Option.some(point))
@@ -116,7 +116,7 @@ describe("a run that may have gone wrong before its first request", () => {
     )
     assert.match(
       text[0]!,
-      /^The run went wrong between the setup and 0\.004 s\. Of 16 replays from before that point 3 /
+      /^The run went wrong between the setup and 0\.004 s\. Replays .* 3 of 16 times; after it, 48 of 48 times\.$/
     )
   })
 })
@@ -156,6 +156,25 @@ describe("a run that went wrong with a request", () => {
       "n0 was asked to broadcast 7 while the gossip message from n1 to n0 was in flight."
     )
     assert.strictEqual(causeIn(sent), "n0 was asked to broadcast 7.")
+  })
+})
+
+describe("a run that went wrong when a value arrived at a node", () => {
+  it("names the message that carried the value, and no message without it", () => {
+    const low = { atNanos: 4e6, fails: 0, of: 16 }
+    const high = { atNanos: 6e6, fails: 16, of: 16 }
+    const [other, carrier] = [8, 7].map((value, id) => message(id, `n${id + 1}`, { type: "share", values: [value] }))
+    const arrivingAt = (millis: number) => {
+      const sent = [entry(1, "send", other!), entry(2, "send", carrier!)]
+      const journal = [...sent, entry(5, "recv", other!), entry(millis, "recv", carrier!)]
+      return TurningPoint.make(
+        { name: "lost", about: ["7"] },
+        { verdict: "stretch", low, high, shares: [low, high] },
+        { ...TestOptions.make({}), history: [], journal, originNanos: 0 }
+      )
+    }
+    assert.strictEqual(arrivingAt(5).text[1], "Then the value arrived in the share message from n2 to n0.")
+    assert.deepStrictEqual(arrivingAt(9).causes, [])
   })
 })
 
