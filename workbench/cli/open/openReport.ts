@@ -2,8 +2,6 @@
 import { Effect, FileSystem, Option } from "effect"
 import * as HistoryFile from "../../engine/history/HistoryFile.ts"
 import { CannotRun, cannotRun, orMissing } from "../../runner/CannotRun.ts"
-import { smallestFolder } from "../../runner/TestReport.ts"
-import * as TurningPoint from "../../runner/TurningPoint.ts"
 import * as Drawings from "../../pages/report/Drawings.ts"
 import { fileName } from "../../pages/report/PageData.ts"
 import * as StoredRuns from "../serve/StoredRuns.ts"
@@ -25,11 +23,7 @@ export const openReport = Effect.fn("openReport")(function* ({ run }: Input<type
     yield* Effect.mapError(fileSystem.writeFileString(page, made.value), CannotRun.because)
   }
   yield* drawn(folder)
-  // The page of the smallest run links to the whole run, whose page has the result of `glomers pinpoint`.
-  const smallest = `${folder}/${smallestFolder}/${fileName}`
-  const isProof = Option.exists(yield* StoredRuns.load(folder), (report) => report.smallest?.evidence !== undefined)
-  const isFirst = isProof && (yield* exists(smallest)) && !(yield* exists(`${folder}/${TurningPoint.fileName}`))
-  yield* showPage(isFirst ? smallest : page)
+  yield* showPage(page)
 })
 
 /**

@@ -191,7 +191,8 @@ const details = Effect.fn("StoredReport.details")(function* (root: string, folde
     title: Option.match(report, { onNone: () => run.workload ?? run.path, onSome: ReportTable.title }),
     problems: Option.match(report, {
       onNone: () => [],
-      onSome: ({ anomalies, warnings }) => [...anomalies, ...warnings].map(({ message, name }) => ({ name, message }))
+      onSome: ({ anomalies, warnings }) =>
+        [...anomalies, ...warnings].map(({ message, name }) => ({ name, message: `${message}` }))
     }),
     // Pages cannot start a test of a cluster.
     arguments:
@@ -227,7 +228,7 @@ export const page = Effect.fn("StoredReport.page")(function* (folder: string, na
       files,
       again: `${runner()} glomers replay ${name}`
     })
-    return yield* PageFile.make(summary, { ...own.value.options, ...run })
+    return yield* PageFile.make(folder, summary, { ...own.value.options, ...run })
   }
   const { report, setting } = yield* judge(folder)
   const { challenge, strategy } = yield* StoredRun.subject(folder)
@@ -238,7 +239,11 @@ export const page = Effect.fn("StoredReport.page")(function* (folder: string, na
   })
   const results = net === undefined ? report.results : { ...report.results, net }
   const summary = ReportPage.summary({ ...report, challenge, strategy, results }, { files })
-  return yield* PageFile.make(summary, { ...setting, journal: yield* messages(setting.history), originNanos: 0 })
+  return yield* PageFile.make(folder, summary, {
+    ...setting,
+    journal: yield* messages(setting.history),
+    originNanos: 0
+  })
 })
 
 /** The sorted names in a folder, with a slash after subfolders. */

@@ -49,6 +49,8 @@ export interface Smallest {
   readonly steps: ReadonlyArray<string>
   readonly page: string
   readonly again: string
+  /** Whether its page is about the same problem as the page of the whole run. */
+  readonly isAlike: boolean
 }
 
 /** Messages between servers per operation, and the median latency in milliseconds. */
@@ -136,6 +138,8 @@ export interface PageData {
   readonly finalReads: ReadonlyArray<FinalRead>
   /** The steps that show the first problem, or else the example. */
   readonly strip?: Strip
+  /** The proof of the smallest run, which the page shows first. */
+  readonly shrunk?: { readonly lead: string; readonly strip: Strip }
   /** The number of bodies that were cut or left out. */
   readonly shortened: number
 }
@@ -152,6 +156,9 @@ export const readPage = (text: string): PageData => {
   const data = JSON.parse(first!) as PageData
   return { ...data, messages: { ...data.messages, body } }
 }
+
+/** The compressed data in the HTML of a page. */
+export const packedIn = (html: string): string => /<script id="run"[^>]*>([^<]*)/.exec(html)?.[1] ?? ""
 
 /** The maximum number of characters that a page shows of a message's body or of a line that a node logged. */
 export const bodyLength = 400

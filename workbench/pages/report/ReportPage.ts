@@ -87,6 +87,7 @@ const ofObserver =
 const smallest = (run: TestReport.SmallestRun, again: string): PageData.Smallest => ({
   inWords: [TestReport.sizeInWords(run), TestReport.failureRate(run)].filter(Predicate.isNotUndefined).join("; "),
   steps: run.steps,
+  isAlike: run.evidence !== undefined,
   page: `${TestReport.smallestFolder}/${PageData.fileName}`,
   again: `${again}/${TestReport.smallestFolder}`
 })

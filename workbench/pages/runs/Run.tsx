@@ -2,7 +2,7 @@
 import { useEffect } from "preact/hooks"
 import { Chart } from "../report/Charts.tsx"
 import * as Series from "../report/Series.ts"
-import { readPage } from "../report/PageData.ts"
+import { packedIn, readPage } from "../report/PageData.ts"
 import { unpack } from "../shared/unpack.ts"
 import { fromArguments } from "../../runner/Scenario.ts"
 import type { Details, Verdict } from "./Api.ts"
@@ -79,8 +79,7 @@ const nameOf = ({ program, strategy, title }: Details): string =>
 /** The data in the report of a run. */
 const load = async (run: Details) => {
   const html = await fetch(fileUrl("files", run.path, "report.html")).then((response) => response.text())
-  const [, text = ""] = /<script id="run"[^>]*>([^<]*)/.exec(html) ?? []
-  return { name: nameOf(run), data: readPage(await unpack(text, "gzip")) }
+  return { name: nameOf(run), data: readPage(await unpack(packedIn(html), "gzip")) }
 }
 
 /** Both runs in the same charts, from the data of their reports. */

@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { gunzipSync } from "node:zlib"
-import { readPage } from "../../../pages/report/PageData.ts"
+import { packedIn, readPage } from "../../../pages/report/PageData.ts"
 import { Bundle } from "../Bundle.ts"
 import { invoke, invokeSearch } from "../Invocation.ts"
 import { temporaryDirectory } from "../Printed.ts"
@@ -22,18 +22,27 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     })
   )
 
-  it.effect("leaves a report that opens with the smallest run, which links to the whole run", () =>
+  it.effect("leaves a report that begins with the proof of the smallest run, even if the page is made again", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const flags = ["--strategy", "flood", "--nemesis", "partition", "--time-limit", "2", "--json"]
-      const { stdout } = yield* invokeSearch(["shrink", "3b", ...flags, "--out", yield* temporaryDirectory])
+      const { stdout } = yield* run(["shrink", "3b", ...flags, "--out", yield* temporaryDirectory])
       const { anomalies, smallest, stored } = JSON.parse(stdout)
       assert.strictEqual(smallest.evidence.name, anomalies[0].name)
+      const dataOf = (folder: string) =>
+        Effect.map(fileSystem.readFileString(`${folder}/report.html`), (html) =>
+          readPage(gunzipSync(Buffer.from(packedIn(html), "base64")).toString())
+        )
+      const small = yield* dataOf(`${stored}/smallest`)
+      assert.strictEqual(small.summary.whole, "../report.html")
+      assert.isDefined(small.strip)
+      assert.deepStrictEqual((yield* dataOf(stored)).shrunk?.strip, small.strip)
+
+      yield* fileSystem.remove(`${stored}/report.html`)
       // Without a PATH there is no browser to start.
       const { stdout: page } = yield* run(["open", stored], { PATH: "" })
-      assert.strictEqual(page, `${yield* fileSystem.realPath(stored)}/smallest/report.html`)
-      const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(yield* fileSystem.readFileString(page))!
-      assert.strictEqual(readPage(gunzipSync(Buffer.from(data, "base64")).toString()).summary.whole, "../report.html")
+      assert.strictEqual(page, `${yield* fileSystem.realPath(stored)}/report.html`)
+      assert.deepStrictEqual((yield* dataOf(stored)).shrunk?.strip, small.strip)
     }).pipe(Effect.provide(Bundle.layer))
   )
 

@@ -25,6 +25,12 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
+      // The proof of the smallest run comes first, and the headline stays when the reader asks for the whole run.
+      assert.match(yield* textOf(page, ".proof .which"), /^The smallest run .*: \d nodes, 1 operation and 1 fault\./)
+      assert.strictEqual(yield* textOf(page, ".proof .lead"), "Only the number 0 was lost.")
+      yield* Effect.promise(() => page.getByRole("button", { name: "Show the whole run" }).click())
+      assert.match(yield* textOf(page, ".proof .lead"), /^The number 0 is one of \d+ /)
+      assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
       assert.match(yield* textOf(page, ".proof .is-open"), /n0 sends tell \[0\] to n3\. The message is lost\./)
       assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
       const life = yield* textOf(page, ".life")
@@ -120,7 +126,6 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       yield* fileSystem.copyFile("workbench/cli/init/templates/js/maelstrom.mjs", join(folder, "maelstrom.mjs"))
       const flags = ["--simulated", "--node-count", "2", "--time-limit", "1", "--interventions", "0 cut n0 n1"]
       const { complaints, page } = yield* openReport(["3b", "--bin", join(folder, "node.mjs"), ...flags])
-      yield* Effect.promise(() => page.goto(page.url().replace(/report\.html$/, "smallest/report.html")))
       assert.match(yield* textOf(page, ".is-open"), /is lost.*seen = +\{\}.*node\.mjs, line 26\): node\.send\(/s)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
