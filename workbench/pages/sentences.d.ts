@@ -1,5 +1,6 @@
 /**
- * Takes the methods of a string from the message of an anomaly, in pages and in all of the engine and the runner that
- * they import. Code that needs a fact has to read it from the finding. See `engine/checkers/Verdict.ts`.
+ * Removes the methods of a string from the message of an anomaly, so code has to read facts from the finding. This
+ * applies to all sources of the workbench, through the `tsconfig.json` in this folder. Tests and users of the package
+ * see a string. See `engine/checkers/Verdict.ts`.
  */
 declare var sentencesAreOpaque: true
