@@ -131,7 +131,7 @@ describe("Logs", () => {
     // Comparing this offset with a number calls `valueOf`.
     const offset = { valueOf: () => ++comparisons && 2_000 } as number
     const polled = filled({ a: 2 ** 12 }).poll([["a", offset]], { perKey: 1, total: 1 })
-    assert.deepStrictEqual(polled, { a: [[2_000, "record"]] })
+    assert.deepStrictEqual(polled, { a: [[2_000, "a2000"]] })
     assert.isAtMost(comparisons, 13)
   })
 
