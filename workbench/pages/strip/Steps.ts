@@ -160,12 +160,13 @@ const hopsOf = (run: Run, end: number, isWanted: (message: NumberedMessage) => b
     } else if (isWanted(message) || waiting.has(dest)) {
       const body: Body = message.body
       const made: Hop = { id, src, dest, body, sent: position }
-      const request = body.in_reply_to === undefined ? undefined : requests.get(`${dest} ${src} ${body.in_reply_to}`)
+      const request =
+        body.in_reply_to === undefined ? undefined : requests.get(`${dest} ${src} ${JSON.stringify(body.in_reply_to)}`)
       const before = latest.get(src)
       const origin = isClient(src) ? made : (request ?? (before?.timeNanos === timeNanos ? before : undefined))?.origin
       Object.assign(made, request && { request }, origin && { origin })
       Object.assign(request ?? {}, { reply: made })
-      requests.set(`${src} ${dest} ${body.msg_id}`, made)
+      requests.set(`${src} ${dest} ${JSON.stringify(body.msg_id)}`, made)
       hops.set(id, made)
       if (isClient(src)) {
         waiting.add(src)

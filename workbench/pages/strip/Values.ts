@@ -15,7 +15,8 @@ export const textOf = (value: unknown): string => {
   if (isRecord(value)) {
     return `{${lastFew(Object.entries(value).map(([name, field]) => `${name}: ${textOf(field)}`))}}`
   }
-  return Predicate.isString(value) ? JSON.stringify(value) : String(value).replace(/^\d{5,}(?=\d{6}$)/, "…")
+  const text = Predicate.isString(value) || isExactNumber(value) ? JSON.stringify(value) : String(value)
+  return text.replace(/^\d{5,}(?=\d{6}$)/, "…")
 }
 
 const maxItems = 8

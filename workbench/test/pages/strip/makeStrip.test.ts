@@ -41,6 +41,19 @@ const heldIn = ({ fields }: Cell): ReadonlyArray<string> =>
   fields.map(({ before, name, text }) => `${name} ${before ? `${before} → ` : ""}${text}`)
 
 describe("the strip of the smallest run", () => {
+  it.effect.each([
+    { number: "4611686018427387905", shown: "…387905" },
+    { number: "1.0", shown: "1.0" }
+  ])("shows messages whose ids and fields hold the number $number", ({ number, shown }) =>
+    Effect.gen(function* () {
+      const code = source("test/fixtures/differences/wide-ids.mjs")
+        .replace(`"type":"tell",`, `"type":"tell","time":${number},`)
+        .replaceAll("${process.argv[2]}", number)
+      const flags = { "node-count": "2", "time-limit": "1", operations: atOnce([0, "broadcast", 7]) }
+      assert.include(textsOf(yield* smallest("3b", code, flags)).join("\n"), `time: ${shown}`)
+    })
+  )
+
   it.effect("opens at the lost message, with both attempts, the variables of both nodes and the sending line", () =>
     Effect.gen(function* () {
       const flags = { "node-count": "2", nemesis: "", interventions: "0 cut n0 n1", "time-limit": "5" }
