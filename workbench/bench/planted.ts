@@ -1,32 +1,73 @@
 /**
- * `npm run bench -- planted`: how many of the bugs in workbench/test/engine/planted each kind of test finds. The table is in
+ * `npm run bench -- planted`: how many of the bugs in workbench/test/engine/planted each command finds. The table is in
  * README.md.
  *
- * A test has found a bug if it is invalid with the wrong node, and valid with the right one.
+ * A command has found a bug if a seed is invalid with the wrong node, and valid with the right one.
  */
-import type { NodeServices } from "@effect/platform-node/NodeServices"
-import { Clock, Console, Duration, Effect, Option } from "effect"
-import { Command } from "effect/cli"
+import { Array as Arr, Clock, Console, Duration, Effect, Option } from "effect"
+import { Command, Flag } from "effect/cli"
 import { planOf as explorationOf, usualGaps } from "../cli/explore/exploreChallenge.ts"
 import type { NodeLayer } from "../../src/services/NodeProgram.ts"
-import type { TestPlan } from "../runner/TestPlan.ts"
 import * as Text from "../runner/Text.ts"
 import { explore } from "../engine/search/explore.ts"
 import { type Bug, bugs } from "../test/engine/nodes/broken/planted.ts"
+import { recommended } from "../test/engine/planted/recommended.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
-import { planOf, problems, rightNode, withSeed } from "../test/engine/planted/run.ts"
+import { planOf, problems, resultOf, rightNode, withSeed } from "../test/engine/planted/run.ts"
 
-/** Whether a run is invalid with the wrong node alone, with one of the seeds from 1. */
-const isFound = Effect.fnUntraced(function* (plan: TestPlan, { plant }: Bug, seeds: number) {
-  const right = rightNode(plan)
-  const wrong = plant(right)
-  for (let seed = 1; seed <= seeds; seed++) {
-    const run = withSeed(plan, seed)
-    if ((yield* problems(run, wrong)).length > 0 && (yield* problems(run, right)).length === 0) {
-      return true
+export const planted = Command.make(
+  "planted",
+  { only: Flag.Boolean("recommended").pipe(Flag.withDefault(false), Flag.withDescription("Skip all other commands")) },
+  Effect.fn("bench.planted")(function* ({ only }) {
+    const rows = yield* Effect.forEach(recommended, measure)
+    const together = {
+      name: "both",
+      found: Arr.dedupeWith(
+        rows.flatMap(({ found }) => found),
+        Object.is
+      ),
+      blamed: rows.reduce((sum, { blamed }) => sum + blamed, 0),
+      seconds: rows.reduce((sum, { seconds }) => sum + seconds, 0)
+    }
+    const all = [...rows, together, ...(only ? [] : [yield* measure("")])]
+    const explored = only
+      ? []
+      : [[`explore ${exploration}`, (yield* Effect.filter(bugs, isFoundByExploring)).length, "", ""]]
+    const cells = all.map(({ blamed, found, name, seconds }) => [name, found.length, blamed, seconds.toFixed(0)])
+    yield* Console.log(
+      Text.table(
+        ["", `found, of ${bugs.length}`, "runs of right nodes that are not valid", "their CPU seconds"],
+        [...cells, ...explored].map((row) => row.map(String))
+      )
+    )
+  }, ProcessorClock.provide)
+).pipe(Command.withDescription("Count the planted bugs that each command finds"))
+
+const challengeOf = ({ test }: Bug): string => test.split(" ")[0]!
+
+/** Runs `glomers test` with these flags for each challenge: first with its right node, then with each wrong one. */
+const measure = Effect.fnUntraced(function* (command: string) {
+  const [, flags, lastSeed] = /^(.*?)(?: --seeds 1\.\.(\d+))?$/.exec(command)!
+  const total = { name: `test ${command || "with official flags"}`, found: [] as Array<Bug>, blamed: 0, seconds: 0 }
+  for (const [challenge, planted] of Map.groupBy(bugs, challengeOf)) {
+    const plan = yield* planOf(`${challenge} ${flags}`.trim(), lastSeed !== undefined)
+    const runs = Arr.range(1, Number(lastSeed ?? 1)).map((seed) => withSeed(plan, seed))
+    const right = rightNode(plan)
+    const [duration, valid] = yield* Effect.timed(
+      Effect.filter(runs, (run) => Effect.map(resultOf(run, right), ({ valid }) => valid))
+    )
+    total.blamed += runs.length - valid.length
+    total.seconds += Duration.toSeconds(duration)
+    yield* Console.error(`${challenge} ${command}: ${valid.length} of ${runs.length} valid with the right node`)
+    for (const bug of planted) {
+      const failing = yield* Effect.findFirst(valid, (run) =>
+        Effect.map(resultOf(run, bug.plant(right)), ({ results, valid }) => !valid && results.validity !== "unknown")
+      )
+      total.found.push(...(Option.isSome(failing) ? [bug] : []))
+      yield* Console.error(`  ${Option.isSome(failing) ? `seed ${failing.value.seed}` : "missed"}: ${bug.bug}`)
     }
   }
-  return false
+  return total
 })
 
 /** The seconds of processor time for the exploration of one node. */
@@ -60,53 +101,8 @@ const isWrongInSomeOrder = Effect.fnUntraced(function* (challenge: string, node:
   return false
 })
 
-const isFoundByExploring = Effect.fnUntraced(function* (challenge: string, { plant }: Bug) {
+const isFoundByExploring = Effect.fnUntraced(function* (bug: Bug) {
+  const challenge = challengeOf(bug)
   const right = rightNode(yield* planOf(challenge))
-  return (yield* isWrongInSomeOrder(challenge, plant(right))) && !(yield* isWrongInSomeOrder(challenge, right))
+  return (yield* isWrongInSomeOrder(challenge, bug.plant(right))) && !(yield* isWrongInSomeOrder(challenge, right))
 })
-
-/** The second command of docs/find-failures.md. The first is `--strict` with `--seeds`. */
-const withCrashes =
-  "--strict --time-limit 5 --availability 0 --nemesis crash --nemesis-targets one,all --nemesis-interval 1 --durability synced"
-
-const withFaults =
-  "--strict --availability 0 --durability synced --nemesis partition,crash,clock --nemesis-interval 1 --time-limit 3"
-
-/** Each kind of test by its flags, behind the challenge. */
-const tests: {
-  readonly [flags: string]: (challenge: string, bug: Bug) => Effect.Effect<boolean, unknown, NodeServices>
-} = {
-  "test, official flags": (challenge, bug) => Effect.flatMap(planOf(challenge, false), (plan) => isFound(plan, bug, 1)),
-  "test --strict --time-limit 3 --seeds 1..5": (challenge, bug) =>
-    Effect.flatMap(planOf(`${challenge} --strict --time-limit 3`), (plan) => isFound(plan, bug, 5)),
-  [`test ${withCrashes} --seeds 1..5`]: (challenge, bug) =>
-    Effect.flatMap(planOf(`${challenge} ${withCrashes}`), (plan) => isFound(plan, bug, 5)),
-  [`test ${withFaults} --seeds 1..5`]: (challenge, bug) =>
-    Effect.flatMap(planOf(`${challenge} ${withFaults}`), (plan) => isFound(plan, bug, 5)),
-  [`explore ${exploration}`]: isFoundByExploring
-}
-
-export const planted = Command.make(
-  "planted",
-  {},
-  Effect.fn("bench.planted")(function* () {
-    const found = new Map(Object.keys(tests).map((test) => [test, 0]))
-    for (const bug of bugs) {
-      const [challenge] = bug.test.split(" ")
-      const by: Array<string> = []
-      for (const [test, find] of Object.entries(tests)) {
-        if (yield* find(challenge!, bug)) {
-          by.push(test)
-          found.set(test, found.get(test)! + 1)
-        }
-      }
-      yield* Console.error(`${challenge}, a node that ${bug.bug}: ${by.join("; ")}`)
-    }
-    yield* Console.log(
-      Text.table(
-        ["", `found, of ${bugs.length}`],
-        Array.from(found, ([test, count]) => [test, String(count)])
-      )
-    )
-  }, ProcessorClock.provide)
-).pipe(Command.withDescription("Count the planted bugs that each kind of test finds"))

@@ -5,13 +5,14 @@
  */
 import { Effect, Predicate, Schema } from "effect"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
-import { type Anomaly, type CheckOptions, Validity } from "../checkers/Verdict.ts"
+import { type CheckOptions, Validity } from "../checkers/Verdict.ts"
 import * as Verdict from "../checkers/Verdict.ts"
 import { accepting, anything } from "../clients/Replies.ts"
 import { found } from "../findings/Finding.ts"
 import { type Call, calls as callsOf, entries, nodeName, type Operation } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import { same } from "../json/JsonValue.ts"
+import * as FaultsInForce from "../nemesis/FaultsInForce.ts"
 import * as Draw from "../simulation/Draw.ts"
 import { withErrors } from "./Completions.ts"
 import type { Completion, Generator, Invocation, Workload } from "./Workload.ts"
@@ -52,6 +53,7 @@ export const workload: Workload<EchoInvocation, Generator<EchoInvocation>, Resul
 
   check: (history, options) => {
     const wrong = callsOf(history).filter(isWrong)
+    const faultsDuring = FaultsInForce.make(history)
     return Verdict.make(
       {
         validity: wrong.length === 0,
@@ -66,7 +68,7 @@ export const workload: Workload<EchoInvocation, Generator<EchoInvocation>, Resul
         anomalies: wrong.map((call) =>
           found({ kind: "wrong-echo", ...requestOf(call, options), reply: replyOf(call) }, entries(call))
         ),
-        warnings: callsOf(history).flatMap((call) => warningOf(call, options))
+        warnings: callsOf(history).flatMap((call) => warningOf(call, options, faultsDuring))
       }
     )
   }
@@ -78,15 +80,19 @@ const isWrong = ({ invocation, completion }: Call): boolean =>
 const echoOf = ({ value }: Operation): unknown => (Predicate.isObject(value) ? value["echo"] : undefined)
 
 /**
- * Warnings about requests of unknown outcome, which Maelstrom does not check. Malformed replies are reported for every
- * workload, see `checkers/Composite.ts`.
+ * Warns about a request of unknown outcome, which Maelstrom does not check, unless its node was crashed or paused.
+ * Malformed replies are reported for every workload, see `checkers/Composite.ts`.
  */
-const warningOf = (call: Call, options: CheckOptions): ReadonlyArray<Anomaly> => {
-  const { completion } = call
+const warningOf = (call: Call, options: CheckOptions, faultsDuring: ReturnType<typeof FaultsInForce.make>) => {
+  const { completion, invocation } = call
   if (completion !== undefined && (completion.type !== "info" || completion.exception === true)) {
     return []
   }
   const request = requestOf(call, options)
+  const span = { from: invocation.time, to: completion?.time ?? Infinity, nodes: new Set([request.node]) }
+  if (faultsDuring(span).some(({ name, nodes }) => /^(crash|pause)/.test(name) && nodes.includes(request.node))) {
+    return []
+  }
   return completion === undefined || completion.error === "net-timeout"
     ? [found({ kind: "unanswered", ...request }, entries(call))]
     : [found({ kind: "error-reply", ...request, error: completion.error }, entries(call))]

@@ -9,6 +9,7 @@ import { plansOf } from "../../../runner/ScenarioPlan.ts"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import type { TestPlan } from "../../../runner/TestPlan.ts"
+import { problemsOf } from "../../../runner/TestReport.ts"
 import * as InProcessTest from "../../../engine/run/InProcessTest.ts"
 import { judge } from "../../../engine/run/TestResult.ts"
 import { workloads } from "../../../engine/workloads/Workloads.ts"
@@ -30,8 +31,8 @@ export const planOf = Effect.fnUntraced(function* (test: string, isOneOfMany = t
 export const rightNode = ({ challenge, nodes }: TestPlan): NodeLayer =>
   findStrategy(find(challenge!)!, nodes.kind === "layer" ? nodes.strategy : undefined)!.layer
 
-/** Runs a node. Returns everything that makes the run invalid. */
-export const problems = Effect.fnUntraced(function* (
+/** Runs a node, and judges the run. */
+export const resultOf = Effect.fnUntraced(function* (
   { nodes, options, strict, workload }: TestPlan,
   node: NodeLayer,
   setting?: InProcessTest.Setting
@@ -39,9 +40,12 @@ export const problems = Effect.fnUntraced(function* (
   const durability = (nodes.kind === "layer" && nodes.durability) || "memory"
   const layer = Layer.provide(node, Layer.succeed(Durability, durability))
   const record = yield* InProcessTest.run(layer, workloads[workload], options, setting)
-  const { anomalies, warnings } = judge(workload, options, record, { strict })
-  return [...anomalies, ...(strict ? warnings : [])]
+  return judge(workload, options, record, { strict })
 })
+
+/** Runs a node. Returns everything that makes the run invalid. */
+export const problems = (plan: TestPlan, node: NodeLayer, setting?: InProcessTest.Setting) =>
+  Effect.map(resultOf(plan, node, setting), (result) => problemsOf({ ...result, strict: plan.strict }))
 
 /** The same plan with another seed. */
 export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
