@@ -12,11 +12,14 @@ const posix: Readonly<Record<string, string>> = {
 const asNatively = (line: string): string =>
   line.replace(/^((\w+) \d+): notcapable$/, (_, call, name) => `${call}: ${posix[call] ?? posix[name] ?? "badf"}`)
 
+/** The timers of `node:wasi` count whole milliseconds, and may fire early. Simulated timers must not. */
+const punctual = (line: string): string => (line === "woke early" ? "woke in time" : line)
+
 describe("a program for WASI", () => {
   it.effect.each(Object.entries(programs))("%s as on node:wasi", ([, program]) =>
     Effect.gen(function* () {
       const onThisMachine = yield* Effect.promise(() => onNode(run(program)))
-      assert.deepStrictEqual(yield* simulated(run(program)), onThisMachine.map(asNatively))
+      assert.deepStrictEqual(yield* simulated(run(program)), onThisMachine.map(asNatively).map(punctual))
     })
   )
 })

@@ -362,7 +362,7 @@ export const programs: Readonly<Record<string, Program>> = {
     )
     await tell("poll_oneoff", [subscription, data, 0, results])
     await call("clock_time_get", 1, 1n, results)
-    print(String(u64() - before >= 5_000_000n))
+    print(u64() - before >= 5_000_000n ? "woke in time" : "woke early")
     await tell("random_get", [data, 100], () => String(new Set(new Uint8Array(memory().buffer, data, 100)).size > 50))
     await tell("sched_yield", [])
   }
