@@ -1,7 +1,7 @@
 /** Searches are limited by CPU time, so a busy machine takes longer and gives the same answer. */
 import { Context, Effect } from "effect"
 
-/** The CPU time of this thread, or the real time where that is unknown, such as in a browser. */
+/** The CPU time of this thread, or the real time if that is unavailable, as in a browser. */
 export const cpuMillis = (): number => {
   const usage = globalThis.process?.threadCpuUsage?.()
   return usage === undefined ? performance.now() : (usage.user + usage.system) / 1000

@@ -44,15 +44,13 @@ export interface Bounds {
 
 /** The order of one run. The network, the simulated time and the test call it. */
 export interface DeliveryOrder {
-  /** Takes a message between servers. `deliver` passes it to its destination. `isOfCall`: a node waits for it. */
+  /** Holds a message between servers until it is chosen. `isOfCall` is true if a node waits for the message. */
   carry(message: SentMessage, deliver: () => void, isOfCall: boolean): void
 
-  /**
-   * Called when nothing is left to do at an instant. Returns whether it has done something, so time must not pass yet.
-   */
+  /** Called when an instant has no work left. Returns true if it caused an event, so time must not advance yet. */
   readonly beforeTime: VirtualTime.BeforeTime
 
-  /** Run it beside the main phase: it begins to choose the order, and carries out crashes. */
+  /** Runs beside the main phase: starts choosing the order, and performs crashes. */
   besides<E>(cluster: ClusterInOrder<E>): Effect.Effect<never, E>
 }
 
@@ -111,7 +109,7 @@ export const byPriorities = (
   changePoints: number,
   random: Random.Random
 ): DeliveryOrder => {
-  // Roughly the number of steps if every node is informed of every operation.
+  // Roughly the number of steps if every operation sends a message to every node.
   const steps = Math.ceil(rate * Duration.toSeconds(timeLimit) * nodeCount)
   const changes = new Set(Array.from({ length: changePoints }, () => Draw.integerBelow(random, steps)))
   /** The priorities of all possible transitions. */
@@ -150,7 +148,7 @@ interface Pending {
 interface Moment extends Pick<ClusterInOrder<unknown>, "waiting"> {
   /** The time of the next timer or client. */
   readonly nextNanos: number
-  /** The time since which there were always calls between servers that a message has held up. */
+  /** The time since which some call between servers has always been waiting for a held message. */
   readonly calledNanos: number | undefined
 }
 
@@ -178,30 +176,22 @@ export const make = (
           ...(left.waits > 0 ? [{ what: "wait" as const }] : [])
         ]
 
+  /** Returns false if the transition lets time advance. */
   const perform = (transition: Transition): boolean => {
-    switch (transition.what) {
-      case "idle":
-        return false
-      case "wait":
-        left.waits -= 1
-        return false
-      case "crash":
-        left.crashes -= 1
-        Queue.offerUnsafe(open!.crashes, transition.node)
-        return true
-      case "deliver":
-      case "lose": {
-        const { dest, nth, src, what } = transition
-        const index = pending.findIndex(({ link }) => link.src === src && link.dest === dest && link.nth === nth)
-        const { deliver } = pending.splice(index, 1)[0]!
-        if (what === "deliver") {
-          deliver()
-        } else {
-          left.drops -= 1
-        }
-        return true
+    left.waits -= Number(transition.what === "wait")
+    left.drops -= Number(transition.what === "lose")
+    if (transition.what === "crash") {
+      left.crashes -= 1
+      Queue.offerUnsafe(open!.crashes, transition.node)
+    } else if ("nth" in transition) {
+      const { dest, nth, src, what } = transition
+      const index = pending.findIndex(({ link }) => link.src === src && link.dest === dest && link.nth === nth)
+      const { deliver } = pending.splice(index, 1)[0]!
+      if (what === "deliver") {
+        deliver()
       }
     }
+    return transition.what !== "wait" && transition.what !== "idle"
   }
 
   return {

@@ -15,35 +15,27 @@ import * as Seeds from "../simulation/Seeds.ts"
 import { usualChangePoints } from "./DeliveryOrder.ts"
 
 /** A search over many runs of one test. */
-export interface Guide {
-  /** The test with the faults to try next. They replace those of the nemesis. */
-  next(options: TestOptions): {
-    readonly options: TestOptions
-    /** Takes the coverage of that run, see {@link reached}. */
-    learn(reached: ReadonlyArray<number>): void
-  }
-}
+export type Guide = ReturnType<typeof make>
 
-/**
- * Starts without coverage. Messages have random priorities, unless the test needs their latencies. Then some are late
- * instead.
- */
-export const make = (seed: string, needsLatencies = false): Guide => {
+/** Starts a search. Messages get random priorities or, if the test needs latencies, single messages are delayed. */
+export const make = (seed: string, needsLatencies = false) => {
   const random = Seeds.random(seed, "guide")
   const known = new Set<number>()
   const fruitful: Array<FaultPlan> = [[]]
   return {
-    next: (options) => {
+    /** Returns the test with the faults to try next. They replace those of the nemesis. */
+    next: (options: TestOptions) => {
       const kinds = [...options.nemesis, ...(needsLatencies ? (["delay", "delay"] as const) : [])]
-      // Keeps most faults of a fruitful plan, and adds some new ones.
+      // Keeps most faults of a plan that reached new coverage, and adds a few faults.
       const kept = Draw.pick(random, fruitful).filter(() => !Draw.chance(random, leaveOut))
       const length = kinds.length === 0 ? 0 : 1 + Draw.integerBelow(random, maxNew)
       const plan = [...kept, ...Array.from({ length }, () => draw(random, Draw.pick(random, kinds), options))]
       const interventions = [...(options.interventions ?? []), ...interventionsOf(plan)]
       const order = needsLatencies ? {} : { changePoints: usualChangePoints }
       return {
-        options: { ...options, ...order, nemesis: [], interventions },
-        learn: (reached) => {
+        options: { ...options, ...order, nemesis: [], interventions } as TestOptions,
+        /** Takes the coverage of that run, see {@link reached}. */
+        learn: (reached: ReadonlyArray<number>): void => {
           const before = known.size
           reached.forEach((step) => known.add(step))
           if (known.size > before) {
@@ -65,8 +57,8 @@ const leaveOut = 0.2
 const maxNew = 4
 
 /**
- * The interventions of a plan. If faults strike nodes at the same time, only the first one stays: a test may not have
- * to survive more than one.
+ * The interventions of a plan. Of overlapping faults of nodes, only the first is kept, since a test may not have to
+ * survive more than one.
  */
 const interventionsOf = (plan: FaultPlan): ReadonlyArray<Intervention> => {
   let free = 0
@@ -85,7 +77,7 @@ const interventionsOf = (plan: FaultPlan): ReadonlyArray<Intervention> => {
 
 const secondsOf = (intervention: Intervention): number => ("seconds" in intervention ? intervention.seconds : 0)
 
-/** Draws when a fault strikes, and what. */
+/** Draws the time and the targets of a fault. */
 const draw = (random: Random.Random, kind: Kind, options: TestOptions): PlannedFault => {
   const upTo = (most: number) => round(random.nextDoubleUnsafe() * most)
   const limit = Duration.toSeconds(options.timeLimit)

@@ -32,31 +32,22 @@ export interface Explored {
 export const explore = Effect.fn("explore")(function* <E, R>({ atMost, run, ...bounds }: Options<E, R>) {
   const usedMillis = yield* CpuTime.stopwatch
   const search = makeSearch()
-  let executions = 0
-  let pruned = 0
-  let isBounded = false
+  const explored = { executions: 0, pruned: 0, isComplete: false, isBounded: false }
   const choose: typeof search.choose = (enabled) => {
-    isBounded ||= !enabled.some(({ what }) => what === "wait" || what === "idle")
+    explored.isBounded ||= !enabled.some(({ what }) => what === "wait" || what === "idle")
     return search.choose(enabled)
   }
-  for (;;) {
+  do {
     const exit = yield* Effect.exit(run(DeliveryOrder.make(bounds, choose)))
-    if (Exit.isSuccess(exit)) {
-      executions += 1
-      if (exit.value.length > 0) {
-        const found = { anomalies: exit.value, schedule: search.path.map(nameOf) }
-        return { executions, pruned, isComplete: false, isBounded, found } as Explored
-      }
-    } else if (Cause.squash(exit.cause) instanceof DeliveryOrder.Abandoned) {
-      pruned += 1
-    } else {
-      return yield* Effect.failCause(exit.cause)
+    const isPruned = Exit.isFailure(exit) && Cause.squash(exit.cause) instanceof DeliveryOrder.Abandoned
+    const anomalies = isPruned ? [] : yield* exit
+    explored[isPruned ? "pruned" : "executions"] += 1
+    if (anomalies.length > 0) {
+      return { ...explored, found: { anomalies, schedule: search.path.map(nameOf) } } as Explored
     }
-    const isComplete = !search.next()
-    if (isComplete || usedMillis() >= Duration.toMillis(atMost)) {
-      return { executions, pruned, isComplete, isBounded } as Explored
-    }
-  }
+    explored.isComplete = !search.next()
+  } while (!explored.isComplete && usedMillis() < Duration.toMillis(atMost))
+  return explored as Explored
 })
 
 /**
@@ -70,8 +61,8 @@ export const makeSearch = () => {
   const frames: Array<Frame> = []
   let depth = 0
 
-  const awake = ({ asleep, enabled, tried }: Omit<Frame, "chosen">): Transition | undefined => {
-    const known = new Set([...asleep, ...tried].map(nameOf))
+  const awake = ({ asleep, enabled }: Omit<Frame, "chosen">): Transition | undefined => {
+    const known = new Set(asleep.map(nameOf))
     return enabled.find((transition) => !known.has(nameOf(transition)))
   }
 
@@ -87,13 +78,10 @@ export const makeSearch = () => {
         return known.chosen
       }
       const before = frames.at(-1)
-      const asleep =
-        before === undefined
-          ? []
-          : [...before.asleep, ...before.tried].filter((transition) => areIndependent(transition, before.chosen))
-      const chosen = awake({ enabled, asleep, tried: [] })
+      const asleep = before?.asleep.filter((transition) => areIndependent(transition, before.chosen)) ?? []
+      const chosen = awake({ enabled, asleep })
       if (chosen !== undefined) {
-        frames.push({ enabled, asleep, tried: [], chosen })
+        frames.push({ enabled, asleep, chosen })
         depth += 1
       }
       return chosen
@@ -103,7 +91,7 @@ export const makeSearch = () => {
     next: (): boolean => {
       depth = 0
       for (let last = frames.at(-1); last !== undefined; last = frames.at(-1)) {
-        last.tried.push(last.chosen)
+        last.asleep.push(last.chosen)
         const another = awake(last)
         if (another !== undefined) {
           last.chosen = another
@@ -124,9 +112,8 @@ export const makeSearch = () => {
 /** A state that the current run has passed. */
 interface Frame {
   readonly enabled: ReadonlyArray<Transition>
-  /** Transitions that are not tried here, since an earlier run has covered them. */
-  readonly asleep: ReadonlyArray<Transition>
-  readonly tried: Array<Transition>
+  /** Transitions that an earlier run has covered, in this state or in an equivalent order. */
+  readonly asleep: Array<Transition>
   chosen: Transition
 }
 

@@ -1,8 +1,7 @@
 /**
- * Turns everything that chance decided in a test into data among its options, so that parts of it can be left out.
+ * Turns the random choices of a run into test options, so single choices can be removed.
  *
- * Operations become a script. What the nemesis did, and the fates and latencies of single messages, become
- * interventions.
+ * Operations become a script. Faults of the nemesis, and the fates and latencies of messages, become interventions.
  */
 import { Duration, Equal, Predicate } from "effect"
 import { type Body, payloadOf } from "../../../src/protocol/Message.ts"
@@ -16,15 +15,15 @@ import type { TestOptions } from "../run/TestOptions.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 
-/** The same test with its operations as data. It runs the same, to the byte. */
+/** The same test with a script of its operations. Its run is identical. */
 export const withOperations = (options: TestOptions, { history }: TestRecord): TestOptions => ({
   ...options,
   operations: options.operations ?? Script.ofHistory(history, options)
 })
 
 /**
- * The same test with each operation at the time at which its client was free to begin it. It then stays there when
- * earlier operations are removed. Undefined if all began on time.
+ * The same test with each operation scripted for the time at which it really began. The operation then keeps that time
+ * when earlier ones are removed. Undefined if all operations began on time.
  */
 export const withTimes = (options: TestOptions, { history }: TestRecord): TestOptions | undefined => {
   const { operations = [] } = options
@@ -50,7 +49,7 @@ export const withFaults = (options: TestOptions, record: TestRecord): TestOption
         interventions: [...(options.interventions ?? []), ...(record.drawnFaults ?? []), ...fates(options, record)]
       }
 
-/** The sending of each message between servers. It is the `nth` of its link, and its name is like `n0 n1 4`. */
+/** The messages between servers. Each is the `nth` of its link, and has a name such as `n0 n1 4`. */
 const sent = (journal: Journal) => {
   const numberOf = linkNumbers()
   return journal
@@ -63,7 +62,7 @@ const sent = (journal: Journal) => {
 
 const nameOf = ({ dest, nth, src }: Omit<OfMessage, "what">): string => `${src} ${dest} ${nth}`
 
-/** Messages with an unusual fate. The fates are drawn again, exactly as the network drew them. */
+/** Interventions for lost, late and repeated messages. Their fates are drawn again, exactly as the network did. */
 const fates = (options: TestOptions, { history, journal, originNanos }: TestRecord): ReadonlyArray<Intervention> => {
   const random = Seeds.random(options.seed, "network")
   const meanMillis = Duration.toMillis(options.latency)
@@ -123,7 +122,7 @@ const interventions = (
     schedule?.map((step) => step.split(" ") as [what: string, ...rest: Array<string>]) ??
     arrivals.map(({ message }) => ["deliver", names.get(message.id)!])
   const found: Array<Intervention> = []
-  /** By how much each message arrives later than it did. */
+  /** The extra delay of each message, in nanoseconds. */
   const later = new Map<string, number>()
   let instant = 0
   let count = 0
@@ -162,11 +161,8 @@ const interventions = (
   return found
 }
 
-/**
- * How a message is recognised in another run: by its time, or by its text if the other run has different times. The
- * numbers of requests are not part of the text.
- */
-export type Mark = "time" | "text"
+/** Identifies a message in another run: by its time, or by its payload if times differ between runs. */
+type Mark = "time" | "text"
 
 /**
  * Applies interventions on messages of the run `before` to the same messages of the run `after`, where they may have

@@ -1,10 +1,8 @@
 /**
- * Shrinks a failing test to the smallest one that fails in the same way.
- *
- * Runs in simulated time are repeatable, so everything that chance decided can be removed piece by piece, see
- * `Scenario`.
+ * Shrinks a failing test to the smallest one that fails in the same way. Simulated runs are repeatable, so their random
+ * choices can be removed one by one, see `Scenario`.
  */
-import { Clock, Duration, Effect, Equal, Hash, Predicate, Schedule } from "effect"
+import { Clock, Duration, Effect, Equal, Hash, Option, Predicate, Schedule } from "effect"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { type History, invocations, isClientOperation, pairs } from "../history/History.ts"
 import { isStrike } from "../nemesis/Intervention.ts"
@@ -18,11 +16,7 @@ import * as Scenario from "./Scenario.ts"
 import * as Simpler from "./Simpler.ts"
 import type { Size } from "../run/RunResults.ts"
 
-export interface Options<R> extends SearchOptions<R> {
-  readonly workload: AnyWorkload
-}
-
-/** The smallest run, and how many were tried. */
+/** The smallest run, and the number of runs tried. */
 export interface Shrunk {
   readonly run: Run
   readonly size: Size
@@ -31,7 +25,7 @@ export interface Shrunk {
   readonly isMinimal: boolean
 }
 
-/** Shrinks a run that has an anomaly of this name. */
+/** Shrinks a run that has the anomaly `options.name`. */
 export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, options: Options<R>) {
   const search = yield* startSearch(whole, options)
   const { attempt, best, firstOf, minimize, size } = search
@@ -63,7 +57,7 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
     if (yield* firstOf(guesses.map((operations) => having(best().options, operations)))) {
       return
     }
-    // From a run that was cut short, operations are removed sooner than another seed is found.
+    // For a short run, removing operations is faster than finding another seed.
     const isShort = first !== whole && script.length <= someOperations
     for (const operations of isShort ? [] : [...guesses, ...sizes.map(nearest)]) {
       const seeds = Math.ceil(manyOperations / (operations.length * first.options.nodeCount))
@@ -102,8 +96,8 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
 
   const smallerTransactions = Effect.gen(function* () {
     const script = best().options.operations ?? []
-    const places = options.workload.microOperations === undefined ? [] : Simpler.places(script)
-    yield* minimize(places, (some) => [{ ...best().options, operations: Simpler.withPlaces(script, some) }])
+    const all = options.workload.microOperations === undefined ? [] : Simpler.microOperations(script)
+    yield* minimize(all, (some) => [having(best().options, Simpler.withMicroOperations(script, new Set(some)))])
   })
 
   const fewerFaults = (seeds: number) =>
@@ -111,7 +105,7 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
       underSeeds({ ...best().options, interventions }, seeds)
     )
 
-  /** Removes as much as possible while everything else stays as it is. */
+  /** Removes as much as possible without changing the seed. */
   const smaller = Effect.gen(function* () {
     for (let before: Run | undefined; before !== best();) {
       before = best()
@@ -162,14 +156,14 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
   return shrunk
 })
 
-/** Sizes: few faults and operations, as many as a person reads, a short run, and a run that needs only one seed. */
+/** Thresholds: few faults, few operations, a readable run, a short run, and a run that needs only one seed. */
 const fewFaults = 2
 const fewOperations = 4
 const readable = 12
 const someOperations = 100
 const manyOperations = 1000
 
-/** How many seeds are tried for a smaller run, and how many for the first one that is short enough to read. */
+/** The number of seeds for a smaller run, and for the first run that is short enough to read. */
 const someSeeds = 24
 const manySeeds = 500
 
@@ -189,8 +183,9 @@ export interface Run {
   readonly anomalies: ReadonlyArray<Anomaly>
 }
 
-export interface SearchOptions<R> {
-  /** A smaller test has to have this anomaly too. Another one would be another bug. */
+export interface Options<R> {
+  readonly workload: AnyWorkload
+  /** The anomaly that a smaller test must keep. A different anomaly would be a different bug. */
   readonly name: string
   /** Runs and judges a test. A test without a verdict has no anomalies. */
   readonly run: (options: TestOptions) => Effect.Effect<Run, never, R>
@@ -208,7 +203,7 @@ export type Candidate = TestOptions | undefined
 /** Keeps the smallest failing run, starting with `first`, and tries smaller ones. */
 export const startSearch = Effect.fnUntraced(function* <R>(
   first: Run,
-  { atMost, isRepeatable, name, onTried, run }: SearchOptions<R>
+  { atMost, isRepeatable, name, onTried, run }: Omit<Options<R>, "workload">
 ) {
   const clock = yield* Clock.Clock
   const now = isRepeatable ? yield* CpuTime.CpuTime : () => clock.currentTimeMillisUnsafe()
@@ -216,7 +211,7 @@ export const startSearch = Effect.fnUntraced(function* <R>(
   let best = first
   let tried = 0
   let isOver = false
-  /** Tests that did not fail in this way, by a short key. */
+  /** Hashes of the tests that did not show the anomaly. */
   const inVain = new Set<string>()
 
   const checkTime = Effect.sync(() => (isOver ||= now() >= endMillis))
@@ -261,14 +256,7 @@ export const startSearch = Effect.fnUntraced(function* <R>(
     return best !== before
   })
 
-  const firstOf = Effect.fnUntraced(function* (candidates: Iterable<Candidate>) {
-    for (const options of candidates) {
-      if (yield* attempt(options)) {
-        return true
-      }
-    }
-    return false
-  })
+  const firstOf = (candidates: Iterable<Candidate>) => Effect.map(Effect.findFirst(candidates, attempt), Option.isSome)
 
   return {
     best: () => best,
@@ -276,9 +264,9 @@ export const startSearch = Effect.fnUntraced(function* <R>(
     tried: () => tried,
     /** Whether the time is up. Nothing more is tried then. */
     isOver: () => isOver,
-    /** Runs a test. If it fails in the same way, it becomes the best one. Returns whether it does. */
+    /** Runs a test, and keeps it if it shows the anomaly. Returns whether it was kept. */
     attempt,
-    /** Tries tests until one fails in the same way. Returns whether one does. */
+    /** Tries tests until one shows the anomaly. Returns whether any did. */
     firstOf,
     minimize: <A>(items: ReadonlyArray<A>, without: (part: ReadonlyArray<A>) => Iterable<Candidate>) =>
       minimize(items, (part) => firstOf(without(part)))
@@ -320,7 +308,7 @@ const likelyOperations = (
     ([left], [right]) => left - right
   )
   return {
-    /** The operations of the smallest proof, and the same with all operations that wrote a value in it. */
+    /** The operations of the smallest proof, alone and with all operations that wrote one of its values. */
     guesses: [
       operations.filter(isProving),
       operations.filter((each) => isProving(each) || written(Script.invocation(each)).some(isMentioned))

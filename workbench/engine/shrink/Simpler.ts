@@ -1,7 +1,4 @@
-/**
- * Simpler versions of a test whose operations and faults are data. Each function returns undefined if it would change
- * nothing.
- */
+/** Simpler versions of a scripted test. Each function returns undefined if it would change nothing. */
 import { Duration, Equal } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Intervention from "../nemesis/Intervention.ts"
@@ -56,9 +53,7 @@ export const withNodes = (
   }
 }
 
-/**
- * Moves interventions to earlier messages, one at a time. Whatever led to the later message may then be unnecessary.
- */
+/** Moves one intervention at a time to an earlier message. The cause of the later one may then be removable. */
 export const earlierMessages = function* (options: TestOptions): Iterable<TestOptions> {
   const { interventions = [] } = options
   for (const [index, each] of interventions.entries()) {
@@ -77,7 +72,7 @@ const having =
   (options) =>
     Equal.equals({ ...options, ...simple }, options) ? undefined : { ...options, ...simple }
 
-/** One client for each node. */
+/** Leaves one client per node. */
 const fewestClients: Simplification = (options) => {
   const { concurrency, nodeCount, operations = [] } = options
   return concurrency <= nodeCount
@@ -112,7 +107,7 @@ const interventionAt = (each: Intervention.Intervention, later: (time: number) =
 /** The longest time without an event in a {@link dense} test. */
 const pauseNanos = 50e6
 
-/** Begins at once, and shortens long times without an event. */
+/** Moves the first event to time zero, and shortens long pauses. */
 export const dense = (options: TestOptions): TestOptions | undefined => {
   const times = new Map<number, number>()
   let before = 0
@@ -125,13 +120,13 @@ export const dense = (options: TestOptions): TestOptions | undefined => {
   return retimed(options, (time) => times.get(time)!)
 }
 
-/** Begins at once, and keeps all distances. */
+/** Moves the first event to time zero, and keeps the intervals between events. */
 export const fromTheStart = (options: TestOptions): TestOptions | undefined => {
   const [first = 0] = timesOf(options)
   return retimed(options, (time) => time - first)
 }
 
-/** Ends soon after the last event. */
+/** Lowers the time limit to just after the last event. */
 export const shortest: Simplification = (options) => endingAfter(options, timesOf(options).at(-1) ?? 0)
 
 const endingAfter = (options: TestOptions, nanos: number): TestOptions | undefined => {
@@ -155,28 +150,19 @@ export const all = (options: TestOptions): TestOptions => {
 
 const microOperationsOf = ({ value }: ScriptedOperation) => value as ReadonlyArray<unknown>
 
-/** The place of a micro-operation: the index of its transaction in the script, and its index there. */
-const placeOf = (operation: number, index: number): string => `${operation} ${index}`
+/** All micro-operations that are not alone in their transaction. */
+export const microOperations = (script: ReadonlyArray<ScriptedOperation>): ReadonlyArray<unknown> =>
+  script.map(microOperationsOf).flatMap((all) => (all.length > 1 ? all : []))
 
-/** The places of all micro-operations that are not alone in their transaction. */
-export const places = (script: ReadonlyArray<ScriptedOperation>): ReadonlyArray<string> =>
-  script.flatMap((each, operation) => {
-    const all = microOperationsOf(each)
-    return all.length > 1 ? Array.from(all.keys(), (index) => placeOf(operation, index)) : []
-  })
-
-/** The script with only the micro-operations at these places, and those that are alone in their transaction. */
-export const withPlaces = (
+/** The script with only these micro-operations, compared by identity, and those that are alone in their transaction. */
+export const withMicroOperations = (
   script: ReadonlyArray<ScriptedOperation>,
-  some: ReadonlyArray<string>
-): ReadonlyArray<ScriptedOperation> => {
-  const kept = new Set(some)
-  return script.flatMap((each, operation) => {
-    const all = microOperationsOf(each)
-    const value = all.filter((_, index) => all.length === 1 || kept.has(placeOf(operation, index)))
+  kept: ReadonlySet<unknown>
+): ReadonlyArray<ScriptedOperation> =>
+  script.flatMap((each) => {
+    const value = microOperationsOf(each).filter((micro, _, all) => all.length === 1 || kept.has(micro))
     return value.length > 0 ? [{ ...each, value }] : []
   })
-}
 
 /** Simplifications for any test, the most helpful first. */
 export const settings: ReadonlyArray<Simplification> = [
