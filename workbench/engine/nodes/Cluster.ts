@@ -4,7 +4,7 @@ import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { CallError, Connect } from "../clients/Client.ts"
 import { Init, unmatchedReplies } from "../clients/Replies.ts"
 import type { Network } from "../network/Network.ts"
-import { type NodeHost, NodeFailed, type RunningNode } from "./NodeHost.ts"
+import { failureOf, type NodeFailed, type NodeHost, type RunningNode } from "./NodeHost.ts"
 
 export interface ClusterParts {
   readonly ids: ReadonlyArray<NodeId>
@@ -13,14 +13,13 @@ export interface ClusterParts {
   readonly connect: Connect
 }
 
-/** A cluster of initialised nodes. */
 export interface Cluster {
   readonly nodes: ReadonlyArray<RunningNode>
 
   /** Restarts a crashed node and initialises it. */
   restart(node: RunningNode): Effect.Effect<void, NodeFailed>
 
-  /** Sends a node a request that it must answer to be usable. Otherwise the node has failed. */
+  /** Sends a request that a node must answer. Without an answer, the node has failed. */
   ask<A>(node: RunningNode, what: string, call: Effect.Effect<A, CallError>): Effect.Effect<A, NodeFailed>
 }
 
@@ -40,8 +39,7 @@ export const run = <A, E, R>(
         const complaint = error._tag === "Timeout" ? yield* node.complaint ?? Effect.undefined : undefined
         const unmatched = unmatchedReplies(network.journal).findLast((reply) => reply.node === node.id)
         const reasons = [error.text, complaint && `it ${complaint}`, unmatched?.text].filter(Predicate.isNotNullish)
-        const text = `did not answer ${what}: ${reasons.join("; ")}`
-        return yield* new NodeFailed({ node: node.id, text, log: log.slice(-20) })
+        return yield* failureOf(node.id, `did not answer ${what}: ${reasons.join("; ")}`, log)
       })
     )
   const node_ids = ids as [NodeId, ...Array<NodeId>]
@@ -70,9 +68,9 @@ export const run = <A, E, R>(
  * order, but a test that fails again should fail with the same words.
  */
 const failWithFirst = Effect.fnUntraced(function* (nodes: ReadonlyArray<RunningNode>, error: NodeFailed) {
-  const failureOf = ({ failure, id }: RunningNode) =>
+  const awaitFailure = ({ failure, id }: RunningNode) =>
     id === error.node ? Effect.succeedSome(error) : Effect.timeoutOption(Effect.flip(failure), alike)
-  const failures = yield* Effect.forEach(nodes, failureOf, { concurrency: "unbounded" })
+  const failures = yield* Effect.forEach(nodes, awaitFailure, { concurrency: "unbounded" })
   return yield* Option.getOrElse(Option.firstSomeOf(failures), () => error)
 })
 
@@ -82,5 +80,5 @@ const alike = Duration.millis(250)
 /** The time limit for `init`, as in Maelstrom. */
 const initTimeout = Duration.seconds(10)
 
-/** The time limit for a restart, while other faults may keep the node from what it needs. */
+/** The time limit for a restart, during which other faults may block the node's disk or network. */
 const restartTimeout = Duration.minutes(2)

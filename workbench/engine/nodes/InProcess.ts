@@ -26,13 +26,13 @@ import type { Sources } from "../simulation/Seeds.ts"
 import { MachineClock, type VirtualTime } from "../simulation/VirtualTime.ts"
 import * as Guest from "./guest/Guest.ts"
 import * as Limits from "./guest/Limits.ts"
-import { keepLast, type NodeHost, NodeFailed } from "./NodeHost.ts"
+import { failureOf, keepLast, type NodeFailed, type NodeHost } from "./NodeHost.ts"
 import * as Stdout from "./process/Stdout.ts"
 
 /** The code of a node: a layer, or a program in any language. */
 export type Behaviour = NodeLayer | Guest.Program
 
-/** A program that uses the network as it likes, and needs no `init`. A crash leaves it no time to finalize anything. */
+/** A program that uses the network freely, and needs no `init`. Its finalizers do not run in a crash. */
 export interface Application {
   readonly main: (id: NodeId) => Effect.Effect<unknown, unknown, Transport>
 }
@@ -41,7 +41,7 @@ export interface Options {
   readonly behaviour: Behaviour | Application
   readonly network: Network
   readonly time: VirtualTime
-  /** Each start of a node has a source of its own, and so has its disk. */
+  /** Each start of a node has its own random source, and so does its disk. */
   readonly random: Sources
   /** How far a node's wall clock is ahead of the simulation at first, in milliseconds. */
   readonly skewMillis?: ((node: string) => number) | undefined
@@ -74,8 +74,7 @@ export const make = ({ behaviour, network, random, skewMillis, startupMillis = 0
       let stop: Effect.Effect<void> = Effect.void
       let ask: Effect.Effect<void> = Effect.void
 
-      const fail = (text: string) =>
-        Deferred.doneUnsafe(failed, Effect.fail(new NodeFailed({ node: id, text, log: log.slice(-20) })))
+      const fail = (text: string) => Deferred.doneUnsafe(failed, Effect.fail(failureOf(id, text, log)))
       const whenRunning = (kind: keyof typeof held, event: () => void) =>
         paused ? void held[kind].push(event) : event()
       const logger = Logger.map(Logger.formatLogFmt, (line) => void log.push(line.replace(fiberNumber, "")))
@@ -186,12 +185,12 @@ export const make = ({ behaviour, network, random, skewMillis, startupMillis = 0
   }
 }
 
-/** A console whose output is added to a log. A browser cannot make one, and prints to its own. */
+/** A console that prints to a log. A browser cannot create one, and uses its own console. */
 const printingTo = (log: Array<string>): Console.Console => {
   const stdout = { write: (text: string) => log.push(text.trimEnd()) } as unknown as NodeJS.WritableStream
   const host = globalThis.process?.getBuiltinModule?.("node:console")
   return host === undefined ? globalThis.console : new host.Console({ stdout, ignoreErrors: false })
 }
 
-/** The numbers of fibers count through the whole process, so they would differ when the same test runs again. */
+/** Fibers are numbered across the whole process, so their numbers would differ when a test is repeated. */
 const fiberNumber = / fiber=#\d+/

@@ -1,8 +1,6 @@
 /**
- * The interface of hosts, which run the nodes of a test in this process or as processes of their own. Any host can let
- * its nodes stall.
- *
- * What turmoil calls a host, and Jepsen a `db`.
+ * Hosts run the nodes of a test, in this process or as separate processes. Any host can stall its nodes. The term is
+ * turmoil's; Jepsen calls it a `db`.
  */
 import { Duration, Effect, Runtime, Schema, type Random, type Scope } from "effect"
 import { Init, type Message } from "../../../src/protocol/Message.ts"
@@ -22,6 +20,10 @@ export class NodeFailed extends Schema.TaggedError<NodeFailed>()("NodeFailed", {
   override readonly message = `${this.node} ${this.text}`
 }
 
+/** The error of a node, with the last 20 lines of its log. */
+export const failureOf = (node: NodeId, text: string, log: ReadonlyArray<string>): NodeFailed =>
+  new NodeFailed({ node, text, log: log.slice(-20) })
+
 /** The last lines that a node logged, under a heading. Empty if it logged nothing. */
 export const lastLines = (log: ReadonlyArray<string>): ReadonlyArray<string> =>
   log.length === 0 ? [] : ["Its last lines on stderr:", ...log.map((line) => `  ${line}`)]
@@ -35,38 +37,38 @@ export interface NodeHost {
 export interface RunningNode {
   readonly id: NodeId
 
-  /** Ends it at once, and clears its memory. */
+  /** Ends the node at once, and clears its memory. */
   readonly crash: Effect.Effect<void>
 
-  /** Asks it to end, as a deployment does. Missing for processes. */
+  /** Asks the node to shut down, as a deployment does. Missing for processes. */
   readonly stop?: Effect.Effect<void>
 
-  /** Restarts it after a crash with empty memory. It needs an `init` again. */
+  /** Restarts the node after a crash, with empty memory. It needs an `init` again. */
   readonly restart: Effect.Effect<void, NodeFailed>
 
-  /** Stops it until {@link resume}. Messages to it and its timers wait. */
+  /** Stops the node until {@link resume}. Its messages and timers wait. */
   readonly pause: Effect.Effect<void>
   readonly resume: Effect.Effect<void>
 
-  /** Sets the clock of its machine, which survives a crash. Missing for processes, because they share a machine. */
+  /** Sets the clock of the node's machine, which survives a crash. Missing for processes, which share a machine. */
   readonly setClock?: (setting: ClockSetting) => Effect.Effect<void>
 
-  /** Its disk, which survives a crash. Missing if it cannot fail: processes share one. */
+  /** The node's disk, which survives a crash. Missing for processes, whose shared disk cannot fail. */
   readonly disk?: FaultyDisk
 
   /** Fails if the node ends on its own or breaks the protocol. Never succeeds. */
   readonly failure: Effect.Effect<never, NodeFailed>
 
-  /** The lines that it has logged so far. */
+  /** The lines that the node has logged so far. */
   readonly log: Effect.Effect<ReadonlyArray<string>>
 
-  /** Odd output so far, as the end of a sentence about the node. Only for processes. */
+  /** Describes missing or incomplete output, as the end of a sentence about the node. Only for programs. */
   readonly complaint?: Effect.Effect<string | undefined>
 }
 
 /**
- * Delivers messages to a program that has just been started, `init` first. A restarted node may be sent others earlier:
- * those that were in flight, and requests of clients. They follow `init`, as programs expect.
+ * Delivers `init` first, as programs expect. Messages in flight and client requests may reach a restarted node earlier,
+ * and are held until then.
  */
 export const initFirst = (deliver: (message: Message) => void): ((message: Message) => void) => {
   let early: Array<Message> | undefined = []

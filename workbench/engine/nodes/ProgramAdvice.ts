@@ -2,7 +2,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from "node:fs"
 import { extname } from "node:path"
 
-/** The first bytes of a file, a character each; none if it cannot be read. */
+/** The first bytes of a file, one character per byte. Empty if the file cannot be read. */
 export const headOf = (file: string): string => {
   try {
     const opened = openSync(file, "r")
@@ -15,10 +15,7 @@ export const headOf = (file: string): string => {
   }
 }
 
-/**
- * What a program cannot be, however its nodes run: a command line, source code that has to be compiled, or a component
- * in WebAssembly. Undefined for anything else.
- */
+/** Explains that `bin` is a command line, source code or a WebAssembly component. Undefined otherwise. */
 export const misuse = (bin: string): string | undefined => {
   const [command, ...args] = bin.split(/\s+/)
   const isFile = statSync(bin, { throwIfNoEntry: false }) !== undefined
@@ -34,7 +31,7 @@ export const misuse = (bin: string): string | undefined => {
   return compiler && `${bin} is source code, expected the program that is built from it: ${compiler.command}`
 }
 
-/** JavaScript and TypeScript, by the ending of the name. */
+/** The file extensions of JavaScript and TypeScript. */
 export const isScript = /\.[cm]?[jt]s$/
 
 /** Why a script does not start its interpreter, as the end of a sentence; undefined for anything but a script. */
@@ -57,7 +54,7 @@ const interpreters: { readonly [ending: string]: string } = {
   ".lua": "lua"
 }
 
-/** What compilers leave in the programs that they build, and how the same source becomes WebAssembly for WASI. */
+/** The marks that each compiler leaves in its programs, and its command to build for WASI. */
 const compilers = [
   {
     language: "Go",

@@ -1,8 +1,8 @@
 /**
- * The event loop of a guest in JavaScript: its timers, clocks and randomness are those of its machine.
+ * The event loop of a guest in JavaScript, with the timers, clocks and randomness of its machine.
  *
- * JavaScript takes no simulated time. Simulated time stands still after each event until the real event loop has run
- * all that the event set off, such as promises and streams.
+ * JavaScript takes no simulated time. After each event, simulated time stops until the real event loop has run all
+ * resulting work, such as promises and streams.
  */
 import { type Machine, ticking } from "./Guest.ts"
 
@@ -12,7 +12,7 @@ type Callback = (...args: Array<any>) => unknown
 
 export type Timers = EventLoop["timers"]
 
-/** What Node returns for a timer. A node never ends by itself, so `ref` and `unref` have no effect. */
+/** A timer as in Node. A node never ends by itself, so `ref` and `unref` have no effect. */
 export interface Timer extends Disposable, Record<"ref" | "unref" | "refresh", () => Timer> {
   hasRef(): boolean
   close(): void
@@ -20,8 +20,8 @@ export interface Timer extends Disposable, Record<"ref" | "unref" | "refresh", (
 }
 
 /**
- * `afterTurn` calls back once the real event loop has nothing left to do. `describe` shows an error as the runtime does
- * that ends with it. `isHandled` passes an error that was not caught to the guest, and returns whether it listens.
+ * `afterTurn` calls back once the real event loop is idle. `describe` formats a fatal error as the runtime does.
+ * `isHandled` passes an uncaught error to the guest, and returns whether the guest has a listener.
  */
 export const make = (
   machine: Machine,
@@ -45,18 +45,18 @@ export const make = (
   let isWaiting = false
   const effects: Array<() => void> = []
   const events: Array<() => void> = []
-  /** The effects in their order, and then events, each of which may have effects. */
+  /** Effects run first, in order. Events follow, and each may add effects. */
   const takeNext = () => (isWaiting ? undefined : (effects.shift() ?? events.shift()))
   const proceed = () => {
     for (let next = takeNext(); next !== undefined; next = takeNext()) {
       next()
     }
   }
-  /** Does something outside of the guest, after everything that the guest has waited for before. */
+  /** Performs an effect outside the guest, after all operations that the guest already waits for. */
   const effect = (work: () => void): void => (isWaiting ? void effects.push(work) : work())
   /**
-   * Lets the guest wait for an operation, though JavaScript cannot be suspended: until it is done, no event reaches the
-   * guest, and the effects of what it does after it stay in the node.
+   * Blocks the guest on an operation, although JavaScript cannot be suspended. Until the operation is done, no event
+   * reaches the guest, and its later effects are held back.
    */
   const wait = (operation: (done: () => void) => void): void =>
     effect(() => {
@@ -78,7 +78,7 @@ export const make = (
       effect(() => machine.end(how))
     }
   }
-  /** Ends the guest with an error that it did not catch, maybe that of a promise, unless it listens for those. */
+  /** Ends the guest with an uncaught error or unhandled rejection, unless it has a listener for those. */
   const fail = (error: unknown, rejected?: unknown): void => {
     if (isAlive && !isHandled(error, rejected)) {
       print("stderr", `${describe(error)}\n`)
@@ -182,7 +182,7 @@ export const make = (
     effect,
     print,
     fail,
-    /** Keeps simulated time still for work of Node's own threads, until the returned function is called. */
+    /** Stops simulated time while Node's thread pool works, until the returned function is called. */
     hold: (): (() => void) => {
       machine.busy()
       return () => {
@@ -219,7 +219,7 @@ const delayOf = (millis: number): number => (millis >= 1 && millis < 2 ** 31 ? M
 /** The first 100 immediates of a chain take 1 ns. Later ones take longer, so a loop that polls with them ends soon. */
 const turnNanos = (turns: number): number => Math.min(Math.max(1, (turns - 99) * 100), 1e6)
 
-/** A `Date` whose present is that of a machine. */
+/** A `Date` that reads the clock of a machine. */
 export const dateOf = (real: DateConstructor, now: () => number): DateConstructor =>
   new Proxy(real, {
     apply: () => String(new real(now())),
@@ -231,10 +231,13 @@ export const dateOf = (real: DateConstructor, now: () => number): DateConstructo
 /** `AbortSignal`, whose timeouts take simulated time. */
 export const abortSignalOf = ({ setTimeout }: Timers): typeof AbortSignal => {
   const timeout = (millis: number) => {
+    if (millis >>> 0 !== millis) {
+      // Node throws for a negative or fractional delay.
+      AbortSignal.timeout(millis)
+    }
     const controller = new AbortController()
-    setTimeout(() => {
-      controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"))
-    }, millis)
+    const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError")
+    setTimeout(() => controller.abort(reason), millis)
     return controller.signal
   }
   return new Proxy(AbortSignal, { get: (target, key) => (key === "timeout" ? timeout : Reflect.get(target, key)) })

@@ -3,7 +3,7 @@
  *
  * Only files in the working directory and in the temporary one are on that disk. All others are those of this machine,
  * and can only be read. So are the files around a program that is itself stored below the temporary directory. Files
- * have no owners, permissions or symbolic links.
+ * have no owners, permissions or symbolic links. Invalid arguments are passed to Node, so that it throws its own error.
  */
 import { Data, Record } from "effect"
 import { Buffer } from "node:buffer"
@@ -24,7 +24,7 @@ export interface Options {
   readonly temporary: string
   /** The path of the main module. */
   readonly program: string
-  /** Takes what is written to the descriptors 1 and 2. */
+  /** Receives writes to stdout and stderr. */
   readonly print: (fd: 1 | 2, bytes: Uint8Array) => void
   /** Syncs a file before the current call is done, or a folder if there is no file. */
   readonly flush: (file: SimulatedFile | undefined) => void
@@ -45,7 +45,7 @@ interface Part extends RealFs.ReadOptions {
   readonly buffer?: NodeJS.ArrayBufferView
 }
 
-/** A path as the program gave it, and what is there. `entry` is undefined for a file of this machine. */
+/** A path as the program gave it, and its file or folder. `entry` is undefined outside the simulated disk. */
 interface Place {
   readonly text: string
   readonly path: string
@@ -54,15 +54,7 @@ interface Place {
   readonly folder: SimulatedFile | undefined
 }
 
-interface OpenFile {
-  readonly place: Place
-  /** Absent for a folder. */
-  readonly file: SimulatedFile | undefined
-  readonly flags: number
-  position: number
-}
-
-/** The result of reads and writes: how many bytes, and the data that was given. */
+/** The result of a read or write: the number of bytes, and the caller's data. */
 export class Transfer extends Data.Class<{ readonly count: number; readonly data: unknown }> {}
 
 const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = RealFs.constants
@@ -70,10 +62,9 @@ const O_ACCMODE = 3
 
 export const make = ({ flush, home, machine, print, program, temporary }: Options) => {
   const { disk, random, wallNanos } = machine
-  const open = new Map<number, OpenFile>()
+  const open = new Map<number, Folders.OpenFile & { readonly flags: number }>()
 
   const folders = Folders.make(disk, [entryOf(home), entryOf(temporary)], wallNanos)
-  const { touch } = folders
   /** The top folder of a program that is stored below the temporary directory. */
   const project = isWithin(temporary, program) && join(temporary, relative(temporary, program).split(sep)[0]!)
   const locate = (path: PathLike): Place => {
@@ -89,8 +80,8 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
   }
   const own = (path: PathLike, call: string): Place & { readonly entry: string } => {
     const { entry, ...place } = locate(path)
-    refuse(place.text === "" ? "ENOENT" : undefined, call, { entry, ...place })
     if (entry === undefined) {
+      refuse(place.text === "" ? "ENOENT" : undefined, call, { entry, ...place })
       throw new Error(`fs.${call} ${place.text} changes a file of this machine: use one in the working directory`)
     }
     return { entry, ...place }
@@ -100,14 +91,14 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     refuse(found === undefined ? folders.absent(place.entry ?? "") : undefined, call, place)
     return found!
   }
-  /** A call that changes the entries at its paths, or returns why it cannot. */
+  /** Wraps a change of folder entries, and throws if it is impossible. */
   const changing =
     (call: string, change: (from: string, to: string) => Folders.Problem | undefined) =>
     (...paths: ReadonlyArray<PathLike>): void => {
       const places = paths.slice(0, change.length).map((path) => own(path, call))
       refuse(change(places[0]!.entry, places.at(-1)!.entry), call, ...places)
     }
-  const handleOf = (fd: number, call: string): OpenFile => {
+  const handleOf = (fd: number, call: string) => {
     if (typeof fd !== "number") {
       RealFs.fstatSync(fd)
     }
@@ -117,8 +108,8 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     }
     return found
   }
-  const targetOf = (fd: number, call: string) => handleOf(fd, call).file ?? open.get(fd)!.place.folder!
-  /** An open file that this call may use, which its flags do not exclude. */
+  const sync = (call: string) => (fd: number) => flush(handleOf(fd, call).isFolder ? undefined : open.get(fd)!.file)
+  /** Looks up an open file, and throws if it was opened with the `excluded` access mode. */
   const fileOf = (fd: number, call: string, excluded: number) => {
     if (fd === 0 && call === "read") {
       throw new Error("fs.readFileSync of stdin blocks the node, as does fs.readSync: listen to process.stdin instead")
@@ -127,34 +118,24 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     if ((handle.flags & O_ACCMODE) === excluded) {
       throw problem(call === "ftruncate" ? "EINVAL" : "EBADF", call)
     }
-    refuse(handle.file === undefined ? "EISDIR" : undefined, call)
-    return handle as OpenFile & { readonly file: SimulatedFile }
+    refuse(handle.isFolder ? "EISDIR" : undefined, call)
+    return handle
   }
-  const readFrom = (fd: number, into: Uint8Array, position?: number | bigint | null) => {
-    const handle = fileOf(fd, "read", O_WRONLY)
-    const isHere = position === undefined || position === null || Number(position) < 0
-    const found = handle.file.readAt(isHere ? handle.position : Number(position), into.length)
-    into.set(found)
-    handle.position += isHere ? found.length : 0
-    return found.length
-  }
+  const readFrom = (fd: number, parts: ReadonlyArray<Uint8Array>, position?: number | bigint | null) =>
+    folders.read(fileOf(fd, "read", O_WRONLY), parts, (position ?? -1) < 0 ? undefined : Number(position))
   const writeTo = (fd: number, bytes: Uint8Array, position?: number | bigint | null) => {
     if (fd === 1 || fd === 2) {
       print(fd, bytes)
       return bytes.length
     }
     const handle = fileOf(fd, "write", O_RDONLY)
-    const isHere = typeof position !== "number"
-    const from = (handle.flags & O_APPEND) !== 0 ? handle.file.size : isHere ? handle.position : position
-    handle.file.writeAt(from, bytes)
-    touch(handle.file)
-    handle.position = isHere ? from + bytes.length : handle.position
+    folders.write(handle, [bytes], (handle.flags & O_APPEND) !== 0, typeof position === "number" ? position : undefined)
     if ((handle.flags & O_SYNC) !== 0) {
       flush(handle.file)
     }
     return bytes.length
   }
-  /** Uses a file that is open, or opens it meanwhile. */
+  /** Uses an open file, or opens a path for the duration of `use`. */
   const using = <A>(file: unknown, flags: string, use: (fd: number) => A): A => {
     const fd = typeof file === "object" && file !== null && "fd" in file ? file.fd : file
     if (typeof fd === "number") {
@@ -225,31 +206,27 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
         return standard
       }
       const mode = flagsOf(flags ?? "r")
-      const fd = Array.from({ length: open.size + 1 }, (_, index) => 3 + index).find((each) => !open.has(each))!
-      const outside = locate(path)
-      if (outside.entry === undefined && (mode & (O_ACCMODE | O_CREAT)) === O_RDONLY) {
+      const add = (file: SimulatedFile, isFolder = false) =>
+        Folders.addDescriptor(open, { file, isFolder, flags: mode, position: 0 })
+      const isReadOnly = (mode & (O_ACCMODE | O_CREAT)) === O_RDONLY
+      if (locate(path).entry === undefined && isReadOnly) {
         const copied = new SimulatedFile()
         copied.append(RealFs.readFileSync(path))
-        open.set(fd, { place: outside, file: copied, flags: mode, position: 0 })
-        return fd
+        return add(copied)
       }
       const place = own(path, "open")
-      const isNew = (place.file ?? place.folder) === undefined
-      if (isNew) {
+      const found = place.file ?? place.folder
+      if (found === undefined) {
         const isCreated = (mode & O_CREAT) !== 0
         refuse(isCreated && place.text.endsWith("/") ? "EISDIR" : undefined, "open", place)
         refuse(isCreated ? folders.problemAbove(place.entry) : folders.absent(place.entry), "open", place)
-      } else if ((mode & O_EXCL) !== 0) {
-        refuse("EEXIST", "open", place)
-      } else if (place.folder !== undefined && (mode & (O_ACCMODE | O_CREAT)) !== O_RDONLY) {
-        refuse("EISDIR", "open", place)
+        return add(folders.create(place.entry))
       }
-      const file = isNew ? folders.create(place.entry) : place.file
-      if (file !== undefined && file.size > 0 && (mode & O_TRUNC) !== 0) {
-        folders.resize(file, 0)
+      refuse((mode & O_EXCL) !== 0 ? "EEXIST" : place.folder && !isReadOnly ? "EISDIR" : undefined, "open", place)
+      if (found.size > 0 && (mode & O_TRUNC) !== 0) {
+        folders.resize(found, 0)
       }
-      open.set(fd, { place, file, flags: mode, position: 0 })
-      return fd
+      return add(found, place.file === undefined)
     },
     close: (fd: number): void => {
       if (fd > 2 || typeof fd !== "number") {
@@ -257,12 +234,12 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
         open.delete(fd)
       }
     },
-    fsync: (fd: number) => flush(handleOf(fd, "fsync").file),
-    fdatasync: (fd: number) => flush(handleOf(fd, "fdatasync").file),
+    fsync: sync("fsync"),
+    fdatasync: sync("fdatasync"),
     read: (fd: number, first?: NodeJS.ArrayBufferView | Part, ...rest: PartArguments) => {
       const part = { ...partGiven(...rest), ...(ArrayBuffer.isView(first) ? { buffer: first } : first) }
       const buffer = part.buffer ?? Buffer.alloc(16_384)
-      return new Transfer({ count: readFrom(fd, partOf(bytesOf(buffer), part), part.position), data: buffer })
+      return new Transfer({ count: readFrom(fd, [partOf(bytesOf(buffer), part)], part.position), data: buffer })
     },
     write: (fd: number, data: Content, ...rest: PartArguments) => {
       if (typeof data === "string") {
@@ -272,12 +249,9 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       const part = partGiven(...rest)
       return new Transfer({ count: writeTo(fd, partOf(bytesOf(data), part), part.position), data })
     },
-    readv: (fd: number, buffers: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) => {
-      let count = 0
-      for (const buffer of buffers) {
-        count += readFrom(fd, bytesOf(buffer), typeof position === "number" ? position + count : null)
-      }
-      return new Transfer({ count, data: buffers })
+    readv: (fd: number, data: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) => {
+      const parts = data.map((each) => bytesOf(each))
+      return new Transfer({ count: readFrom(fd, parts, position), data })
     },
     writev: (fd: number, data: ReadonlyArray<NodeJS.ArrayBufferView>, position?: number | null) =>
       new Transfer({ count: writeTo(fd, Buffer.concat(data.map((each) => bytesOf(each))), position), data }),
@@ -288,7 +262,7 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       return using(path, flag, (fd) => {
         const { file, position } = fileOf(fd, "read", O_WRONLY)
         const bytes = Buffer.alloc(Math.max(0, file.size - position))
-        readFrom(fd, bytes)
+        readFrom(fd, [bytes])
         return encodedAs(bytes, encoding)
       })
     },
@@ -307,7 +281,7 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     stat: stat("stat"),
     lstat: stat("lstat"),
     fstat: (fd: number, options?: RealFs.StatSyncOptions) =>
-      statsOf(targetOf(fd, "fstat"), open.get(fd)!.file !== undefined, options),
+      statsOf(handleOf(fd, "fstat").file, !open.get(fd)!.isFolder, options),
     access: (path: PathLike, mode = 0) => {
       const place = locate(path)
       if (place.entry === undefined) {
@@ -321,6 +295,11 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     realpath: (path: PathLike) => {
       calls.lstat(path)
       return locate(path).path
+    },
+    readlink: (path: PathLike) => {
+      const place = locate(path)
+      const reason = (place.file ?? place.folder) ? "EINVAL" : folders.absent(place.entry ?? "")
+      return place.entry === undefined ? RealFs.readlinkSync(path) : refuse(reason, "readlink", place)
     },
     readdir: (path: PathLike, options?: FileOptions | Encoding): ReadonlyArray<unknown> => {
       const place = locate(path)
@@ -417,7 +396,7 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     },
     utimes: (path: PathLike, accessed: Time, modified: Time) =>
       setTimes(existing(own(path, "utime"), "utime"), accessed, modified),
-    futimes: (fd: number, accessed: Time, modified: Time) => setTimes(targetOf(fd, "futime"), accessed, modified),
+    futimes: (fd: number, accessed: Time, modified: Time) => setTimes(handleOf(fd, "futime").file, accessed, modified),
     chmod: changeMode,
     chown: changeMode,
     fchmod: (fd: number) => void handleOf(fd, "fchmod")
@@ -435,7 +414,7 @@ const isWithin = (folder: string, path: string): boolean => path === folder || p
 /** The path of an entry on the disk, relative to the root and with slashes. */
 const entryOf = (path: string): string => relative(parse(path).root, path).replaceAll(sep, "/")
 
-/** An error as Node's own. */
+/** Creates an error like those of Node's system calls. */
 export const problem = (code: string, syscall: string, path?: string, dest?: string): Error => {
   const errno = -constants.errno[code as "ENOENT"]
   const where = [path, dest].flatMap((each) => (each === undefined ? [] : [` '${each}'`])).join(" ->")
@@ -443,20 +422,20 @@ export const problem = (code: string, syscall: string, path?: string, dest?: str
   return Object.assign(new Error(`${code}: ${getSystemErrorMap().get(errno)![1]}, ${syscall}${where}`), details)
 }
 
-/** Throws the reason why a call is not possible, if there is one. */
+/** Throws Node's error for a code, unless the code is undefined. */
 const refuse = (reason: Folders.Problem | undefined, call: string, ...places: ReadonlyArray<Place>) => {
   if (reason !== undefined) {
     throw problem(reason, call, ...(places.map(({ text }) => text) as [string]))
   }
 }
 
-/** The bits of a flag such as `a+`, which Node checks: it finds nothing at an empty path. */
+/** Converts flags such as `a+` to bits. */
 const flagsOf = (flags: string | number): number => {
   if (typeof flags === "number") {
     return flags
   }
   if (!/^(rs?\+?|sr\+?|(w|a)x?\+?|x(w|a)\+?|as\+?|sa\+?)$/.test(flags)) {
-    checkedByNode(() => RealFs.openSync("", flags))
+    RealFs.openSync("", flags)
   }
   const has = (letter: string, bits: number) => (flags.includes(letter) ? bits : 0)
   const access = flags.includes("+") ? O_RDWR : flags.includes("r") ? O_RDONLY : O_WRONLY
@@ -467,32 +446,21 @@ const flagsOf = (flags: string | number): number => {
 const optionsOf = (options: FileOptions | Encoding | undefined): FileOptions => {
   const given = typeof options === "string" ? { encoding: options } : (options ?? {})
   if (given.encoding && given.encoding !== "buffer" && !Buffer.isEncoding(given.encoding)) {
-    checkedByNode(() => RealFs.readFileSync("", given as { encoding: BufferEncoding }))
+    RealFs.readFileSync("", given as { encoding: BufferEncoding })
   }
   return given
 }
 
 const bytesOf = (data: Content, encoding?: Encoding): Uint8Array => {
   if (typeof data !== "string" && !ArrayBuffer.isView(data)) {
-    checkedByNode(() => RealFs.writeFileSync("", data as never))
+    RealFs.writeFileSync("", data as never)
   }
   return typeof data === "string"
     ? Buffer.from(data, (encoding ?? "utf8") as BufferEncoding)
     : new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
 }
 
-/** Throws Node's error for invalid arguments. Ignores other errors, such as a missing file. */
-const checkedByNode = (call: () => unknown): void => {
-  try {
-    call()
-  } catch (error) {
-    if (error instanceof TypeError) {
-      throw error
-    }
-  }
-}
-
-/** The part of a buffer that a call is given, as an object or as arguments. */
+/** The range of a buffer to read or write, as an object or as separate arguments. */
 type PartArguments = [offset?: number | Part | null, length?: number, position?: number]
 
 const partGiven = (...[given, length, position]: PartArguments): Part =>
@@ -512,7 +480,7 @@ const encodedAs = (bytes: Buffer, encoding: Encoding | undefined) =>
 
 const Dirent = RealFs.Dirent as unknown as new (name: string, type: number, parent: string) => RealFs.Dirent
 
-/** The prototype of a status with the option `bigint`. */
+/** The prototype of `BigIntStats`, which Node does not export. */
 const bigStats = Object.getPrototypeOf(RealFs.statSync(process.execPath, { bigint: true })) as object
 
 /** The descriptor of stdin, stdout or stderr, if a path names one. */

@@ -12,32 +12,29 @@ import type { SimulatedFile, Volume } from "../../disk/SimulatedDisk.ts"
 import * as Folders from "./Folders.ts"
 import { errno, type Memory } from "./Memory.ts"
 
-/** Suspends the program until it is called back. */
+/** Suspends the program until `resume` is called. */
 export type Suspend = <A>(until: (resume: (value: A) => void) => void) => Promise<A>
 
-interface Handle {
-  /** Relative to the root; that of a folder ends in a slash unless it is the root itself. */
+interface Handle extends Folders.OpenFile {
+  /** Relative to the root. The path of any other folder than the root ends in a slash. */
   readonly path: string
-  readonly file: SimulatedFile
-  readonly isFolder: boolean
-  /** What it was opened for, as a set of bits. */
+  /** The permitted calls, as a set of bits. */
   readonly rights: bigint
-  position: number
   flags: number
-  /** What the folder held when the program began to list it. */
+  /** The folder's entries when the program began to list it. */
   listed: ReadonlyArray<string>
 }
 
-/** Returns an error number at once or later, or nothing, which WebAssembly takes for 0: success. */
+/** Returns an error number, at once or later. WebAssembly reads `undefined` as 0, which means success. */
 export type Call = (...args: Array<any>) => number | void | Promise<number>
 export type Calls = Readonly<Record<string, Call>>
 
-/** The first descriptor behind stdin, stdout and stderr is the root folder, which all paths are relative to. */
+/** The first descriptor after stdin, stdout and stderr is the root folder, which all paths are relative to. */
 const rootFd = 3
 
 export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => bigint): Calls => {
   const folders = Folders.make(disk, [""], now)
-  const { contentsOf, entryAt, fileAt, folderAt, inodeOf, linksOf, problemAbove, resize, touch } = folders
+  const { contentsOf, entryAt, fileAt, folderAt, inodeOf, linksOf, problemAbove, resize } = folders
   const handles = new Map<number, Handle>()
 
   const perform = async (work: () => Result) =>
@@ -90,31 +87,11 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
     }
   }
 
-  /** Reads from an offset, or else from where the file is, which moves on. */
-  const read = (handle: Handle, vectors: number, length: number, result: number, offset?: bigint) =>
-    perform(() => {
-      const from = Number(offset ?? handle.position)
-      let total = 0
-      for (const part of memory.buffers(vectors, length)) {
-        const found = handle.file.readAt(from + total, part.length)
-        part.set(found)
-        total += found.length
-      }
-      memory.setU32(result, total)
-      handle.position += offset === undefined ? total : 0
-    })
-  const write = async (handle: Handle, vectors: number, length: number, result: number, offset?: bigint) => {
-    // As on Linux, a file that is opened for appending has no other place to write at.
-    const from = (handle.flags & append) === 0 ? Number(offset ?? handle.position) : handle.file.size
-    let total = 0
-    // Already now: a crash may find any part of it on the platter before the call returns.
-    for (const part of memory.buffers(vectors, length)) {
-      handle.file.writeAt(from + total, part)
-      total += part.length
-    }
-    touch(handle.file)
-    // The data is in the page cache, whatever the disk answers.
-    handle.position = offset === undefined ? from + total : handle.position
+  const read = (handle: Handle, vectors: number, length: number, result: number, offset?: number) =>
+    perform(() => memory.setU32(result, folders.read(handle, memory.buffers(vectors, length), offset)))
+  const write = async (handle: Handle, vectors: number, length: number, result: number, offset?: number) => {
+    // The data enters the page cache at once, even if the disk fails. A crash during the call may keep any part of it.
+    const total = folders.write(handle, memory.buffers(vectors, length), (handle.flags & append) !== 0, offset)
     const code = await perform(Function.constVoid)
     if (code !== errno.success) {
       return code
@@ -123,15 +100,9 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
     return (handle.flags & syncFlags) === 0 ? errno.success : sync(handle)
   }
 
-  /** Returns the lowest free descriptor, as POSIX requires. */
   const open = (path: string, file: SimulatedFile, rights: bigint, flags: number): number => {
-    let fd = rootFd
-    while (handles.has(fd)) {
-      fd += 1
-    }
     const isFolder = path === "" || path.endsWith("/")
-    handles.set(fd, { path, file, isFolder, rights, flags, position: 0, listed: [] })
-    return fd
+    return Folders.addDescriptor(handles, { path, file, isFolder, rights, flags, position: 0, listed: [] })
   }
   open("", folderAt("")!, ~right.read, 0)
 
@@ -192,11 +163,11 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
     }),
     fd_read: withFile(right.read, read),
     fd_pread: withFile(right.read, (handle, vectors: number, length: number, offset: bigint, result: number) =>
-      read(handle, vectors, length, result, offset)
+      read(handle, vectors, length, result, Number(offset))
     ),
     fd_write: withFile(right.write, write),
     fd_pwrite: withFile(right.write, (handle, vectors: number, length: number, offset: bigint, result: number) =>
-      write(handle, vectors, length, result, offset)
+      write(handle, vectors, length, result, Number(offset))
     ),
     fd_readdir: withHandle((handle, at: number, size: number, cookie: bigint, result: number) => {
       if (!handle.isFolder) {
@@ -220,7 +191,7 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
           data.setUint32(16, name.length, true)
           data.setUint8(20, isFile ? fileType.file : fileType.folder)
           entry.set(name, 24)
-          // An entry that does not fit is cut, by which the program notices that there are more.
+          // An entry that does not fit is truncated, which tells the program that more entries follow.
           const part = entry.subarray(0, size - used)
           memory.bytes(at + used, part.length).set(part)
           used += part.length
@@ -267,7 +238,7 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
   }
 }
 
-/** A call that is also told whether to follow symbolic links, of which there are none. */
+/** Ignores the argument that asks to follow symbolic links, since the disk has none. */
 const following =
   (call: Call): Call =>
   (fd, _follow, ...args) =>
@@ -275,11 +246,11 @@ const following =
 
 type Result = Folders.Problem | number | void
 
-/** The number that WASI has for an error. */
+/** WASI's number for an error. */
 const numberOf = (result: Result): number =>
   typeof result === "string" ? errno[result.slice(1).toLowerCase() as keyof typeof errno] : (result ?? errno.success)
 
-/** A path relative to the root, without `.` and `..`; the latter does not lead out of the root. */
+/** Resolves `.` and `..` to a path relative to the root. `..` never leaves the root. */
 const resolve = (folder: string, path: string): string => {
   const parts: Array<string> = []
   for (const part of `${path.startsWith("/") ? "" : folder}${path}`.split("/")) {
@@ -295,12 +266,12 @@ const resolve = (folder: string, path: string): string => {
 const encoder = new TextEncoder()
 
 const fileType = { folder: 3, file: 4 } as const
-/** Those that a file can lack. The others are no longer used: programs are compiled to ask for them all. */
+/** The rights that a file can lack. The others are obsolete, and programs request all of them. */
 const right = { read: 1n << 1n, write: 1n << 6n } as const
 
 /** Flags of `path_open`. */
 const [creates, folderOnly, exclusive, truncate] = [1, 2, 4, 8] as const
 
-/** Flags of a descriptor: `append`, and those that sync each write, `dsync` and `sync`. */
+/** Flags of a descriptor: `append`, and `dsync` and `sync`, which sync each write. */
 const append = 1
 const syncFlags = 2 | 16

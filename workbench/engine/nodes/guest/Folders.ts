@@ -1,11 +1,17 @@
 /**
- * Files and folders on the simulated disk of a node, with the rules of POSIX: what the calls of WASI and those of
- * `node:fs` share. Paths have no slash at their ends. A change that is not possible returns why.
+ * POSIX files and folders on the simulated disk of a node, shared by WASI and `node:fs`. Paths have no leading or
+ * trailing slash. An impossible change returns its error code.
  */
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import { type Entries, SimulatedFile, type Volume } from "../../disk/SimulatedDisk.ts"
 
 export type Problem = "EEXIST" | "EINVAL" | "EISDIR" | "ENOENT" | "ENOTDIR" | "ENOTEMPTY" | "EPERM"
+
+export interface OpenFile {
+  readonly file: SimulatedFile
+  readonly isFolder: boolean
+  position: number
+}
 
 /** The `roots` always exist. */
 export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigint) => {
@@ -18,7 +24,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
     const start = folder === "" ? "" : `${folder}/`
     return [...disk.entries().keys()].filter((path) => isIn(start, path))
   }
-  /** Why nothing can be at a path: a folder above it is missing, or is a file. */
+  /** The error code if a parent folder of the path is missing or is a file. */
   const problemAbove = (path: string): Problem | undefined => {
     const above = parentOf(path)
     const problem = fileAt(above) === undefined ? "ENOENT" : "ENOTDIR"
@@ -47,7 +53,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
   const inodes = new Map<SimulatedFile, number>()
 
   return {
-    /** The number of a file, from 1, which it keeps as long as the program runs. */
+    /** The inode number of a file, from 1. It is stable while the program runs. */
     inodeOf: (file: SimulatedFile) => getOrInsert(inodes, file, () => inodes.size + 1),
     linksOf: (file: SimulatedFile) => [...disk.entries().values()].filter((each) => each === file).length,
     fileAt,
@@ -56,12 +62,34 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
     contentsOf,
     problemAbove,
     absent,
-    touch,
     resize: (file: SimulatedFile, size: number) => {
       file.truncate(size)
       touch(file)
     },
-    create: (path: string) => create(path),
+    /** Reads at `offset`, or else at the file's position, which then advances. Returns the number of bytes. */
+    read: (open: OpenFile, parts: ReadonlyArray<Uint8Array>, offset?: number): number => {
+      let total = 0
+      for (const part of parts) {
+        const found = open.file.readAt((offset ?? open.position) + total, part.length)
+        part.set(found)
+        total += found.length
+      }
+      open.position += offset === undefined ? total : 0
+      return total
+    },
+    /** The counterpart of `read`. As on Linux, a file that is open for appending ignores the offset. */
+    write: (open: OpenFile, parts: ReadonlyArray<Uint8Array>, appends: boolean, offset?: number): number => {
+      const from = appends ? open.file.size : (offset ?? open.position)
+      let total = 0
+      for (const part of parts) {
+        open.file.writeAt(from + total, part)
+        total += part.length
+      }
+      touch(open.file)
+      open.position = offset === undefined ? from + total : open.position
+      return total
+    },
+    create,
     createFolder: (path: string): Problem | undefined =>
       entryAt(path) === undefined ? (problemAbove(path) ?? void create(path, "/")) : "EEXIST",
     removeFolder: (path: string): Problem | undefined => {
@@ -122,6 +150,16 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
         : "EEXIST"
     }
   }
+}
+
+/** Stores an open file under the lowest free descriptor after stdin, stdout and stderr, as POSIX requires. */
+export const addDescriptor = <A>(descriptors: Map<number, A>, open: A): number => {
+  let fd = 3
+  while (descriptors.has(fd)) {
+    fd += 1
+  }
+  descriptors.set(fd, open)
+  return fd
 }
 
 const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf("/")))

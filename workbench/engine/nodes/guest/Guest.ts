@@ -18,17 +18,17 @@ import type { Account, Limits } from "./Limits.ts"
 export type Program = (machine: Machine) => Guest
 
 export interface Guest {
-  /** Writes whole lines to its stdin. */
+  /** Writes whole lines to the guest's stdin. */
   deliver(lines: string): void
 
   /** Whether the program splits its input into lines itself, see {@link pipeTo}. */
   readsChunks?(): boolean
 
-  /** Ends it at once, and frees its memory. It calls nothing of its machine afterwards. */
+  /** Ends the guest at once, and frees its memory. It no longer calls its machine afterwards. */
   kill(): void
 }
 
-/** The computer that a guest runs on: the only source of what it learns about the world. */
+/** The computer that a guest runs on, and its only access to the world. */
 export interface Machine {
   readonly id: NodeId
   /** The process id, which differs for each node and each start. */
@@ -39,9 +39,7 @@ export interface Machine {
   monotonicNanos(): bigint
   /** Between 0 and 1. */
   random(): number
-  /**
-   * Whether its clock is ahead of simulated time, as it has read it so often. Input arrives once that has caught up.
-   */
+  /** Whether frequent readings have put the guest's clock ahead of simulated time, which input then waits for. */
   isAhead(): boolean
   /** Wakes the guest after a delay, unless the returned function is called before. */
   after(delayNanos: number, wake: () => void): () => void
@@ -50,7 +48,7 @@ export interface Machine {
   stderr(text: string): void
   /** Fails the node. `how` completes a sentence that begins with its name, such as "exited with code 1". */
   end(how: string): void
-  /** The guest begins to compute. Simulated time stands still until {@link idle} was called as often. */
+  /** The guest begins to compute. Simulated time stops until each call has a matching {@link idle}. */
   busy(): void
   idle(): void
   allocated(bytes: number): void
@@ -70,7 +68,7 @@ export interface Place extends Pick<Machine, "id" | "pid" | "disk"> {
   /** Whether a name is that of a node, a service or a client. */
   readonly exists: ((name: NodeId) => boolean) | undefined
   readonly log: (line: string) => void
-  /** Follows what is printed, to notice a line that never ends. */
+  /** Tracks stdout, to detect a line that never ends. */
   readonly printed: Stdout.Unfinished
 }
 
@@ -155,11 +153,11 @@ const makeMachine = Effect.fnUntraced(function* (
   const name = id.split("", 250).map((character) => character.charCodeAt(0))
   const running = Int32Array.of(name.length, ...name)
 
-  /** How many times the guest has begun to compute without being done. */
+  /** The number of calls of `busy` without a matching `idle`. */
   let depth = 0
-  /** How often it has read the clock since then. */
+  /** The number of clock readings since the guest was last idle. */
   let looks = 0
-  /** How far its clock is ahead of simulated time, and what has to wait until that has caught up. */
+  /** How far the guest's clock is ahead of simulated time. Events are held until simulated time catches up. */
   let aheadNanos = 0
   let isCatchingUp = false
   const held: Array<() => void> = []
@@ -218,7 +216,7 @@ const makeMachine = Effect.fnUntraced(function* (
       if (depth === 1) {
         account.begin()
       }
-      // Several guests may be busy, of which the last to begin is the one that runs.
+      // If several guests are busy, the last one to begin is running.
       watched.counts.set(running, 2)
       watched.counts[0] = 1
       watched.counts[1]! += 1
@@ -254,7 +252,7 @@ export const ticking = (read: () => bigint): (() => bigint) => {
   }
 }
 
-/** Passes on whole lines, without their ends, and keeps the rest. */
+/** Calls `take` with each complete line, without its newline, and buffers the rest. */
 export const splitLines = (take: (line: string) => void): ((text: string) => void) => {
   let rest = ""
   return (text) => {
@@ -266,15 +264,15 @@ export const splitLines = (take: (line: string) => void): ((text: string) => voi
   }
 }
 
-/** How often a guest may read the clock for free while it computes. Each further time costs `lookNanos`. */
+/** The number of free clock readings per turn. Each further reading takes `lookNanos`. */
 const freeLooks = 1000
 const lookNanos = 1000
 
-/** After reading the clock this often, 5 s of its time, a guest that has not waited for anything never will. */
+/** A guest that reads the clock this often (for 5 s of its time) without waiting is in an endless loop. */
 const maxLooks = 5_000_000
 
 /** Completes a sentence about such a guest. */
 export const neverWaits = `has read the clock ${maxLooks / 1e6} million times without ever waiting`
 
-/** What the monotonic clock shows when the simulation begins. */
+/** The monotonic clock at the start of the simulation. */
 const bootedNanos = 1_000_000_000n

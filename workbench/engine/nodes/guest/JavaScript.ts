@@ -21,22 +21,24 @@ import * as NodeModules from "./NodeModules.ts"
 /** The flags of Node that guests in JavaScript need. */
 export const flags = ["--experimental-vm-modules", "--experimental-import-meta-resolve"]
 
-/** Whether Node has the flags. */
+/** Whether Node was started with those flags. */
 export const isSupported = "SourceTextModule" in Vm
 
-/** The program whose main module is in this file. Each start has modules of its own. */
+/** Creates a program from its main module. Each start loads its own modules. */
 export const program = (file: string, args: ReadonlyArray<string>): Program => {
   if (!process.listeners("unhandledRejection").includes(blame)) {
     process.on("uncaughtException", (error) => blame(error))
     process.on("unhandledRejection", blame)
+    // Without a listener, Node warns on this process's stderr when a guest handles a rejection late.
+    process.on("rejectionHandled", () => {})
   }
   return (machine) => start(file, args, machine)
 }
 
-/** The guest whose code runs, also in what that code sets off. */
+/** The guest whose code is running, including its asynchronous continuations. */
 const current = new AsyncLocalStorage<EventLoop.EventLoop>()
 
-/** Lets a guest end with the errors that it does not catch, and not this process. */
+/** Ends the guest that threw an uncaught error, instead of this process. */
 const blame = (error: unknown, rejected?: unknown): void => {
   const guest = current.getStore()
   if (guest === undefined) {
@@ -57,7 +59,7 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   const context = Vm.createContext(Object.assign(modules.globals, machine.watcher?.globals))
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
-  // With an await at its top, the main module may not be done before the test is.
+  // With a top-level `await`, the main module may still be running when the test ends.
   run(() => makeLoader(realpathSync(file), context, modules, loop, machine.watcher).load().catch(loop.fail))
   return {
     deliver: (lines) => run(() => modules.writeToStdin(lines)),
@@ -71,7 +73,7 @@ interface Required {
   exports: unknown
   readonly id: string
   readonly filename: string
-  /** Only the main module has none, which older programs check. */
+  /** Null for the main module, which older programs check. */
   readonly parent: object | null
 }
 
@@ -125,7 +127,7 @@ const makeLoader = (
     }
   }
 
-  /** An ES module around what is there already. */
+  /** Wraps existing exports in an ES module. */
   const synthetic = (identifier: string, exported: unknown, exports: unknown = exported): Vm.Module => {
     const named = Object.entries(exports ?? {}).filter(([name]) => name !== "default")
     const module = new Vm.SyntheticModule(
@@ -250,7 +252,7 @@ const parse = (path: string, code: string, options: Vm.SourceTextModuleOptions):
 
 const commonJsParameters = ["exports", "require", "module", "__filename", "__dirname"]
 
-/** Sources as they are run, read once in a thread. */
+/** Sources without their types, read once per thread. */
 const sources = new Map<string, string>()
 
 const sourceOf = (path: string): string =>
@@ -258,7 +260,7 @@ const sourceOf = (path: string): string =>
 
 const textOf = (path: string): string => readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
 
-/** Whether Node would take a file for CommonJS: by its ending, by its package, or since it has no import or export. */
+/** Whether Node treats a file as CommonJS: by its extension, its package, or its lack of imports and exports. */
 const isCommonJs = (path: string): boolean => getOrInsert(formats, path, () => detectCommonJs(path))
 
 const formats = new Map<string, boolean>()

@@ -1,6 +1,6 @@
 /**
- * Ends a run whose guests use more of this computer than any test should: a node that works through a whole log for
- * each message would keep it busy for hours, as nothing slows clients down in simulated time.
+ * Ends a run whose guests use too much CPU time or memory. Nothing slows clients down in simulated time, so a node that
+ * scans its whole log for each message could compute for hours.
  */
 import { cpuMillis } from "../../search/CpuTime.ts"
 import type { Timeline } from "../../simulation/Timeline.ts"
@@ -8,7 +8,7 @@ import type { Timeline } from "../../simulation/Timeline.ts"
 export type Limits = ReturnType<typeof make>
 export type Account = ReturnType<Limits["open"]>
 
-/** Limits for all guests of a run together. The node that has used the most is the one that fails. */
+/** Creates the limits that all guests of a run share. The node that has used the most fails. */
 export const make = (timeline: Timeline) => {
   const open = new Set<Used>()
   const [madeMillis, madeCpuMillis] = [performance.now(), cpuMillis()]
@@ -22,8 +22,7 @@ export const make = (timeline: Timeline) => {
     if (totalMillis <= mostMillis) {
       return
     }
-    // On a busy computer this thread has run for only a part of that time. Reading its CPU time is too slow to do
-    // always.
+    // On a busy machine, this thread ran for only part of that time. CPU time is too slow to read on every turn.
     const share = (cpuMillis() - madeCpuMillis) / (performance.now() - madeMillis)
     if (totalMillis * share > mostMillis) {
       const { end, millis } = heaviest("millis")
@@ -41,16 +40,13 @@ export const make = (timeline: Timeline) => {
   }
 
   return {
-    /** Opens the account of a guest that starts. `end` fails its node, and takes the end of a sentence about it. */
+    /** Opens the account of a starting guest. `end` fails its node with the end of a sentence. */
     open: (end: (how: string) => void) => {
       const used: Used = { millis: 0, bytes: 0, end }
       let beganMillis = 0
       open.add(used)
       return {
-        /**
-         * The guest computes from now on, or as soon as those are done that began before. This is the only real time of
-         * the simulation, as it is about this computer.
-         */
+        /** The guest computes from now on, or once earlier guests are done. This is measured in real time. */
         begin: (): void => {
           beganMillis = performance.now()
         },
@@ -84,7 +80,7 @@ interface Used {
 
 const mebibytes = (bytes: number) => Math.round(bytes / 2 ** 20)
 
-/** How long guests may compute at the start, and for each second of the test: 25 nodes in Go need half a second. */
+/** The CPU time that guests get at the start, and per second of the test. 25 nodes in Go need half a second. */
 const freeMillis = 60_000
 const maxMillisPerSecond = 5_000
 

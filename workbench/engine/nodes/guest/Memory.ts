@@ -1,4 +1,4 @@
-/** Memory of a WebAssembly program, as WASI's calls read and write it, and the error numbers that they return. */
+/** The memory of a WebAssembly program, and the error numbers of WASI's calls. */
 
 export class Memory {
   readonly #exported: () => WebAssembly.Memory
@@ -6,15 +6,15 @@ export class Memory {
   #view = new DataView(new ArrayBuffer(0))
   #all = new Uint8Array(this.#view.buffer)
 
-  /** `onGrow` is called with the size, in bytes, when a call finds that it has changed. */
+  /** `onGrow` receives the size in bytes whenever a call finds that the memory has grown. */
   constructor(exported: () => WebAssembly.Memory, onGrow: (bytes: number) => void) {
     this.#exported = exported
     this.#onGrow = onGrow
   }
 
-  /** All of it. Valid until the program continues, which may grow it. */
+  /** The whole memory. The view is valid until the program continues, since the memory may then grow. */
   data(): DataView {
-    // A memory that grows gets a new buffer, and the old one is empty from then on.
+    // Growing replaces the buffer, and leaves the old buffer empty.
     if (this.#all.length === 0) {
       const { buffer } = this.#exported()
       this.#view = new DataView(buffer)
@@ -41,7 +41,7 @@ export class Memory {
     this.data().setBigUint64(at, value, true)
   }
 
-  /** The buffers of a list of vectors, each of which is an address and a length. */
+  /** The buffers of an I/O vector, which lists pairs of address and length. */
   buffers(vectors: number, length: number): ReadonlyArray<Uint8Array> {
     const data = this.data()
     const buffers: Array<Uint8Array> = []

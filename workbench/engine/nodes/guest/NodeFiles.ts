@@ -1,9 +1,9 @@
 /**
- * `node:fs` for guests in JavaScript. Each call is one function of {@link FileCalls}, from which its three forms
- * follow.
+ * `node:fs` for guests in JavaScript. Each function of {@link FileCalls} gets a synchronous, a callback and a promise
+ * form.
  *
- * A synchronous call cannot suspend JavaScript. It returns at once, and what the guest does next takes effect when the
- * disk is done: until then, nothing that it prints leaves the node, and no event reaches it.
+ * A synchronous call cannot suspend JavaScript. It returns at once, and the guest's next actions take effect when the
+ * disk is done. Until then, no output leaves the node and no event reaches it.
  */
 import { Predicate, Record, Result } from "effect"
 import { EventEmitter } from "node:events"
@@ -25,32 +25,26 @@ export interface Options extends Omit<FileCalls.Options, "flush"> {
 
 export type AnyFunction = (...args: Array<any>) => any
 
-/** The module, with `promises` in it. */
+/** Creates the module, including `promises`. */
 export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Record<string, unknown>> => {
   const { disk } = options.machine
-  /** What the current call has to sync before it is done. */
-  let flushed: { readonly file: SimulatedFile | undefined } | undefined
-  const calls = FileCalls.make({ ...options, flush: (file) => void (flushed = { file }) })
+  /** The file that the current call must sync before it completes. */
+  let toFlush: { readonly file: SimulatedFile | undefined } | undefined
+  const calls = FileCalls.make({ ...options, flush: (file) => void (toFlush = { file }) })
 
-  const attempt = (work: () => unknown): { value: unknown; flushed: typeof flushed } | { error: unknown } => {
-    flushed = undefined
-    try {
-      return { value: adopt(work()), flushed }
-    } catch (error) {
-      return { error }
-    }
+  const attempt = (work: AnyFunction, args: ReadonlyArray<unknown>) => () => {
+    toFlush = undefined
+    return Result.try(() => ({ value: adopt(work(...args)), flushed: toFlush }))
   }
   const blocking =
     (work: AnyFunction, name: string) =>
     (...args: Array<unknown>): unknown => {
-      const result = disk.immediately.operate(() => attempt(() => work(...args)), loop.wait)
-      if (result === undefined || "error" in result) {
-        throw result?.error ?? ioError(name)
-      }
-      if (result.flushed && disk.immediately.sync(result.flushed.file, loop.wait) === undefined) {
+      const result = disk.immediately.operate(attempt(work, args), loop.wait)
+      const { flushed, value } = Result.getOrThrow(result ?? Result.fail(ioError(name)))
+      if (flushed && disk.immediately.sync(flushed.file, loop.wait) === undefined) {
         throw ioError("fsync")
       }
-      return result.value instanceof FileCalls.Transfer ? result.value.count : result.value
+      return value instanceof FileCalls.Transfer ? value.count : value
     }
   const wait = <A>(operation: (done: (result: A | undefined) => void) => void, syscall: string) =>
     new Promise<A>((resolve, reject) => {
@@ -61,17 +55,13 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
   const later =
     (work: AnyFunction, name: string) =>
     async (...args: Array<unknown>): Promise<any> => {
-      const result = await wait<ReturnType<typeof attempt>>(
-        (done) => disk.operate(() => attempt(() => work(...args)), done),
-        name
-      )
-      if ("error" in result) {
-        throw result.error
+      const perform = attempt(work, args)
+      const result = await wait<ReturnType<typeof perform>>((done) => disk.operate(perform, done), name)
+      const { flushed, value } = Result.getOrThrow(result)
+      if (flushed) {
+        await wait(disk.sync(flushed.file), "fsync")
       }
-      if (result.flushed) {
-        await wait(disk.sync(result.flushed.file), "fsync")
-      }
-      return result.value
+      return value
     }
 
   const synchronous = Record.map(calls, blocking)
@@ -97,7 +87,7 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
       [promisify.custom]: async (path: RealFs.PathLike) => exists(path)
     })
   }
-  /** Reads and writes whose promises have named results. */
+  /** Promises of reads and writes resolve to objects with named fields. */
   const named = Record.map(transfers, ([counted, given], name) => {
     const call = async (...args: Array<unknown>) => {
       const { count, data }: FileCalls.Transfer = await asynchronous[name](...args)
@@ -122,7 +112,7 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
     writeFile: writing(asynchronous.writeFile)
   }
 
-  /** What `open` of `fs/promises` returns: methods instead of a descriptor. */
+  /** The result of `open` in `fs/promises`. */
   class FileHandle extends EventEmitter {
     fd: number
     constructor(fd: number) {
@@ -140,7 +130,7 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
         this.emit("close")
       }
     }
-    /** Streams close the handle. */
+    /** The functions for streams, which close this handle instead of its descriptor. */
     private readonly files = {
       ...callbacks,
       close: (_fd: number, done: AnyFunction) => void this.close().then(() => done(), done)
@@ -178,7 +168,7 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
   return { ...others(RealFs), ...simulated, promises: { ...others(RealFs.promises), ...promises } }
 }
 
-/** The names of the results of reads and writes. */
+/** The field names in the results of reads and writes. */
 const transfers = {
   read: ["bytesRead", "buffer"],
   readv: ["bytesRead", "buffers"],
@@ -186,7 +176,7 @@ const transfers = {
   writev: ["bytesWritten", "buffers"]
 } as const
 
-/** The methods of a file handle that are a call with its descriptor. */
+/** Each method of a file handle, and the call that it makes with its descriptor. */
 const methods = {
   appendFile: "writeFile",
   chmod: "fchmod",
@@ -205,13 +195,13 @@ const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
   result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
 
 /** The rest of `node:fs`: constants and classes as they are, functions as stubs that throw. */
-const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : () => refuse(name)))
+const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : stubOf(name)))
 
-const refuse = (name: string): never => {
+const stubOf = (name: string) => (): never => {
   throw new Error(`fs.${name} is not simulated: use readFile, writeFile, appendFile, open, rename or rm`)
 }
 
-/** A module with other functions. */
+/** Copies a module, and replaces each of its functions. */
 export const mapFunctions = (
   module: object,
   change: (work: AnyFunction, name: string) => unknown
@@ -220,6 +210,6 @@ export const mapFunctions = (
     typeof value === "function" ? change(value as AnyFunction, name) : value
   )
 
-/** The error of a function of Node whose system call fails. */
+/** The error that Node throws if the system call behind a function fails. */
 const ioError = (name: string): Error =>
   FileCalls.problem("EIO", name.endsWith("File") ? (name === "readFile" ? "read" : "write") : name)

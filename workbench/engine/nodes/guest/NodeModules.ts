@@ -1,7 +1,6 @@
 /**
- * The globals and built-in modules of Node for guests in JavaScript: `process`, timers, clocks, randomness and files
- * are those of the guest's machine. What would reach out of the simulation fails with a line that says what to do
- * instead.
+ * Node's globals and built-in modules for guests in JavaScript. `process`, timers, clocks, randomness and files belong
+ * to the guest's machine. Calls that would leave the simulation throw an error that names an alternative.
  */
 import { Function } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
@@ -14,7 +13,8 @@ import { createRequire, isBuiltin } from "node:module"
 import { constants } from "node:os"
 import { relative, resolve } from "node:path"
 import { Readable, type Transform, Writable } from "node:stream"
-import { callbackify, promisify, types } from "node:util"
+import { setTimeout as realTimeout } from "node:timers/promises"
+import * as Util from "node:util"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import { abortSignalOf, dateOf, type EventLoop, randomnessOf } from "./EventLoop.ts"
 import type { Machine } from "./Guest.ts"
@@ -25,13 +25,13 @@ type Exports = Readonly<Record<string, unknown>>
 
 export type NodeModules = ReturnType<typeof make>
 
-/** Makes all of them for a guest that starts now, with the program's main module and its arguments. */
+/** Creates the globals and modules for one start of a guest, given its main module and arguments. */
 export const make = (machine: Machine, loop: EventLoop, file: string, args: ReadonlyArray<string>) => {
   const { timers } = loop
   const performance = { ...loop.performance, ...measuresOf(loop.performance.now) }
-  // Not the folder of the program, whose files exist before it starts.
+  // The working directory starts empty, so it is not the program's folder.
   const [home, temporary] = [resolve("/home", machine.id), resolve("/tmp")]
-  const stdin = Object.assign(new Readable({ read() {} }), { fd: 0, isTTY: false })
+  const stdin = Object.assign(new Readable({ read() {} }), pipeOf(0))
   let isIterated = false
   stdin[Symbol.asyncIterator] = () => {
     isIterated = true
@@ -42,7 +42,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       loop.print(fd === 1 ? "stdout" : "stderr", typeof chunk === "string" ? chunk : Buffer.from(chunk).toString())
       done()
     }
-    return Object.assign(new Writable({ decodeStrings: false, write }), { fd, isTTY: false })
+    return Object.assign(new Writable({ decodeStrings: false, write }), pipeOf(fd))
   }
   const [stdout, stderr] = [output(1), output(2)]
   const simulatedConsole = consoleOf(stdout, stderr, performance.now)
@@ -71,6 +71,11 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     pid: machine.pid,
     ppid: 1,
     title: "node",
+    // Many packages detect Node by this tag.
+    [Symbol.toStringTag]: "process",
+    setSourceMapsEnabled: Function.constVoid,
+    loadEnvFile: (path = ".env") =>
+      void Object.assign(env, { ...Util.parseEnv((files["readFileSync"] as AnyFunction)(path, "utf8")), ...env }),
     exit,
     getBuiltinModule: (name: string) => (isBuiltin(name) ? builtin(name, createRequire) : undefined),
     reallyExit: exit,
@@ -94,14 +99,16 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     uptime: () => performance.now() / 1000,
     emitWarning: (text: unknown, given: string | { readonly type?: string } = {}) => {
       const { type = "Warning", ...details } = typeof given === "string" ? { type: given } : given
-      const warning = types.isNativeError(text) ? text : Object.assign(new Error(String(text)), details, { name: type })
+      const warning = Util.types.isNativeError(text)
+        ? text
+        : Object.assign(new Error(String(text)), details, { name: type })
       stderr.write(`(node:${machine.pid}) ${String(warning)}\n`)
       process.nextTick(() => simulatedProcess.emit("warning", warning))
     }
   })
 
   const { getRandomValues, randomUUID } = randomnessOf(machine)
-  /** Keeps time still while Node's own threads work for a function that takes a callback. */
+  /** Stops simulated time while Node's thread pool works for a function that takes a callback. */
   const awaited =
     (work: AnyFunction) =>
     (...args: ReadonlyArray<unknown>): unknown => {
@@ -116,10 +123,10 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       const release = loop.hold()
       return undefined
     }
-  /** Keeps time still while Node's own threads work on a chunk of a zlib stream. */
+  /** Stops simulated time while Node's thread pool works on a chunk of a zlib stream. */
   const awaitedStream = (stream: Transform): Transform => {
     const [push, transform] = [stream.push.bind(stream), stream._transform.bind(stream)]
-    // A chunk must not wait for a slow reader, since that may wait for a timer.
+    // A chunk must not wait for a slow reader, since the reader may wait for a timer.
     stream.push = (...args) => push(...args) || true
     stream._transform = (chunk, encoding, done) => {
       const { promise, resolve } = Promise.withResolvers<void>()
@@ -135,7 +142,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   }
   const subtle = globalThis.crypto.subtle as unknown as Readonly<Record<string, AnyFunction>>
   const webCrypto = {
-    // Node refuses what is no array of integers, or too long.
+    // Node throws for a view that is too long or does not hold integers.
     getRandomValues: <A extends Uint8Array>(view: A): A =>
       /Int|Uint/.test(toString.call(view)) && view.byteLength <= 65_536
         ? getRandomValues(view)
@@ -151,7 +158,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   const randomBytes = (size: number) => getRandomValues(Buffer.alloc(size))
   const randomInt = (first: number, second?: number) => {
     const [low, high] = second === undefined ? [0, first] : [first, second]
-    // Node refuses other ranges.
+    // Node throws for an empty range.
     return low < high ? low + Math.floor(machine.random() * (high - low)) : Crypto.randomInt(low, high)
   }
   const randomFill = <A extends ArrayBufferView>(view: A, offset = 0, size?: number): A => {
@@ -160,8 +167,8 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     return view
   }
   const promisedTimers = promisedOf(timers)
-  // `promisify(setTimeout)` asks for this.
-  Object.assign(timers.setTimeout, { [promisify.custom]: promisedTimers.setTimeout })
+  // For `promisify(setTimeout)`.
+  Object.assign(timers.setTimeout, { [Util.promisify.custom]: promisedTimers.setTimeout })
   const files = NodeFiles.make({
     machine,
     loop,
@@ -209,7 +216,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       })
   }
   const builtins = new Map<string, Exports>()
-  /** The module of Node with this name. `makeRequire` is for programs that load CommonJS modules themselves. */
+  /** Returns a built-in module. `makeRequire` is for programs that load CommonJS modules themselves. */
   const builtin = (specifier: string, makeRequire: (from: string) => unknown): Exports => {
     const name = specifier.replace(/^node:/, "")
     const load = () => {
@@ -221,7 +228,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
         ? (simulated[name]?.(real, makeRequire) ?? real)
         : Object.assign(emitter, { ...refused(real, `${name}.`, instead), ...mainThread, ...emitter })
     }
-    // What a program loads may depend on the module that loads it only here.
+    // Only `module` depends on its importer, so it is not cached.
     return name === "module" ? load() : getOrInsert(builtins, name, load)
   }
 
@@ -246,13 +253,13 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
       structuredClone: (value: unknown, options?: { readonly transfer?: Array<ArrayBuffer> }) =>
         adopt(structuredClone(value, options))
     },
-    /** Passes an error that was not caught to the listeners of `process`, and returns whether there are any. */
+    /** Passes an uncaught error to the listeners of `process`, and returns whether there are any. */
     handle: (error: unknown, rejected?: unknown): boolean =>
       rejected === undefined
         ? simulatedProcess.emit("uncaughtException", error, "uncaughtException")
         : simulatedProcess.emit("unhandledRejection", error, rejected) ||
           simulatedProcess.emit("uncaughtException", error, "unhandledRejection"),
-    /** Changes the built-ins of the language itself in a new realm. */
+    /** Adapts the language's own built-ins in a new realm. */
     adapt: (realm: typeof globalThis): void => {
       realm.global = realm
       realm.Date = dateOf(realm.Date, loop.now)
@@ -273,7 +280,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
         })
       }
       realm.Date.prototype.constructor = realm.Date
-      // So that Node's modules take the guest's errors for such.
+      // Node's modules must recognise the guest's errors as errors.
       Object.setPrototypeOf(realm.Error.prototype, Error.prototype)
       adopt = <A>(value: A): A => {
         const prototype = prototypes.get(typeof value === "object" && value !== null && Object.getPrototypeOf(value))
@@ -290,10 +297,13 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
   }
 }
 
+/** The members that Node's standard streams have when they are pipes. */
+const pipeOf = (fd: number) => ({ fd, isTTY: false, ref() {}, unref() {}, _handle: { fd, setBlocking: () => 0 } })
+
 /** The capacity of a pipe on Linux. Longer input arrives in several chunks. */
 const pipeBytes = 65_536
 
-/** The marks and measures of `performance`. */
+/** The functions of `performance` that measure code. */
 const measuresOf = (now: () => number) => {
   type Time = string | number | undefined
   let entries: Array<{ name: string; entryType: string; startTime: number; duration: number }> = []
@@ -310,6 +320,8 @@ const measuresOf = (now: () => number) => {
     getEntriesByType: (type: string) => entries.filter(({ entryType }) => entryType === type),
     clearMarks: clear("mark"),
     clearMeasures: clear("measure"),
+    timerify: Function.identity,
+    eventLoopUtilization: () => ({ idle: now(), active: 0, utilization: 0 }),
     mark: (name: string) => add(name, "mark", now(), 0),
     measure: (name: string, first?: Time | { readonly start?: Time; readonly end?: Time }, second?: Time) => {
       const { end, start } = typeof first === "object" ? first : { start: first, end: second }
@@ -319,12 +331,12 @@ const measuresOf = (now: () => number) => {
   }
 }
 
-/** With a callback as the last argument, the result goes to that. */
+/** Passes the result to a callback if that is the last argument. */
 const orLater =
   (work: AnyFunction) =>
   (...args: ReadonlyArray<unknown>): unknown =>
     typeof args.at(-1) === "function"
-      ? (callbackify(async (...rest) => work(...rest)) as AnyFunction)(...args)
+      ? (Util.callbackify(async (...rest) => work(...rest)) as AnyFunction)(...args)
       : work(...args)
 
 const { toString } = Object.prototype
@@ -349,19 +361,19 @@ const consoleOf = (stdout: Writable, stderr: Writable, now: () => number): Conso
   return Object.assign(real, { Console, time, timeEnd, timeLog })
 }
 
-/** What `process` has of this process. */
-const sharedOfProcess = [
-  ...(["arch", "config", "features", "getegid", "geteuid", "getgid", "getgroups", "getuid", "memoryUsage"] as const),
-  ...(["platform", "release", "resourceUsage", "umask", "version", "versions"] as const)
-]
+/** The properties that a guest's `process` shares with the real one. */
+const sharedOfProcess = (
+  "allowedNodeEnvironmentFlags arch availableMemory config constrainedMemory features getegid geteuid getgid getgroups " +
+  "getuid hasUncaughtExceptionCaptureCallback memoryUsage platform release resourceUsage umask version versions"
+).split(" ") as ReadonlyArray<keyof typeof process>
 
-/** Classes that only a constructor makes. */
+/** Classes whose instances only a constructor creates. */
 const withoutSyntax = (
   "ArrayBuffer BigInt64Array BigUint64Array DataView Float32Array Float64Array Int16Array Int32Array Int8Array Map Set " +
   "SharedArrayBuffer Uint16Array Uint32Array Uint8Array Uint8ClampedArray WeakMap WeakRef WeakSet"
 ).split(" ")
 
-/** Classes of values that syntax makes, or the language itself. */
+/** Classes whose instances are also created by literals or by the engine. */
 const withSyntax = (
   "AggregateError Array Date Error EvalError Function Object Promise RangeError ReferenceError RegExp SyntaxError " +
   "TypeError URIError"
@@ -376,12 +388,12 @@ const sharedGlobals = (
   "PerformanceObserver ReadableStreamDefaultReader SubtleCrypto URLPattern WritableStreamDefaultWriter"
 ).split(" ")
 
-/** The functions of `node:crypto` that Node's own threads carry out. */
+/** The functions of `node:crypto` that run in Node's thread pool. */
 const asynchronousCrypto = /^(checkPrime|generate(Key|KeyPair|Prime)|hkdf|pbkdf2|scrypt|sign|verify)$/
 
 const noNetwork = "nodes of a simulation have no network but their stdin and stdout: send a message"
 
-/** Modules that reach out of the simulation, and what to do instead. */
+/** Modules that would leave the simulation, each with an alternative. */
 const outside: ReadonlyArray<readonly [names: ReadonlyArray<string>, instead: string]> = [
   [["dgram", "dns", "dns/promises", "http", "http2", "https", "inspector", "net", "tls"], noNetwork],
   [
@@ -391,14 +403,14 @@ const outside: ReadonlyArray<readonly [names: ReadonlyArray<string>, instead: st
   [["repl", "sqlite", "wasi"], "it is not simulated: use node:fs, whose files are on the node's disk"]
 ]
 
-/** What modules say of the thread that loads them: a worker runs the simulation. */
+/** A guest appears to be on the main thread, although a worker runs the simulation. */
 const mainThread = { isMainThread: true, isPrimary: true, parentPort: null, threadId: 0, workerData: null }
 
-/** The same module, whose functions and classes fail when they are used. A program may import them in vain. */
+/** Copies a module with functions and classes that throw when called, so an unused import does no harm. */
 const refused = (real: object, prefix: string, instead: string): Exports =>
   mapFunctions(real, (work, name) => (/^is[A-Z]/.test(name) ? work : refusal(`${prefix}${name}`, instead)))
 
-// No arrow function: programs extend classes, and call them with `new`.
+// Not an arrow function, because programs extend classes and call them with `new`.
 const refusal = (name: string, instead: string) =>
   function refused(): never {
     throw new Error(`${name} reaches out of the simulation. ${instead[0]!.toUpperCase()}${instead.slice(1)}`)
@@ -418,8 +430,9 @@ const promisedOf = ({ clearTimeout, setImmediate, setInterval, setTimeout }: Eve
       return signal?.aborted === true ? abort() : signal?.addEventListener("abort", abort, { once: true })
     })
   const promised = {
-    setTimeout: <A>(millis?: number, value?: A, options?: Options) =>
-      wait((done) => setTimeout(done, millis), value, options),
+    // Unlike the global function, this one rejects a delay such as "5".
+    setTimeout: <A>(millis: number = 1, value?: A, options?: Options) =>
+      typeof millis === "number" ? wait((done) => setTimeout(done, millis), value, options) : realTimeout(millis),
     setImmediate: <A>(value?: A, options?: Options) => wait(setImmediate, value, options),
     /** The interval keeps running while the loop's body does, and the loop then catches up. */
     async *setInterval<A>(millis?: number, value?: A, options?: Options) {

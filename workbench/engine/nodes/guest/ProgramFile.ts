@@ -8,9 +8,9 @@ import { Effect, Result, Schema } from "effect"
 import { createHash } from "node:crypto"
 import { readFileSync, statSync } from "node:fs"
 import { createRequire } from "node:module"
-import { dirname, join, resolve } from "node:path"
+import { dirname, resolve } from "node:path"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { NodeFailed } from "../NodeHost.ts"
+import { failureOf, type NodeFailed } from "../NodeHost.ts"
 import { headOf, isScript, misuse, notPortable } from "../ProgramAdvice.ts"
 import type { Program } from "./Guest.ts"
 import * as JavaScript from "./JavaScript.ts"
@@ -24,14 +24,11 @@ export interface ProgramFile {
   readonly args?: ReadonlyArray<string>
 }
 
-/** What a file holds, as far as it decides how nodes can run it. */
-export type Kind = "webassembly" | "javascript" | "ruby" | "other"
-
-/** A program cannot run in simulated time; `message` says what can instead. */
+/** A program cannot run in simulated time. `message` names an alternative. */
 export class NotSimulated extends Schema.TaggedError<NotSimulated>()("NotSimulated", { message: Schema.String }) {}
 
 /** Recognises WebAssembly by its first bytes, and scripts by the ending of their name or by their first line. */
-export const kindOf = (file: string): Kind => {
+export const kindOf = (file: string): "webassembly" | "javascript" | "ruby" | "other" => {
   const head = headOf(file)
   if (head.startsWith("\0asm")) {
     return "webassembly"
@@ -43,11 +40,10 @@ export const kindOf = (file: string): Kind => {
   return interpreter === "ruby" || file.endsWith(".rb") ? "ruby" : "other"
 }
 
-/** The program that nodes run. Fails as a node does that cannot be started. */
+/** Loads the program. Fails like a node that cannot be started. */
 export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Program, NodeFailed> =>
-  Effect.mapError(
-    load(program, args),
-    ({ message }) => new NodeFailed({ node: NodeId.make("n0"), text: `could not be started: ${message}`, log: [] })
+  Effect.mapError(load(program, args), ({ message }) =>
+    failureOf(NodeId.make("n0"), `could not be started: ${message}`, [])
   )
 
 const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
@@ -65,24 +61,22 @@ const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<stri
   return problem === undefined ? Wasi.program(module, args) : yield* new NotSimulated({ message: `${file} ${problem}` })
 })
 
-/** Compiles WebAssembly for all runs of this process, and again when the file has changed. */
+/** Compiles WebAssembly once per process, and again when the file has changed. */
 const compile = Effect.fnUntraced(function* (file: string) {
   const { mtimeMs } = statSync(file)
-  const before = compiled.get(file)
-  if (before?.mtimeMs === mtimeMs) {
-    return before.module
+  if (compiled.get(file)?.mtimeMs !== mtimeMs) {
+    const module = yield* Effect.tryPromise({
+      try: () => WebAssembly.compile(readFileSync(file)),
+      catch: (error) => new NotSimulated({ message: `${file} is no valid WebAssembly: ${String(error)}` })
+    })
+    compiled.set(file, { mtimeMs, module })
   }
-  const module = yield* Effect.tryPromise({
-    try: () => WebAssembly.compile(readFileSync(file)),
-    catch: (error) => new NotSimulated({ message: `${file} is no valid WebAssembly: ${String(error)}` })
-  })
-  compiled.set(file, { mtimeMs, module })
-  return module
+  return compiled.get(file)!.module
 })
 
 const compiled = new Map<string, { readonly mtimeMs: number; readonly module: WebAssembly.Module }>()
 
-/** Fails where nodes cannot run a file in simulated time, as far as that shows before it runs. */
+/** Fails if it is clear without running a file that it cannot run in simulated time. */
 export const check = (file: string): Effect.Effect<void, NotSimulated> =>
   Effect.suspend(() => {
     const message = problemOf(file)
@@ -110,7 +104,7 @@ const problemOf = (file: string): string | undefined => {
     : undefined
 }
 
-/** Packages with an interpreter of Ruby for WASI, the one to recommend first. */
+/** Packages with a Ruby interpreter for WASI. Messages recommend the first. */
 const rubyPackages = ["@ruby/3.4-wasm-wasi", "@ruby/4.0-wasm-wasi", "@ruby/3.3-wasm-wasi"]
 
 /** The interpreter that is installed for a script, or for the working directory. */
@@ -124,22 +118,19 @@ const rubyInterpreter = (file: string): string | undefined => {
 
 /** A digest of the program in a file, and for a script of all files that it imports by a relative path. */
 export const digest = (file: string): string => {
-  const parts =
-    kindOf(file) === "ruby"
-      ? [Ruby.bundle(file)]
-      : Array.from(partsOf(resolve(file), kindOf(file) === "javascript"), (part) => readFileSync(part))
+  const parts = kindOf(file) === "ruby" ? [Ruby.bundle(file)] : Array.from(partsOf(file), (part) => readFileSync(part))
   return parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest("hex")
 }
 
-const partsOf = (file: string, hasImports: boolean, found: Set<string> = new Set()): ReadonlySet<string> => {
-  found.add(file)
-  const imports = hasImports ? readFileSync(file, "utf8").matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g) : []
-  for (const [, path] of imports) {
+const partsOf = (file: string, found: Set<string> = new Set()): ReadonlySet<string> => {
+  found.add(resolve(file))
+  const source = kindOf(file) === "javascript" ? readFileSync(file, "utf8") : ""
+  for (const [, path] of source.matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g)) {
     const part = ["", ".js", ".ts", ".json"]
-      .map((ending) => join(dirname(file), `${path}${ending}`))
+      .map((ending) => resolve(dirname(file), `${path}${ending}`))
       .find((candidate) => statSync(candidate, { throwIfNoEntry: false })?.isFile())
     if (part !== undefined && !found.has(part)) {
-      partsOf(part, isScript.test(part), found)
+      partsOf(part, found)
     }
   }
   return found

@@ -24,13 +24,11 @@ export const bundle = (file: string, included: Set<string> = new Set()): string 
       return required === undefined ? line : `${indent}${included.has(required) ? "false" : bundle(required, included)}`
     }
   )
-  // Errors then name the file and its line. A text up to a quoted mark may hold anything, also another such text.
+  // With `eval`, errors name the file and line. A quoted heredoc may hold any text, even another heredoc.
   return `eval(<<'${end}', TOPLEVEL_BINDING, ${JSON.stringify(basename(path))}, 1)\n${code}\n${end}\n`
 }
 
-/**
- * What the interpreter imports beside WASI: calls into JavaScript, and handles of results, neither of which nodes use.
- */
+/** Stubs for the interpreter's imports besides WASI: calls into JavaScript and handles, which nodes do not use. */
 export const importsOf = (interpreter: WebAssembly.Module): WebAssembly.Imports => {
   const unused: Record<string, Record<string, () => number>> = {}
   for (const { module, name } of WebAssembly.Module.imports(interpreter)) {

@@ -1,20 +1,19 @@
 /**
- * Runs a node in JavaScript where there is no Node, such as in a browser's worker. What the node imports from Node is
- * replaced by the little that nodes need of it.
+ * Runs a JavaScript node without Node, such as in a browser's worker, with small replacements for Node's modules.
  *
  * Modules become functions, whose parameters replace the globals for time and randomness.
  */
 import { abortSignalOf, dateOf, type EventLoop, make as makeEventLoop, randomnessOf } from "./EventLoop.ts"
 import { type Guest, type Machine, type Program, splitLines } from "./Guest.ts"
 
-/** A program of these files. The first is its main module. */
+/** Creates a program from files. The first file is its main module. */
 export const program =
   (files: Readonly<Record<string, string>>): Program =>
   (machine) =>
     start(files, machine)
 
 const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest => {
-  // A message to oneself arrives when the event loop has nothing else to do, as `setImmediate` does in Node.
+  // A message on this channel arrives once the event loop is idle, like `setImmediate` in Node.
   const { port1, port2 } = new MessageChannel()
   const turns: Array<() => void> = []
   port1.addEventListener("message", () => turns.shift()?.())
@@ -45,11 +44,10 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
     const module = { exports: {} }
     loaded.set(file, module)
     const code = machine.watcher?.instrument(file, source, toBody(source)) ?? toBody(source)
-    // Only the main module may have an await at its top.
+    // Only the main module may have a top-level `await`.
     const body = file === mainFile ? `return (async () => {${code}\n})()` : code
     const parameters = ["module", "exports", "require", ...Object.keys(globals)]
-    // `new Function` would put two lines before the file, and errors name lines. Called like this, `eval` sees only
-    // globals, as that does.
+    // `new Function` would shift the line numbers of errors by two. An indirect `eval` also sees only globals.
     // oxlint-disable-next-line no-eval
     const run = (0, eval)(`(function (${parameters.join()}) {${body}\n})`) as (
       ...args: Array<unknown>
@@ -63,13 +61,13 @@ const start = (files: Readonly<Record<string, string>>, machine: Machine): Guest
     readsChunks,
     kill: () => {
       loop.kill()
-      // The last turn is still to come.
+      // The last turn is still pending.
       afterTurn(() => port1.close())
     }
   }
 }
 
-/** What the modules of a node see as globals, and what they import from Node. */
+/** The globals and built-in modules that a node sees. */
 const environmentOf = (machine: Machine, loop: EventLoop, stdin: Source) => {
   const { exit, nextTick, now, performance, print, timers } = loop
   let readsLines = false
@@ -135,7 +133,7 @@ const inWords = (value: unknown): string =>
 
 type Listener = (...args: Array<any>) => void
 
-/** Texts to listen to, or to iterate: the part of a stream that nodes use. */
+/** The part of a readable stream that nodes use: a listener or an iterator for texts. */
 interface Source extends AsyncIterable<string> {
   on(event: string, listener: Listener): Source
   push(text: string): void
@@ -182,7 +180,7 @@ const makeSource = (event: string): Source => {
   return source
 }
 
-/** A module as the body of a function that has `require` and `exports`. */
+/** Rewrites a module as the body of a function with `require` and `exports`. */
 const toBody = (source: string): string =>
   source
     .replace(/^#!.*/, "")
@@ -210,6 +208,6 @@ const toBody = (source: string): string =>
         .join(" ")
     )
 
-/** As a getter, since a module may export what it declares later. */
+/** Exports are getters, since a module may export a name before declaring it. */
 const exporting = (name: string, as = name): string =>
   `Object.defineProperty(exports, "${as}", { enumerable: true, get: () => ${name} });`

@@ -1,41 +1,38 @@
 /**
  * Runs programs that are compiled to WebAssembly for WASI, preview 1: Go, Rust, C, Zig and others.
  *
- * Such a program waits inside of a call, for a message or for a timer, while the simulation has to go on in the same
- * thread. JavaScript Promise Integration (https://github.com/WebAssembly/js-promise-integration) makes that possible: a
- * call that is wrapped in `WebAssembly.Suspending` may return a promise, which sets the program's stack aside until the
- * promise is settled. The program does not notice. There are three places to wait in:
+ * Such a program blocks inside a call, for a message or a timer, while the simulation must continue in the same thread.
+ * JavaScript Promise Integration (https://github.com/WebAssembly/js-promise-integration) allows that: a call wrapped in
+ * `WebAssembly.Suspending` may return a promise, which suspends the program until it settles. Three kinds of call wait:
  *
  * - `fd_read` of stdin, for programs in Rust, C and most other languages.
- * - `poll_oneoff`, for a timer, for input, or for whichever comes first. Go's scheduler waits here, so that other
- *   goroutines go on while one reads. It does so only if stdin is said not to block; a read without input then has to
- *   fail with `EAGAIN`. Other languages would take that error for the end of their input.
+ * - `poll_oneoff`, for a timer or for input. Go's scheduler waits here, so other goroutines run while one reads. That
+ *   requires a non-blocking stdin, whose reads fail with `EAGAIN`. Other languages mistake that for the end of input.
  * - Calls for files, for as long as the simulated disk takes.
  *
- * V8 keeps a suspended program, with all its memory, for as long as it is suspended. One that is killed is therefore
- * resumed once more, with an error that ends it.
+ * V8 never collects a suspended program or its memory. So a killed program is resumed with an error that ends it.
  */
 import { Function, Record } from "effect"
 import * as Files from "./Files.ts"
 import { type Machine, neverWaits, type Program, ticking } from "./Guest.ts"
 import { errno, Memory } from "./Memory.ts"
 
-/** What TypeScript does not know yet. */
+/** TypeScript has no types for these yet. */
 const { promising, Suspending } = WebAssembly as unknown as {
-  readonly Suspending?: new (call: Files.Call) => WebAssembly.ImportValue
+  readonly Suspending?: new (call: Files.Call) => Files.Call
   readonly promising: (run: unknown) => (...args: Array<number>) => Promise<number>
 }
 
 /** Whether this JavaScript engine can suspend WebAssembly. */
 export const isSupported = Suspending !== undefined
 
-/** Runs an instance to its end. By default that is what its `_start` does, as for all that is built as a program. */
+/** Runs an instance to its end. The default calls `_start`, which every executable exports. */
 export type Main = (exports: Readonly<Record<string, unknown>>, memory: Memory) => Promise<unknown>
 
 /** Calls an export that may wait. */
 export const call = (run: unknown, ...args: Array<number>): Promise<number> => promising(run)(...args)
 
-/** Why a module cannot run here, as the end of a sentence about it; undefined if it can. */
+/** The reason why a module cannot run, as the end of a sentence. Undefined if it can run. */
 export const problemOf = (module: WebAssembly.Module): string | undefined => {
   const foreign = WebAssembly.Module.imports(module).find(({ module }) => module !== wasi)
   if (foreign !== undefined) {
@@ -49,9 +46,7 @@ export const problemOf = (module: WebAssembly.Module): string | undefined => {
     : "has no _start, expected a program instead of a library"
 }
 
-/**
- * Makes a program of a compiled module. Each of its starts is an instance of its own. `others` are imports beside WASI.
- */
+/** Creates a program that starts a new instance of a module each time. `others` are its imports besides WASI. */
 export const program = (
   module: WebAssembly.Module,
   args: ReadonlyArray<string> = [],
@@ -62,7 +57,7 @@ export const program = (
   const isGo = WebAssembly.Module.customSections(module, "go:buildid").length > 0
   return (machine) => {
     let isAlive = true
-    /** Ends the program where it waits, unless it does not. */
+    /** Ends the program if it is suspended. */
     let abort: (error: Error) => void = Function.constVoid
 
     const suspend: Files.Suspend = (until) =>
@@ -86,16 +81,15 @@ export const program = (
       })
 
     const memory = new Memory(() => instance.exports["memory"] as WebAssembly.Memory, machine.allocated)
-    const input = new Input()
     const files = Files.make(machine.disk, memory, suspend, machine.wallNanos)
     // Go's scheduler reads the monotonic clock all the time, which must not delay its timers.
     const monotonicNanos = isGo ? machine.monotonicNanos : ticking(machine.monotonicNanos)
     const immediate = processCalls({ ...machine, monotonicNanos, wallNanos: ticking(machine.wallNanos) }, memory, args)
-    const streams = streamCalls(machine, memory, input, suspend, isGo, monotonicNanos)
+    const streams = makeStreams(machine, memory, suspend, isGo, monotonicNanos)
     const waiting: Files.Calls = {
       ...files,
-      ...Record.map(streams, (call, name): Files.Call => {
-        // Descriptors above 2 are those of files.
+      ...Record.map(streams.calls, (call, name): Files.Call => {
+        // Descriptors above 2 belong to files.
         const ofFile = files[name]
         return ofFile === undefined ? call : (fd: number, ...args) => (fd > 2 ? ofFile : call)(fd, ...args)
       })
@@ -129,7 +123,7 @@ export const program = (
       (error: unknown) => end(howItEnded(error, isGo))
     )
     return {
-      deliver: (line) => input.add(line),
+      deliver: streams.deliver,
       kill: () => {
         isAlive = false
         abort(killed)
@@ -146,40 +140,6 @@ const howItEnded = (error: unknown, isGo: boolean): string => {
     return `ended with a trap: ${message}`
   }
   return isGo && message === neverWaits ? `${message}, as Go does in WebAssembly after signal.Notify` : message
-}
-
-/** What waits on stdin to be read. */
-class Input {
-  readonly #chunks: Array<Uint8Array> = []
-  size = 0
-  /** Called when more arrives. */
-  onMore: () => void = Function.constVoid
-
-  add(line: string): void {
-    const chunk = encoder.encode(line)
-    this.#chunks.push(chunk)
-    this.size += chunk.length
-    this.onMore()
-  }
-
-  /** Moves as many bytes as fit into the buffers, and returns their number. */
-  read(buffers: ReadonlyArray<Uint8Array>): number {
-    const before = this.size
-    for (const part of buffers) {
-      let filled = 0
-      while (filled < part.length && this.#chunks.length > 0) {
-        const chunk = this.#chunks.shift()!
-        const fitting = chunk.subarray(0, part.length - filled)
-        part.set(fitting, filled)
-        filled += fitting.length
-        if (fitting.length < chunk.length) {
-          this.#chunks.unshift(chunk.subarray(fitting.length))
-        }
-      }
-      this.size -= filled
-    }
-    return before - this.size
-  }
 }
 
 /** Arguments, clocks, randomness and the end of the process: the calls that never wait. */
@@ -204,7 +164,7 @@ const processCalls = (machine: Machine, memory: Memory, args: ReadonlyArray<stri
       bytes[i] = machine.random() * 256
     }
   },
-  // Counts as a reading of the clock, since a loop that only yields has to end as well, see `Guest.ts`.
+  // Counts as a reading of the clock, so a loop that only yields ends too. See `Guest.ts`.
   sched_yield: () => void machine.monotonicNanos(),
   proc_exit: (code: number) => {
     throw new Error(`exited with code ${code}`)
@@ -230,34 +190,54 @@ const listCalls = (name: string, memory: Memory, list: ReadonlyArray<string>): F
   }
 }
 
-/** Waiting for input and for timers, and the calls for stdin, stdout and stderr. */
-const streamCalls = (
+/** The calls for stdin, stdout and stderr, and the call that waits for input or timers. */
+const makeStreams = (
   machine: Machine,
   memory: Memory,
-  input: Input,
   suspend: Files.Suspend,
   isGo: boolean,
   programNanos: () => bigint
-): Files.Calls => {
+) => {
   const [toOut, toErr] = [machine.stdout, explaining(machine.stderr)].map((print) => {
     const decoder = new TextDecoder()
     return (bytes: Uint8Array) => print(decoder.decode(bytes, { stream: true }))
   })
   let stdinFlags = isGo ? nonblock : 0
+  const unread: Array<Uint8Array> = []
+  let unreadBytes = 0
+  let onInput = Function.constVoid
+  const deliver = (lines: string): void => {
+    unread.push(encoder.encode(lines))
+    unreadBytes += unread.at(-1)!.length
+    onInput()
+  }
 
-  const waitForInput = () => suspend<void>((resume) => (input.onMore = resume))
+  const waitForInput = () => suspend<void>((resume) => (onInput = resume))
   /** Lets simulated time catch up, so that messages arrive at a program that never waits for them. */
   const catchUp = () => suspend<void>((resume) => void machine.after(0, resume))
 
   const read = (vectors: number, length: number, result: number): number | Promise<number> => {
-    if (input.size === 0) {
+    if (unreadBytes === 0) {
       return (stdinFlags & nonblock) === 0 ? waitForInput().then(() => read(vectors, length, result)) : errno.again
     }
-    memory.setU32(result, input.read(memory.buffers(vectors, length)))
+    const before = unreadBytes
+    for (let free of memory.buffers(vectors, length)) {
+      while (free.length > 0 && unread.length > 0) {
+        const chunk = unread.shift()!
+        const count = Math.min(free.length, chunk.length)
+        free.set(chunk.subarray(0, count))
+        free = free.subarray(count)
+        unreadBytes -= count
+        if (count < chunk.length) {
+          unread.unshift(chunk.subarray(count))
+        }
+      }
+    }
+    memory.setU32(result, before - unreadBytes)
     return errno.success
   }
 
-  /** What of a list of subscriptions has happened, and in how many nanoseconds the next will. */
+  /** Writes the events of all subscriptions that are ready. Returns their count and the time until the next one. */
   const happened = (subscriptions: number, length: number, events: number, sinceNanos: bigint) => {
     const data = memory.data()
     let count = 0
@@ -285,14 +265,14 @@ const streamCalls = (
       } else if (kind === writeEvent || data.getUint32(at + 16, true) !== 0) {
         // Only stdin is ever waited for.
         add(at, 0)
-      } else if (input.size > 0) {
-        add(at, input.size)
+      } else if (unreadBytes > 0) {
+        add(at, unreadBytes)
       }
     }
     return { count, nextNanos }
   }
 
-  return {
+  const calls: Files.Calls = {
     poll_oneoff: (subscriptions: number, events: number, length: number, result: number) => {
       if (length === 0) {
         return errno.inval
@@ -306,7 +286,7 @@ const streamCalls = (
         }
         let cancel = Function.constVoid
         return suspend<void>((resume) => {
-          input.onMore = resume
+          onInput = resume
           cancel = nextNanos === Infinity ? cancel : machine.after(nextNanos, resume)
         }).then(() => {
           cancel()
@@ -330,7 +310,7 @@ const streamCalls = (
       memory.bytes(at, 24).fill(0)
       memory.data().setUint8(at, characterDevice)
       memory.data().setUint16(at + 2, fd === 0 ? stdinFlags : 0, true)
-      // With the right to seek it is no terminal, so that C buffers its output as it does for a pipe.
+      // The right to seek shows that it is not a terminal, so C buffers its output as for a pipe.
       memory.setU64(at + 8, 0xffff_ffff_ffff_ffffn)
     },
     fd_fdstat_set_flags: (fd: number, flags: number) => {
@@ -343,9 +323,10 @@ const streamCalls = (
     fd_close: () => {},
     fd_seek: () => errno.spipe
   }
+  return { calls, deliver }
 }
 
-/** Prints what a program logs, and once below an error that comes of WASI's limits what to do about it. */
+/** Prints a program's log, and adds advice once below each error that a limit of WASI causes. */
 const explaining = (print: (text: string) => void): ((text: string) => void) => {
   const explained = new Set()
   let advice = ""
@@ -356,7 +337,7 @@ const explaining = (print: (text: string) => void): ((text: string) => void) => 
       explained.add(limit)
       advice += `glomers: ${limit.advice}\n`
     }
-    // Not in the middle of the line.
+    // Advice waits for the end of the line.
     if (advice !== "" && text.endsWith("\n")) {
       print(advice)
       advice = ""
@@ -364,7 +345,7 @@ const explaining = (print: (text: string) => void): ((text: string) => void) => 
   }
 }
 
-/** What programs cannot do in WebAssembly, by the errors of Go's and Rust's standard libraries. */
+/** The limits of WASI, recognised by the errors of Go's and Rust's standard libraries. */
 const limits: ReadonlyArray<{ readonly error: RegExp; readonly advice: string }> = [
   {
     error: /failed to spawn thread/,

@@ -25,12 +25,13 @@ import {
   type PlatformError
 } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
+import { existsSync, statSync } from "node:fs"
 import type { Message } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { excerpt, truncate } from "../../../../src/protocol/Text.ts"
 import * as Files from "../../../../src/services/Files.ts"
 import type { Network } from "../../network/Network.ts"
-import { initFirst, keepLast, keptLength, NodeFailed, type NodeHost } from "../NodeHost.ts"
+import { failureOf, initFirst, keepLast, keptLength, type NodeFailed, type NodeHost } from "../NodeHost.ts"
 import { isScript, misuse, scriptProblem } from "../ProgramAdvice.ts"
 import * as Pipes from "./Pipes.ts"
 import * as Stdout from "./Stdout.ts"
@@ -50,7 +51,7 @@ export interface Options {
  * Each node has its own process group. It fails if it ends, closes stdin or stdout, prints anything but messages on
  * stdout, sends to an unknown destination, or leaves a million messages unread. Its log is its stderr.
  *
- * When the scope of a node closes, its process group receives `SIGTERM`, and after {@link grace} `SIGKILL`. To end many
+ * When the scope of a node closes, its process group receives `SIGTERM`, and soon afterwards `SIGKILL`. To end many
  * nodes at once, start them in a scope that closes in parallel. A crash is a `SIGKILL`, a pause a `SIGSTOP`. Processes
  * that nodes have started outside their groups end with the scope of the host.
  */
@@ -60,12 +61,19 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
     FileSystem.FileSystem,
     Path.Path
   )(yield* Effect.context<ChildProcessSpawner.ChildProcessSpawner | FileSystem.FileSystem | Path.Path>())
-  const executable = yield* resolve(bin)
-  // Not from the seed: it must differ from that of any other test on this machine.
+  // Like Maelstrom, tries a path before the `PATH`.
+  const executable = bin.includes("/") || existsSync(bin) ? (yield* Path.Path).resolve(bin) : bin
+  // The mark does not follow from the seed, since it must differ from those of other tests on this machine.
   const mark = globalThis.crypto.randomUUID()
   yield* Effect.addFinalizer(() => Effect.provideContext(killByMark(`${mark}/`), services))
 
   let hasLostLogs = false
+  const loseLogs = (error: PlatformError.PlatformError) => {
+    const isFirst = !hasLostLogs
+    hasLostLogs = true
+    const warning = `what nodes print on stderr can no longer be stored: ${Files.describe(error)}`
+    return isFirst ? Effect.logWarning(warning) : Effect.void
+  }
   /** Opens the file for the stderr of a node. */
   const openLog = Effect.fnUntraced(function* (id: NodeId) {
     if (logDirectory === undefined) {
@@ -74,26 +82,14 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
     yield* Files.makeFolders(logDirectory)
     const fs = yield* FileSystem.FileSystem
     const file = yield* fs.open((yield* Path.Path).join(logDirectory, `${id}.log`), { flag: "w" })
-    return (bytes: Uint8Array) =>
-      hasLostLogs
-        ? Effect.void
-        : Effect.catch(file.writeAll(bytes), (error) => {
-            const isFirst = !hasLostLogs
-            hasLostLogs = true
-            return isFirst
-              ? Effect.logWarning(`what nodes print on stderr can no longer be stored: ${Files.describe(error)}`)
-              : Effect.void
-          })
+    return (bytes: Uint8Array) => (hasLostLogs ? Effect.void : Effect.catch(file.writeAll(bytes), loseLogs))
   })
 
   const host: NodeHost = {
     start: Effect.fnUntraced(function* (id) {
       const scope = yield* Effect.scope
       const failed = yield* Deferred.make<never, NodeFailed>()
-      const store = yield* Effect.mapError(
-        openLog(id),
-        (error) => new NodeFailed({ node: id, text: `has no log: ${error.message}`, log: [] })
-      )
+      const store = yield* Effect.mapError(openLog(id), (error) => failureOf(id, `has no log: ${error.message}`, []))
       const log: Array<string> = []
       const record = (stderr: Output) =>
         eachLine(Stream.tap(stderr, store), (lines) => {
@@ -102,8 +98,7 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
             ? Effect.forEach(lines, (line) => Effect.logInfo(`${id}: ${line}`), { discard: true })
             : Effect.void
         })
-      const failure = (text: string) =>
-        new NodeFailed({ node: id, text: truncate(text, longestText), log: log.slice(-shownLines) })
+      const failure = (text: string) => failureOf(id, truncate(text, longestText), log)
       const fail = (text: string) => Effect.asVoid(Effect.suspend(() => Deferred.fail(failed, failure(text))))
 
       let current: { readonly scope: Scope.Closeable; readonly process: NodeProcess } | undefined
@@ -119,18 +114,13 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
         return Scope.close(scope, Exit.void)
       })
       const ownMark = `${mark}/${id}/`
-      const command = ChildProcess.make(executable, args, {
-        killSignal: "SIGTERM",
-        forceKillAfter: grace,
-        env: { [variable]: ownMark },
-        extendEnv: true
-      })
+      const command = ChildProcess.make(executable, args, { ...gently, env: { [variable]: ownMark }, extendEnv: true })
       const start = Effect.gen(function* () {
         yield* crash
         const own = yield* Scope.fork(scope)
         const process = yield* startProcess({ id, command, mark: ownMark, record, network, fail }).pipe(
           Scope.provide(own),
-          Effect.catch((error) => whyNot(bin, error)),
+          Effect.mapError((error) => whyNot(bin, error)),
           // `spawn` reports some errors as events and throws others.
           Effect.catchDefect((defect) => {
             const problem = Files.wordsOf(defect)
@@ -158,39 +148,21 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
   return host
 })
 
-/** The number of log lines in the error of a failed node. */
-const shownLines = 20
-
-/** The maximum length of that error in characters. Names and values in it can be long. */
+/** The maximum length of a failed node's error in characters. Names and values in it can be long. */
 const longestText = 1000
 
-/** Like Maelstrom, tries a path first. */
-const resolve = Effect.fnUntraced(function* (bin: string) {
-  const fs = yield* FileSystem.FileSystem
-  const path = yield* Path.Path
-  const file = path.resolve(bin)
-  return bin.includes("/") || (yield* Effect.orElseSucceed(fs.exists(file), () => false)) ? file : bin
-})
-
-/** Fails with the reason why an executable could not be started. */
-const whyNot = Effect.fnUntraced(function* (bin: string, error: PlatformError.PlatformError) {
-  const fs = yield* FileSystem.FileSystem
-  const info = yield* Effect.option(fs.stat(yield* resolve(bin)))
+/** Explains why an executable could not be started. */
+const whyNot = (bin: string, error: PlatformError.PlatformError): string => {
+  const info = statSync(bin, { throwIfNoEntry: false })
   const advice = adviceOf(scriptProblem(bin))
-  const found = () => {
-    switch (error.reason._tag) {
-      case "NotFound":
-        return Option.isNone(info) ? "nothing" : `a script whose interpreter does not exist${advice}`
-      case "PermissionDenied":
-        return Option.exists(info, ({ type }) => type === "Directory")
-          ? "a directory"
-          : `a file that is not executable, which chmod +x makes it${isScript.test(bin) ? " (--simulated runs it as it is)" : ""}${advice}`
-      default:
-        return Files.describe(error)
-    }
+  const found: { readonly [reason: string]: string } = {
+    NotFound: info === undefined ? "nothing" : `a script whose interpreter does not exist${advice}`,
+    PermissionDenied: info?.isDirectory()
+      ? "a directory"
+      : `a file that is not executable, which chmod +x makes it${isScript.test(bin) ? " (--simulated runs it as it is)" : ""}${advice}`
   }
-  return yield* Effect.fail(misuse(bin) ?? notExecutable(bin, found()))
-})
+  return misuse(bin) ?? notExecutable(bin, found[error.reason._tag] ?? Files.describe(error))
+}
 
 const notExecutable = (bin: string, found: string): string => `expected an executable at ${bin}, found ${found}`
 
@@ -201,7 +173,7 @@ interface ProcessOptions {
   readonly command: ChildProcess.StandardCommand
   /** The mark of the process, see {@link killByMark}. */
   readonly mark: string
-  /** Records what the process prints on its stderr. */
+  /** Records the stderr of the process. */
   readonly record: (stderr: Output) => Effect.Effect<void>
   readonly network: Network
   /** Called with the end of a sentence about the node when it breaks the protocol. */
@@ -210,8 +182,8 @@ interface ProcessOptions {
 
 type NodeProcess = Effect.Success<ReturnType<typeof startProcess>>
 
-/** How long a process group may take to end after `SIGTERM` and the end of stdin. */
-const grace = Duration.millis(250)
+/** A process group has this long to end after `SIGTERM` and the end of stdin. */
+const gently: ChildProcess.KillOptions = { killSignal: "SIGTERM", forceKillAfter: Duration.millis(250) }
 
 /** The maximum number of unread messages. */
 const inputLimit = 1_000_000
@@ -221,7 +193,7 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
   const handle = yield* Pipes.spawn(command)
   const input = yield* Queue.dropping<string>(inputLimit)
   const runFork = Effect.runForkWith(yield* Effect.context<never>())
-  let killOptions: ChildProcess.KillOptions = { killSignal: "SIGTERM", forceKillAfter: grace }
+  let killOptions = gently
   let alive = true
   let overflowed = false
 
@@ -229,7 +201,7 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
   /** Leaves time for a better explanation: if the process has ended, that explains more than a closed pipe. */
   const failLater = (text: string, wait: Duration.Duration = afterItsEnd) => Effect.delay(failure(text), wait)
 
-  /** Returns what is wrong with the message, if anything. */
+  /** Sends a message, and returns its problem if it has one. */
   const send = (message: Message): string | undefined =>
     network.send(message) &&
     `sent a message to ${message.dest}, which does not exist: ${excerpt(JSON.stringify(message))}`
@@ -287,20 +259,20 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
     Effect.forkScoped
   )
 
-  yield* Effect.addFinalizer(() =>
-    Effect.suspend(() => {
+  yield* Effect.addFinalizer(
+    Effect.fnUntraced(function* () {
       alive = false
-      return Fiber.interrupt(stdin)
-    }).pipe(
-      Effect.andThen(Effect.suspend(() => Effect.ignore(handle.kill(killOptions)))),
-      Effect.andThen(drained),
-      // Another process still holds its pipes.
-      Effect.flatMap((ended) => (Option.isSome(ended) ? Effect.void : Effect.andThen(killByMark(mark), drained)))
-    )
+      yield* Fiber.interrupt(stdin)
+      yield* Effect.ignore(handle.kill(killOptions))
+      if (Option.isNone(yield* drained)) {
+        // Another process still holds the pipes.
+        yield* Effect.andThen(killByMark(mark), drained)
+      }
+    })
   )
 
   return {
-    /** Odd output on stdout so far, see `Stdout`. */
+    /** Describes missing or incomplete output on stdout, see `Stdout`. */
     complaint: () => unfinished.complaint(),
     /** Writes a message to the process, which may read it later. */
     deliver: initFirst((message) => {
@@ -327,10 +299,10 @@ const stderrGrace = Duration.millis(50)
 /** How long to wait for output after the process has ended. Other processes may hold its pipes open. */
 const drainTime = Duration.millis(150)
 
-/** If a pipe was closed because the process has ended, that is noticed within this time. */
+/** The time within which the end of a process is noticed after its pipes have closed. */
 const afterItsEnd = Duration.times(drainTime, 2)
 
-/** The maximum number of lines per write. It is fast, and long lines still fit into a string. */
+/** The maximum number of lines per write. Batches are fast, and 64 long lines still fit into a string. */
 const writeLines = 64
 
 /** Only the message of the platform's error contains the signal. */
@@ -350,20 +322,14 @@ const variable = "GLOMERS_NODE"
 const killByMark = Effect.fn("Daemons.kill")(
   function* (mark: string) {
     const fileSystem = yield* FileSystem.FileSystem
-    const entries = yield* fileSystem.readDirectory("/proc")
-    const killed = yield* Effect.forEach(
-      entries.filter((name) => /^\d+$/.test(name)),
-      (id) =>
-        fileSystem.readFileString(`/proc/${id}/environ`).pipe(
-          Effect.map(
-            (environment) =>
-              `\0${environment}`.includes(`\0${variable}=${mark}`) &&
-              Result.isSuccess(Result.try(() => process.kill(Number(id), "SIGKILL")))
-          ),
-          Effect.orElseSucceed(() => false)
-        ),
-      { concurrency: 16 }
-    )
+    const ids = (yield* fileSystem.readDirectory("/proc")).filter((name) => /^\d+$/.test(name))
+    const kill = (id: string) =>
+      fileSystem.readFileString(`/proc/${id}/environ`).pipe(
+        Effect.map((environment) => `\0${environment}`.includes(`\0${variable}=${mark}`)),
+        Effect.flatMap((isMarked) => Effect.try(() => isMarked && process.kill(Number(id), "SIGKILL"))),
+        Effect.orElseSucceed(() => false)
+      )
+    const killed = yield* Effect.forEach(ids, kill, { concurrency: 16 })
     return killed.includes(true)
   },
   Effect.repeat({ while: (found) => found, schedule: Schedule.spaced("10 millis"), times: 20 }),

@@ -61,7 +61,7 @@ const missingKeys = (json: unknown): string | undefined => {
     : `${new Intl.ListFormat("en-GB").format(missing)} ${missing.length === 1 ? "is" : "are"} missing`
 }
 
-/** What a line that is not JSON is instead. */
+/** Describes a line that is not JSON. */
 const problemWith = (line: string): string => {
   if (/^.?\0.\0/.test(line)) {
     return "text in UTF-16 on stdout, expected UTF-8"
