@@ -30,6 +30,7 @@ import * as Simulation from "../run/Simulation.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import { nodeIds } from "../run/TestOptions.ts"
 import * as FiberOrder from "../simulation/FiberOrder.ts"
+import * as HostWork from "../simulation/HostWork.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import * as Connections from "./Connections.ts"
 import * as Database from "./Database.ts"
@@ -244,12 +245,14 @@ export const run = <A, E, const Size extends number, A2, E2>(
         )
       )
     })
+    // Runners draw their identity from `Math.random` until they are registered.
+    yield* HostWork.replace(Math, "random", random("Math.random").nextDoubleUnsafe)
     return {
-      exit: yield* withRandom(random("Math.random").nextDoubleUnsafe, Effect.exit(world.run(Effect.scoped(test)))),
+      exit: yield* Effect.exit(world.run(Effect.scoped(test))),
       record: { history: recorder.history, journal: network.journal, originNanos: recorder.originNanos, logs },
       repeated: { seed, faults: inflicted.flat(), inputs: [...given] }
     }
-  })
+  }).pipe(Effect.scoped)
 
 /** Chaos takes no turns from the order of fibers, so drawn faults and their replay get the same order. */
 const withoutPreemption = <E>(chaos: Effect.Effect<void, E>): Effect.Effect<void, E> =>
@@ -272,13 +275,3 @@ const platform = (port: Connections.Port, config: Partial<ShardingConfig.Shardin
 
 /** Runners share out the shards a few seconds after they have started. */
 const settledAfter = "10 seconds"
-
-/** Seeds `Math.random`, from which runners draw their identity until they are registered. */
-const withRandom = <A, E>(next: () => number, effect: Effect.Effect<A, E>): Effect.Effect<A, E> => {
-  const { random } = Math
-  return Effect.acquireUseRelease(
-    Effect.sync(() => (Math.random = next)),
-    () => effect,
-    () => Effect.sync(() => (Math.random = random))
-  )
-}

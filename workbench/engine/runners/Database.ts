@@ -4,7 +4,7 @@
  * So Effect's own `SqlMessageStorage` and `SqlRunnerStorage` run as in production, and so do the queries of the
  * application. One transaction runs at a time, and others wait for it.
  */
-import { Context, Effect, Layer, Record, Stream } from "effect"
+import { Context, Effect, Layer, Record, Result, Stream } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
 import { SqlClient, type SqlConnection, SqlError, Statement } from "effect/sql"
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite"
@@ -41,8 +41,8 @@ interface Session {
 interface Query {
   readonly session: Session
   readonly run: Run
-  /** What the client does with the result, which may throw. */
-  readonly finish: (result: () => unknown) => void
+  /** Resumes the client with the result. */
+  readonly finish: (result: Result.Result<unknown, unknown>) => void
 }
 
 /** Starts the server. */
@@ -54,7 +54,7 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
 
   /** The session with an open transaction, and the queries of others that wait for its end. */
   let holder: Session | undefined
-  let waiting: Array<() => void> = []
+  const waiting: Array<() => void> = []
   let statements = 0
   /** The application's open transaction in each process. Like SQLite's client, a process runs only one at a time. */
   const open = new Map<Connection<() => void>, Session>()
@@ -64,7 +64,7 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
     if ((holder ?? session) !== session || (session.isApplication && (open.get(connection) ?? session) !== session)) {
       return void waiting.push(() => execute(query, connection))
     }
-    const result = attempt(() => {
+    const result = Result.try(() => {
       if (session.isSuspended) {
         session.isSuspended = false
         if (!session.done.every(({ result, run }) => isDeepStrictEqual(run(prepare), result))) {
@@ -100,9 +100,7 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
 
   const release = () => {
     holder = undefined
-    const next = waiting
-    waiting = []
-    next.forEach((query) => query())
+    waiting.splice(0).forEach((query) => query())
   }
 
   port.listen<() => void, Query>((connection) => (query) => query && execute(query, connection))
@@ -117,17 +115,6 @@ const idleNanos = 200e6
 
 /** A transaction of the application keeps the lock for as long as SQLite's client waits for one. */
 const busyNanos = 5e9
-
-const attempt = (run: () => unknown): (() => unknown) => {
-  try {
-    const value = run()
-    return () => value
-  } catch (error) {
-    return () => {
-      throw error
-    }
-  }
-}
 
 /** Connects a process to the server. */
 export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
@@ -145,7 +132,8 @@ export const client = (port: Port): Layer.Layer<SqlClient.SqlClient> => {
             const method = form === "raw" && statement.columns().length === 0 ? "run" : "all"
             return statement[method](...(params as Array<SQLInputValue>))
           }
-          const finish = (result: () => unknown) => resume(Effect.try({ try: result, catch: toSqlError }))
+          const finish: Query["finish"] = (result) =>
+            resume(Effect.try({ try: () => Result.getOrThrow(result), catch: toSqlError }))
           session.isApplication ||= /\b(INTO|FROM|UPDATE)\b/i.test(sql) && !sql.includes("cluster_")
           const shown = sql.trim().replaceAll(/\s+/g, " ")
           server.send(nameOf(shown), [shown, ...params.map(String)], { session, run, finish })

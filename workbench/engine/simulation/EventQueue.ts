@@ -19,34 +19,29 @@ export const make = () => {
   const heap: Array<Event> = []
   let added = 0
 
-  const down = (event: Event) => {
+  /** Removes the root, and sifts the last event down from its place. */
+  const takeAny = (): Event | undefined => {
+    const first = heap[0]
+    const last = heap.pop()!
     const { length } = heap
+    if (length === 0) {
+      return first
+    }
     let index = 0
-    for (;;) {
-      let child = 2 * index + 1
-      if (child >= length) {
-        break
-      }
+    for (let child = 1; child < length; child = 2 * index + 1) {
       if (child + 1 < length && isBefore(heap[child + 1]!, heap[child]!)) {
         child += 1
       }
-      if (!isBefore(heap[child]!, event)) {
+      if (!isBefore(heap[child]!, last)) {
         break
       }
       heap[index] = heap[child]!
       index = child
     }
-    heap[index] = event
-  }
-
-  const takeAny = (): Event | undefined => {
-    const first = heap[0]
-    const last = heap.pop()
-    if (last !== undefined && heap.length > 0) {
-      down(last)
-    }
+    heap[index] = last
     return first
   }
+
   /** The time of the earliest event that is not cancelled. */
   const nextNanos = (): number | undefined => {
     while (heap[0] !== undefined && heap[0].run === undefined) {

@@ -14,10 +14,15 @@ export class HostWork {
   isPending = false
 
   /** Completes when all promises are settled, except for those that wait for the simulation. */
-  readonly finish = Effect.suspend(() => {
+  readonly finish = Effect.gen({ self: this }, function* () {
     this.isNoticing = false
     this.isPending = false
-    return turns
+    yield* Effect.yieldNow
+    // Each batch of cryptography takes another turn of the event loop.
+    for (let running = batch; running !== undefined; running = batch) {
+      yield* Effect.promise(() => running.promise)
+      yield* Effect.yieldNow
+    }
   })
 
   /** Watches this thread until the scope closes. A browser has no means for that, so promises are not awaited there. */
@@ -29,7 +34,9 @@ export class HostWork {
       const hooks = globalThis.process?.getBuiltinModule?.("node:v8").promiseHooks
       const unhook = hooks?.createHook({ init: use, settled: use }) as Function.LazyArg<void> | undefined
       if (watchers++ === 0) {
-        orderCryptography()
+        for (const name of methodNames) {
+          subtle[name] = (...args) => inOrder(Object.getPrototypeOf(subtle)[name].apply(subtle, args))
+        }
       }
       this.isNoticing = true
       return unhook
@@ -38,25 +45,19 @@ export class HostWork {
       Effect.sync(() => {
         unhook?.()
         if (--watchers === 0) {
-          restoreCryptography()
+          methodNames.forEach((name) => delete subtle[name])
         }
       })
   )
 }
 
-/** A turn of the event loop, and one more after each batch of cryptography. */
-const turns: Effect.Effect<void> = Effect.andThen(
-  Effect.yieldNow,
+/** Replaces a method of the host, such as `Math.random`, until the scope closes. */
+export const replace = <T, K extends keyof T>(target: T, key: K, method: T[K]) =>
   Effect.suspend(() => {
-    const settled = batch?.promise
-    return settled === undefined
-      ? Effect.void
-      : Effect.andThen(
-          Effect.promise(() => settled),
-          turns
-        )
-  })
-)
+    const original = target[key]
+    target[key] = method
+    return Effect.addFinalizer(() => Effect.sync(() => (target[key] = original)))
+  }).pipe(Effect.uninterruptible)
 
 let watchers = 0
 
@@ -80,18 +81,6 @@ const inOrder = async <A>(work: Promise<A>): Promise<A> => {
   work.then(leave, leave)
   await own.promise
   return work
-}
-
-const orderCryptography = () => {
-  for (const name of methodNames) {
-    subtle[name] = (...args) => inOrder(Object.getPrototypeOf(subtle)[name].apply(subtle, args))
-  }
-}
-
-const restoreCryptography = () => {
-  for (const name of methodNames) {
-    delete subtle[name]
-  }
 }
 
 const subtle = (globalThis.crypto?.subtle ?? {}) as unknown as Record<

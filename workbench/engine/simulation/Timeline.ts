@@ -29,17 +29,8 @@ export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(
   const beganNanos = clock.monotonicTimeNanosUnsafe()
   const nowNanos = () => Number(clock.monotonicTimeNanosUnsafe() - beganNanos)
 
-  let soon: Array<() => void> = []
-  const runSoon = Effect.andThen(
-    Effect.yieldNow,
-    Effect.sync(() => {
-      const events = soon
-      soon = []
-      for (const event of events) {
-        event()
-      }
-    })
-  )
+  const soon: Array<() => void> = []
+  const runSoon = Effect.map(Effect.yieldNow, () => soon.splice(0).forEach((event) => event()))
 
   // Each event has a timer, but timers fire in no particular order. So a timer only says that the earliest event is
   // due.

@@ -57,11 +57,8 @@ const worker = Schema.decodeUnknownOption(
  * default of five seconds.
  */
 export const usualTimeout = (): number => {
-  const configured = Option.map(worker(globalThis), ({ __vitest_worker__: { config } }) => config.testTimeout)
-  return Option.getOrElse(
-    Option.filter(configured, (millis) => millis !== 5000),
-    () => 60_000
-  )
+  const millis = Option.getOrUndefined(worker(globalThis))?.__vitest_worker__.config.testTimeout ?? 5000
+  return millis === 5000 ? 60_000 : millis
 }
 
 /** The data that is stored with a test, besides its record. */

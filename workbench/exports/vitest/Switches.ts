@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs"
 import { relative } from "node:path"
 import { minimize } from "../../engine/shrink/Shrink.ts"
 import { type Mode, Search, type Switch } from "../../engine/simulation/FiberOrder.ts"
+import { replace } from "../../engine/simulation/HostWork.ts"
 
 /** How long the search may take, how many switches it explains, and by how many operations it moves each. */
 const limits = { millis: 15_000, switches: 5, operations: 100 }
@@ -110,13 +111,6 @@ const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, t
     }
   })
 }, Effect.scoped)
-
-/** Replaces a method until the scope closes. */
-const replace = <T extends object, K extends keyof T>(target: T, key: K, method: T[K]) =>
-  Effect.acquireRelease(
-    Effect.sync(() => [target[key], (target[key] = method)]),
-    ([original]) => Effect.sync(() => (target[key] = original!))
-  )
 
 /** The distinct `file:line` of the first steps. Lines of libraries are returned only if there are no others. */
 const placesIn = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {

@@ -58,6 +58,8 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   const outcome = given.faults === undefined ? yield* smallest(first, repeat) : first
   const { exit, record, repeated } = outcome
   const size = options.runners
+  const failsAlike = (chosen: Application.Case, future?: Future) =>
+    Effect.map(repeat(chosen, future), (other) => nameOf(other) === nameOf(outcome))
   // In another future, no fault begins from its moment on.
   const faultsBefore = (fromNanos: number) =>
     repeated.faults.filter(
@@ -68,22 +70,17 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   const point = yield* find(
     { name: String(nameOf(outcome)), about: [] },
     { ...record, nodeCount: size, concurrency: size },
-    (future) =>
-      Effect.map(
-        repeat({ ...repeated, faults: faultsBefore(future.fromNanos) }, future),
-        (other) => nameOf(other) === nameOf(outcome)
-      ),
+    (future) => failsAlike({ ...repeated, faults: faultsBefore(future.fromNanos) }, future),
     { concurrency: 1, onFound: () => Effect.void }
   ).pipe(Effect.timeoutOption(leftMillis), Effect.map(Option.getOrUndefined))
   // If the recorded faults do not repeat the failure, only the seed does.
   const again = outcome === first ? given : repeated
-  const failsAgain = Effect.map(repeat(again), (other) => nameOf(other) === nameOf(outcome))
   // A switch also changes which message gets which latency. It is no cause if other latencies alone fail the test.
   const byLatencies = yield* Effect.findFirst(["1", "2", "3", "4", "5"], (other) =>
-    Effect.map(repeat(again, { fromNanos: 0, seed: other }), (each) => nameOf(each) === nameOf(outcome))
+    failsAlike(again, { fromNanos: 0, seed: other })
   ).pipe(Effect.provideService(FiberOrder.Search, { switches: [] }))
   const mode = options.fibers ?? FiberOrder.fromEnvironment() ?? "random"
-  const switches = Option.isSome(byLatencies) ? [] : yield* Switches.explain(mode, failsAgain)
+  const switches = Option.isSome(byLatencies) ? [] : yield* Switches.explain(mode, failsAlike(again))
   const error = Cause.squash(Exit.isFailure(exit) ? exit.cause : first.exit.cause)
   const faults = printAll(repeated.faults.filter(isStrike)) || "no faults"
   const inputs = repeated.inputs.length > 0 ? `; inputs ${repeated.inputs.join(" ")}` : ""

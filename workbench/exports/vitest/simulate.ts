@@ -69,7 +69,7 @@ export const run = Effect.fnUntraced(function* (
     verdict: result.results.validity === "unknown" ? "unknown" : "invalid",
     isValid: false,
     again,
-    figures: figuresShown(judged),
+    figures: ReportTable.keyFigures(figuresOf(workload, result.results), []),
     anomalies,
     warnings,
     options: judged.options,
@@ -92,9 +92,6 @@ const failure = (lines: ReadonlyArray<string>): Error => {
   error.stack = String(error)
   return error
 }
-
-const figuresShown = ({ result, workload }: JudgedTest.JudgedTest) =>
-  ReportTable.keyFigures(figuresOf(workload, result.results), [])
 
 /** The results as `glomers test` stores them, so that `glomers check` can read those of Maelstrom's workloads. */
 const resultsOf = (
