@@ -14,7 +14,7 @@ export const Account = Entity.make("Account", [
   }).annotate(ClusterSchema.Persisted, true)
 ])
 
-/** Stands for a request to another system. */
+/** Stands in for a request to another system. */
 const askBank = Effect.sleep("500 millis")
 
 const createTable = Effect.flatMap(
@@ -39,7 +39,7 @@ export const layer = Account.toLayer(
   })
 ).pipe(Layer.provide(Layer.effectDiscard(createTable)))
 
-/** Wrong: a balance that is only in memory begins at 0 again when another runner takes over. */
+/** Wrong: a balance that is kept only in memory restarts at 0 when another runner takes over. */
 export const forgetful = Account.toLayer(
   Effect.gen(function* () {
     const balance = yield* Ref.make(0)

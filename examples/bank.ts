@@ -1,5 +1,5 @@
 /**
- * A bank on Effect's cluster: a transfer is a workflow, so it continues where it was when its runner crashes.
+ * A bank on Effect's cluster: a transfer is a workflow, so it resumes where it left off if its runner crashes.
  */
 import { Effect, Layer, Schema } from "effect"
 import { ClusterWorkflowEngine } from "effect/cluster"

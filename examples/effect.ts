@@ -1,6 +1,6 @@
 /**
- * Faults of Effect's cluster that `it.runners` finds in 4.1.0. The first and the last are in 4.2.1 as well. Each program
- * fails with some of the seeds 1 to 10, and succeeds once Effect has mended its fault.
+ * Bugs in Effect's cluster that `it.runners` finds in 4.1.0. The first and the last are in 4.2.1 as well. Each program
+ * fails with some of the seeds 1 to 10, and passes once Effect has fixed its bug.
  */
 import { Effect, Layer, Schema } from "effect"
 import { ClusterWorkflowEngine, Singleton } from "effect/cluster"
@@ -9,8 +9,8 @@ import { assert, type DataCentre } from "glomers/vitest"
 import * as account from "./account.ts"
 
 /**
- * A runner that is asked to end answers waiting callers with an interrupt. The caller, which is healthy, takes it for
- * its own and cancels the stored message, which is then never executed.
+ * A runner that shuts down interrupts its waiting callers. A healthy caller mistakes this for its own interruption
+ * and cancels the stored message, which is then never executed.
  */
 export const lostMessage = {
   layer: account.layer,
@@ -29,7 +29,7 @@ export const lostMessage = {
 const Order = Workflow.make("Order", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
 
 /**
- * A runner that does not reach the database for ten seconds stores activities, and with them their workflows, as
+ * A runner that cannot reach the database for ten seconds stores its activities, and thus their workflows, as
  * suspended. Nothing resumes them.
  */
 export const stuckWorkflow = {

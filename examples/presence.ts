@@ -1,7 +1,7 @@
 import { Clock, Effect, Schema } from "effect"
 import { Rpc, Rpcs } from "glomers"
 
-/** Clients say that they are online, and ask who is. */
+/** Clients report that a user is online, and list the users who are online. */
 export const Presence = Rpcs.make(
   Rpc.make("online", { request: { user: Schema.String } }),
   Rpc.make("list", { reply: { users: Schema.Array(Schema.String) } })

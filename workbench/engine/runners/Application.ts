@@ -1,8 +1,8 @@
 /**
  * Runs an application of Effect's cluster in a simulated data centre.
  *
- * The layer of the application is that of production, and so is all of `effect/cluster`: sharding, runners, and the
- * storages with their SQL. Only what is below differs: sockets, the database server, clocks and random numbers.
+ * The application's layer runs as in production, and so does all of `effect/cluster`: sharding, runners, and the SQL
+ * storages. Only the platform is simulated: sockets, the database server, clocks and random numbers.
  */
 import { Cause, Duration, Effect, Exit, Latch, Layer, Option, References, type Scope, type Types } from "effect"
 import {
@@ -36,7 +36,7 @@ import * as Connections from "./Connections.ts"
 import * as Database from "./Database.ts"
 import * as Sockets from "./Sockets.ts"
 
-/** What an application gets, as from `NodeClusterSocket.layer` and a client for SQL. */
+/** The services that `NodeClusterSocket.layer` and a SQL client provide to an application in production. */
 export type Platform = Sharding.Sharding | Runners.Runners | MessageStorage.MessageStorage | SqlClient.SqlClient
 
 export interface Options<Size extends number = number> {
@@ -53,8 +53,8 @@ export interface Options<Size extends number = number> {
 }
 
 /**
- * The kinds of faults that strike runners. A deploy asks one to end, and starts it again later. With `partition-long`,
- * half of the partitions outlast the locks of shards, so runners lose shards whose entities may still run.
+ * The kinds of faults that strike runners. A deploy shuts a runner down and restarts it later. With `partition-long`,
+ * half of the partitions outlast the shard locks, so runners lose shards whose entities may still run.
  */
 export const kinds = ["crash", "deploy", "pause", "partition", "partition-one-way", "partition-long", "clock"] as const
 
@@ -69,9 +69,9 @@ export interface ChaosOptions {
 
 /** A process that runs the application. */
 export interface Runner extends RunningNode {
-  /** Asks it to end, as a deployment does. */
+  /** Asks the runner to shut down, as a deployment does. */
   readonly stop: Effect.Effect<void>
-  /** Starts it again, after a crash if it still runs. */
+  /** Restarts the runner. If it is still running, it crashes first. */
   readonly restart: Effect.Effect<void, NodeFailed>
 }
 
@@ -82,22 +82,22 @@ export interface DataCentre<Size extends number = number> extends Pick<
   readonly runners: Readonly<Types.TupleOf<Size, Runner>>
   readonly database: {
     readonly id: string
-    /** Queries it at this moment, past the network. */
+    /** Queries the database immediately, bypassing the network. */
     query(sql: string, ...params: ReadonlyArray<string | number | null>): ReadonlyArray<Record<string, unknown>>
   }
-  /** Inflicts random faults, and ends when all are over and every runner runs. */
+  /** Injects random faults. Completes when all faults have ended and every runner is up. */
   chaos(options: ChaosOptions): Effect.Effect<void, NodeFailed>
   /**
-   * The numbers from 0 on, for things that the program does independently of each other. If it fails, it is repeated
-   * with fewer of them, to find the smallest test that fails.
+   * The numbers from 0 to `count - 1`, one for each independent action of the program. A program that fails is repeated
+   * with fewer numbers, to find the smallest failing test.
    */
   inputs(count: number): ReadonlyArray<number>
 }
 
-/** What is left to chance in a test. Missing parts follow from the seed. */
+/** The random choices of a test. Missing parts follow from the seed. */
 export interface Case {
   readonly seed: string
-  /** The faults of all chaos, at seconds since the program began. */
+  /** The faults of all calls to `chaos`, timed in seconds since the program began. */
   readonly faults?: ReadonlyArray<Intervention>
   readonly inputs?: ReadonlyArray<number>
 }
@@ -111,8 +111,8 @@ export interface Outcome<A, E> {
 
 /**
  * Runs a program beside a cluster of this application. The program is a member of the cluster that owns no shards, so
- * it calls entities and workflows as a web server of production would. It begins once every runner has its shards. An
- * hour passes as soon as nothing else happens.
+ * it calls entities and workflows as a web server of production would. It begins once every runner has its shards.
+ * Idle time is skipped.
  */
 export const run = <A, E, const Size extends number, A2, E2>(
   application: Layer.Layer<A, E, Platform>,
@@ -258,7 +258,7 @@ export const run = <A, E, const Size extends number, A2, E2>(
 const withoutPreemption = <E>(chaos: Effect.Effect<void, E>): Effect.Effect<void, E> =>
   Effect.provideService(chaos, References.PreventSchedulerYield, true)
 
-/** What production has below an application. Without an address, a member owns no shards. */
+/** The cluster's layers, as in production. Without an address, a member owns no shards. */
 const platform = (port: Connections.Port, config: Partial<ShardingConfig.ShardingConfig["Service"]>) => {
   const health = RunnerHealth.layerPing.pipe(Layer.provide(Runners.layerRpc))
   const runner = Option.isNone(config.runnerAddress ?? Option.none())
@@ -273,5 +273,5 @@ const platform = (port: Connections.Port, config: Partial<ShardingConfig.Shardin
   )
 }
 
-/** Runners share out the shards a few seconds after they have started. */
+/** Runners distribute the shards a few seconds after they have started. */
 const settledAfter = "10 seconds"

@@ -1,8 +1,8 @@
 /**
  * Connections between processes, over the simulated network.
  *
- * The journal shows what was sent in words that are the same in every run. The payload itself goes beside it, since
- * Effect numbers requests and fibers throughout this whole process.
+ * Effect numbers requests and fibers across the whole process, so payloads differ between runs. The journal therefore
+ * shows a renumbered text of each payload, and the payload itself bypasses the network.
  */
 import type { Message, MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -10,21 +10,21 @@ import { getOrInsert } from "../collections/MultiMap.ts"
 
 /** One end of a connection. */
 export interface Connection<Out> {
-  /** Sends a payload. The journal shows this type, and the texts with numbers of their own. */
+  /** Sends a payload. The journal shows `type`, and `texts` with renumbered ids. */
   send(type: string, texts: ReadonlyArray<string>, payload: Out): void
-  /** Closes this end, and the other one once it hears of it. */
+  /** Closes this end. The other end closes when the notification arrives. */
   close(): void
 }
 
-/** Takes each payload that arrives, and undefined once the other end has closed the connection. */
+/** Called with each payload that arrives, and with undefined once the other end has closed the connection. */
 export type Receive<In> = (payload: In | undefined) => void
 
-/** The connections of one process. If it is killed, they are gone without a word, as after a power failure. */
+/** The connections of one process. If the process is killed, they vanish silently, as after a power failure. */
 export interface Port {
   connect<Out, In>(dest: string, receive: Receive<In>): Connection<Out>
   /** Accepts connections from now on, or refuses them if `accept` is missing. */
   listen<Out, In>(accept?: (connection: Connection<Out>) => Receive<In>): void
-  /** Takes a message from the network. */
+  /** Handles a message from the network. */
   onMessage(message: Message): void
 }
 
@@ -44,7 +44,7 @@ export const make = (): ((id: NodeId, send: (message: Message) => unknown) => Po
     const receivers = new Map<number, Receive<any>>()
     let accept: ((connection: Connection<any>) => Receive<any>) | undefined
 
-    /** The other end has the same number with the other sign: a process may connect to itself. */
+    /** The other end has the same number with the opposite sign, because a process may connect to itself. */
     const connectionTo = (dest: NodeId, end: number): Connection<unknown> => {
       const sendOn = (type: string, texts: ReadonlyArray<string>, payload: unknown) => {
         payloads.set(++messages, payload)

@@ -13,7 +13,7 @@ import { getOrInsert } from "../collections/MultiMap.ts"
 import { epochMillis, type VirtualTime } from "../simulation/VirtualTime.ts"
 import type { Connection, Port } from "./Connections.ts"
 
-/** Queries it past the network. Only integers that are no safe numbers, such as ids of messages, are a `bigint`. */
+/** Queries the database, bypassing the network. Only unsafe integers, such as message ids, are returned as `bigint`. */
 export const query =
   (sqlite: DatabaseSync) =>
   (sql: string, ...params: ReadonlyArray<SQLInputValue>): ReadonlyArray<Record<string, unknown>> => {
@@ -25,7 +25,6 @@ export const query =
 const plain = (value: unknown): unknown =>
   typeof value === "bigint" && Number.isSafeInteger(Number(value)) ? Number(value) : value
 
-/** The name of its machine. */
 export const hostName = "database"
 
 type Run = (prepare: (sql: string) => StatementSync) => unknown
@@ -34,7 +33,7 @@ type Run = (prepare: (sql: string) => StatementSync) => unknown
 interface Session {
   readonly done: Array<{ readonly run: Run; readonly result: unknown }>
   isSuspended: boolean
-  /** Whether it has used a table that does not belong to Effect's cluster. */
+  /** Whether the session has used a table that does not belong to Effect's cluster. */
   isApplication: boolean
 }
 
@@ -45,14 +44,13 @@ interface Query {
   readonly finish: (result: Result.Result<unknown, unknown>) => void
 }
 
-/** Starts the server. */
 export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
   const sqlite = new DatabaseSync(":memory:")
   replaceTime(sqlite, () => new Date(epochMillis + time.nowNanos() / 1e6).toISOString())
   const prepared = new Map<string, StatementSync>()
   const prepare = (sql: string) => getOrInsert(prepared, sql, () => sqlite.prepare(sql))
 
-  /** The session with an open transaction, and the queries of others that wait for its end. */
+  /** The session with an open transaction, and the queries of other sessions that wait for that transaction. */
   let holder: Session | undefined
   const waiting: Array<() => void> = []
   let statements = 0
@@ -108,12 +106,12 @@ export const serve = (port: Port, time: VirtualTime): DatabaseSync => {
 }
 
 /**
- * SQLite has one lock for all. A transaction whose client is silent for so long gives way to others, as if each row had
- * a lock of its own. Its statements are executed again when it goes on, which fails if they find something else.
+ * SQLite has one global lock. To imitate row locks, a transaction that is idle for this long gives way to others. When
+ * it continues, its statements are executed again, and it fails if their results differ.
  */
 const idleNanos = 200e6
 
-/** A transaction of the application keeps the lock for as long as SQLite's client waits for one. */
+/** A transaction of the application keeps the lock for as long as SQLite's client waits for a lock. */
 const busyNanos = 5e9
 
 /** Connects a process to the server. */
@@ -179,7 +177,7 @@ const nameOf = (sql: string): string => {
   return table === undefined ? `${verb}` : `${verb} ${table}`
 }
 
-/** Makes SQL's functions for the current time return that of the simulation. */
+/** Makes SQL's functions for the current time return the simulated time. */
 const replaceTime = (sqlite: DatabaseSync, now: () => string) => {
   const plain = new DatabaseSync(":memory:")
   for (const name of ["date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff"]) {

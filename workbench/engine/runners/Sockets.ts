@@ -94,7 +94,7 @@ export const client = (port: Port): Layer.Layer<Runners.RpcClientProtocol, never
     }))
   )
 
-/** A socket that connects whenever it is read. Writes wait for that. */
+/** A socket that connects whenever it is read. Writes wait for the connection. */
 const toSocket = (open: Effect.Effect<Stream, Socket.SocketError, Scope.Scope>): Socket.Socket => {
   let current: Stream | undefined
   const isConnected = Latch.makeUnsafe(false)
@@ -123,7 +123,7 @@ const toSocket = (open: Effect.Effect<Stream, Socket.SocketError, Scope.Scope>):
   })
 }
 
-/** The first call in some frames, such as `Account.Deposit`, or what else they are, such as `Pong`. */
+/** The name of the first call in these frames, such as `Account.Deposit`, or else their tag, such as `Pong`. */
 const nameOf = (frames: string): string => {
   const [, entity, call] = /"entityType":"([^"]+)".*?"tag":"([^"]+)"/.exec(frames) ?? []
   const [, other] = /"tag":"([^"]+)"/.exec(frames) ?? /"_tag":"([^"]+)"/.exec(frames) ?? []

@@ -1,4 +1,4 @@
-/** Finds the fewest faults and inputs with which a program beside an application fails. */
+/** Finds the fewest faults and inputs with which a test of an application fails. */
 import { Cause, Clock, Effect, Exit, Option } from "effect"
 import * as Intervention from "../nemesis/Intervention.ts"
 import * as Shrink from "../shrink/Shrink.ts"
@@ -25,7 +25,7 @@ const atMostMillis = 20_000
 
 /**
  * Repeats a program that has failed, with ever fewer faults and inputs. Fewer inputs count only if the program succeeds
- * with them as long as there are no faults: it may expect all of them.
+ * with them when there are no faults, because the program may expect all inputs.
  */
 export const smallest = Effect.fn("smallest")(function* <A, E>(
   first: Outcome<A, E>,
@@ -52,7 +52,7 @@ export const smallest = Effect.fn("smallest")(function* <A, E>(
     return best
   }
   yield* Shrink.minimize(best.repeated.faults, (faults) => fails({ faults }))
-  // Most failures need only one input. With fewer inputs everything takes less time, so each gets latencies of its own,
+  // Most failures need only one input. With fewer inputs everything takes less time, so each input gets its own seed,
   // and faults may strike some milliseconds later.
   for (const millis of [0, 5, 10]) {
     const { faults, inputs, seed } = best.repeated

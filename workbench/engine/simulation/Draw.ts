@@ -34,8 +34,8 @@ export const shuffle = <A>(random: Random.Random, items: ReadonlyArray<A>): Arra
 }
 
 /**
- * An integer from 0 to `count - 1`, each twice as likely as the previous one. So tests put a high load on some keys and
- * a low one on others. After the `:exponential` distribution of keys in `elle.txn`.
+ * An integer from 0 to `count - 1`, each twice as likely as the previous one. This puts a high load on some keys and
+ * a low load on others. After the `:exponential` distribution of keys in `elle.txn`.
  */
 export const exponentialIndex = (random: Random.Random, count: number): number => {
   const index = Math.floor(Math.log2(1 + random.nextDoubleUnsafe() * (2 ** count - 1)))

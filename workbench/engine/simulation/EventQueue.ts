@@ -8,13 +8,13 @@ export interface Event {
   readonly atNanos: number
   /** Events of the same instant happen in the order in which they were added. */
   readonly order: number
-  /** Undefined after it was cancelled. */
+  /** Undefined once the event is cancelled. */
   run: (() => void) | undefined
 }
 
 export type EventQueue = ReturnType<typeof make>
 
-/** Starts empty. Adding and taking cost O(log n). */
+/** Adding and taking an event cost O(log n). */
 export const make = () => {
   const heap: Array<Event> = []
   let added = 0
@@ -52,7 +52,7 @@ export const make = () => {
 
   return {
     nextNanos,
-    /** Removes that event. */
+    /** Removes and returns the earliest event that is not cancelled. */
     take: (): Event | undefined => {
       nextNanos()
       return takeAny()

@@ -25,7 +25,7 @@ export const fromEnvironment = (): Mode | undefined =>
 export type Switch = readonly [turn: number, operation: number]
 
 export interface FiberOrder {
-  /** Whether to preempt a fiber. Call it before each operation. */
+  /** Whether to preempt a fiber. Called before each operation. */
   shouldYield(fiber: Fiber.Fiber<unknown, unknown>): boolean
   /** Whether the next event of this instant runs before the fibers that are ready. */
   isEventFirst(): boolean
@@ -37,7 +37,7 @@ export const Search = Context.Reference<{
   readonly onSwitch?: (made: Switch, fiber?: Fiber.Fiber<unknown, unknown>) => void
 }>("glomers/engine/FiberOrder/Search", { defaultValue: () => ({}) })
 
-/** The order of one run. Undefined unless the mode is `random`. */
+/** The order of fibers in one run. Undefined unless the mode is `random`. */
 export const make = Effect.fnUntraced(function* (mode: Mode | undefined, sources: (name: string) => Random.Random) {
   if (mode !== "random") {
     return undefined

@@ -1,5 +1,5 @@
 /**
- * What a program in simulated time leaves to JavaScript's own event loop: promises, and `crypto.subtle`.
+ * Work that a simulated program leaves to JavaScript's own event loop: promises and `crypto.subtle`.
  *
  * Simulated time must not pass before the promises of an instant are settled. A turn of the event loop settles any
  * number of them, but costs more than most events, so it is taken only after a promise was used.
@@ -7,13 +7,13 @@
 import { Effect, type Function } from "effect"
 
 export class HostWork {
-  /** Whether the program runs, so its promises are noticed. */
+  /** True while the program runs. Only promises used during that time count as its work. */
   isNoticing = false
 
   /** Whether a promise was noticed since the last {@link finish}. */
   isPending = false
 
-  /** Completes when all promises are settled, except for those that wait for the simulation. */
+  /** Completes when all promises are settled, except those that wait for the simulation. */
   readonly finish = Effect.gen({ self: this }, function* () {
     this.isNoticing = false
     this.isPending = false
@@ -25,7 +25,7 @@ export class HostWork {
     }
   })
 
-  /** Watches this thread until the scope closes. A browser has no means for that, so promises are not awaited there. */
+  /** Watches this thread's promises until the scope closes. Browsers have no such hook, so they await no promises. */
   readonly watch = Effect.acquireRelease(
     Effect.sync(() => {
       const use = () => {
@@ -61,12 +61,12 @@ export const replace = <T, K extends keyof T>(target: T, key: K, method: T[K]) =
 
 let watchers = 0
 
-/** Calls of `crypto.subtle` that are under way. */
+/** The calls to `crypto.subtle` that are in progress. */
 let batch: (PromiseWithResolvers<void> & { size: number }) | undefined
 
 /**
- * Other threads carry out the calls of `crypto.subtle`, and finish in any order. Their results are held back until all
- * are there, and then arrive in the order of the calls.
+ * Calls to `crypto.subtle` run on other threads and finish in any order. Their results are held back until all calls
+ * have finished, and are then delivered in call order.
  */
 const inOrder = async <A>(work: Promise<A>): Promise<A> => {
   const own = (batch ??= { size: 0, ...Promise.withResolvers<void>() })

@@ -8,19 +8,19 @@ export const random = (seed: string, name: string): Random.Random =>
 /** The random sources of a simulation, by name. */
 export type Sources = (name: string) => Source
 
-/** `later` is present in another future: how long until it begins, and the source from then on. */
+/** In another future, `later` holds the time until that future begins, and the source to use from then on. */
 export interface Source extends Random.Random {
   readonly later?: { readonly inNanos: () => number; readonly random: Random.Random }
 }
 
 /**
- * Another future of a run: at this time, in nanoseconds of its journal, all random sources continue from another seed.
- * Everything before stays the same, to the byte.
+ * Another future of a run: at `fromNanos` of its journal, all random sources switch to another seed.
+ * Everything before that time stays identical.
  */
 export const Future = Schema.Struct({ fromNanos: Schema.Finite, seed: Schema.String })
 export interface Future extends Schema.Schema.Type<typeof Future> {}
 
-/** The sources of another future. Where the order of messages depends on what comes next, that has to stay as drawn. */
+/** The sources of another future. With `isOrdered`, pending delays stay as drawn: the delivery order uses them. */
 export const sourcesOf =
   (seed: string, future: Future, nowNanos: () => number, isOrdered: boolean): Sources =>
   (name) => {
@@ -35,8 +35,8 @@ export const sourcesOf =
   }
 
 /**
- * Draws how long something takes, in milliseconds or another unit. If it is not over when another future begins, that
- * future draws it again: it shares with the run what has happened by then, and not what was still to come.
+ * Draws a delay, in milliseconds or another unit. If the delay is still pending when another future begins, that future
+ * draws it again, because a future shares only the past with the original run.
  */
 export const delay = (random: Source, draw: (random: Random.Random) => number, unitNanos = 1e6): number => {
   let drawn = draw(random)

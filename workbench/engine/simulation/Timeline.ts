@@ -17,11 +17,11 @@ export interface Timeline {
 }
 
 /**
- * Real time. Starts at time 0, on the monotonic time of the current `Clock`. Closing the scope drops all pending
+ * A timeline in real time, from 0 on the monotonic time of the current `Clock`. Closing the scope drops all pending
  * events.
  *
  * Events happen in order, and to the millisecond, which is the resolution of timers. Events that are due within half a
- * millisecond do not use a timer; all of them wait for the same turn of the scheduler.
+ * millisecond use no timer; they all wait for the same turn of the scheduler.
  */
 export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
@@ -32,8 +32,7 @@ export const realTime: Effect.Effect<Timeline, never, Scope.Scope> = Effect.gen(
   const soon: Array<() => void> = []
   const runSoon = Effect.map(Effect.yieldNow, () => soon.splice(0).forEach((event) => event()))
 
-  // Each event has a timer, but timers fire in no particular order. So a timer only says that the earliest event is
-  // due.
+  // Each event has a timer, but timers fire in no particular order. So any timer runs the earliest event.
   const later = EventQueue.make()
   const runSoonest = Effect.sync(() => later.take()?.run?.())
 
@@ -56,7 +55,7 @@ const halfMilliNanos = 500_000
 /** The monotonic time of the current `Clock` in nanoseconds, for loops that compute the time of their next event. */
 export const nowNanos: Effect.Effect<number> = Effect.clockWith((clock) => Effect.succeed(nowOf(clock)))
 
-/** Sleeps until {@link nowNanos} is at least `nanos`. Does not yield if it already is. */
+/** Sleeps until {@link nowNanos} is at least `nanos`. Does not yield if that time has passed. */
 export const sleepUntil = (nanos: number): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
     const leftNanos = Math.ceil(nanos - nowOf(clock))

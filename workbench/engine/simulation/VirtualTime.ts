@@ -17,7 +17,7 @@ import type { Timeline } from "./Timeline.ts"
 export const epochMillis = 1_767_225_600_000
 
 /**
- * The time of a simulation. A program that runs in it does the same every time, to the byte:
+ * The time of a simulation. A program that runs in it behaves identically every time:
  *
  * ```ts
  * const time = VirtualTime.make()
@@ -29,15 +29,15 @@ export type VirtualTime = ReturnType<typeof make>
 
 export interface ContextOptions {
   readonly random: Random.Random
-  /** The clock of the program's machine. By default it is accurate. */
+  /** The clock of the program's machine. Accurate by default. */
   readonly machine?: MachineClock
-  /** Decides when a fiber continues after a sleep: later, if its process is paused. By default at once. */
+  /** Decides when a fiber continues after a sleep: immediately by default, or later if its process is paused. */
   readonly gate?: (wake: () => void) => void
 }
 
 /**
- * Called when nothing is left to do at an instant, with the time of the next event, or infinity. Returns whether it has
- * done something. Time passes once it has not.
+ * Called when an instant has no work left, with the time of the next event or infinity. Returns whether the hook did
+ * any work. Time advances only after it returns false.
  */
 export type BeforeTime = (nowNanos: number, nextNanos: number) => boolean
 
@@ -68,7 +68,7 @@ export const make = (beforeTime?: BeforeTime, fibers?: FiberOrder) => {
 
   let atThisInstant = 0
 
-  /** Whether anything happened. */
+  /** Runs the next event. Returns false if no event is left. */
   const step = (): boolean => {
     if (beforeTime !== undefined) {
       const nextNanos = events.nextNanos() ?? Number.POSITIVE_INFINITY
@@ -93,7 +93,7 @@ export const make = (beforeTime?: BeforeTime, fibers?: FiberOrder) => {
 
   let holds = 0
   let onRelease = Function.constVoid
-  /** Waits for the end of that work, and runs the fibers that it has resumed. */
+  /** Waits until all holds are released, and runs the fibers that were resumed meanwhile. */
   const released = Effect.map(
     Effect.callback<void>((resume) => {
       onRelease = () => resume(Effect.void)
@@ -130,7 +130,7 @@ export const make = (beforeTime?: BeforeTime, fibers?: FiberOrder) => {
           const wake = () => resume(Effect.void)
           const ring = () => {
             const restNanos = dueNanos - machine.monotonicNanos(nowNanos)
-            // The clock has been slowed down since, and is not there yet.
+            // The clock was slowed down during the sleep, so the timer is not due yet.
             if (restNanos > 1) {
               event = after(restNanos / machine.rate, ring)
             } else {
@@ -173,26 +173,24 @@ export const make = (beforeTime?: BeforeTime, fibers?: FiberOrder) => {
     context,
     layer: (options: ContextOptions): Layer.Layer<never> => Layer.succeedContext(context(options)),
 
-    /**
-     * Stops time while something other than a fiber works, such as WebAssembly, until `release` was called as often.
-     */
+    /** Stops time during work outside fibers, such as WebAssembly. Each call needs a matching `release`. */
     hold: (): void => {
       holds += 1
-      // The promises of that work are awaited by its end.
+      // The holder awaits its own promises before it calls `release`.
       hostWork.isNoticing = false
     },
     release: (): void => {
       holds -= 1
       if (holds === 0) {
-        // Not at once: this call may be the last step of the work.
+        // Deferred, because this call may be the holder's last step.
         queueMicrotask(onRelease)
       }
     },
 
     /**
-     * Runs an effect, which must have been given these services, until it is done. Fails as it fails. Dies if it waits
-     * for something that can no longer happen. `onSlice` runs every few thousand events, in the time of the caller. If
-     * it fails, the effect is abandoned.
+     * Runs an effect to completion, and fails with its error. The effect must use the services of `context`. Dies if
+     * the effect waits for an event that can no longer happen. `onSlice` runs every few thousand events, on the
+     * caller's clock. If `onSlice` fails, the effect is abandoned.
      */
     run: Effect.fnUntraced(function* <A, E, E2 = never>(
       effect: Effect.Effect<A, E>,
@@ -234,16 +232,16 @@ const nanosPerMilli = 1_000_000
 /** The number of events before the host's event loop runs again: some milliseconds of work. */
 const sliceEvents = 2_000
 
-/** Events of one instant, such as messages without latency, after which the simulation is considered stuck. */
+/** The number of events at one instant, such as messages without latency, at which a simulation counts as stuck. */
 const instantLimit = 1_000_000
 
 /** The number of finished tasks after which they are removed from the queue of runnable fibers. */
 const compactAfter = 10_000
 
 export interface ClockSetting {
-  /** How far the wall clock is ahead of the simulation at first, in milliseconds. */
+  /** How far the wall clock is initially ahead of the simulation, in milliseconds. */
   readonly aheadMillis: number
-  /** How much faster it runs than the simulation, in parts per million. */
+  /** How much faster the clock runs than the simulation, in parts per million. */
   readonly driftPpm: number
 }
 
@@ -256,13 +254,13 @@ export const accurate: ClockSetting = { aheadMillis: 0, driftPpm: 0 }
  * timers.
  */
 export class MachineClock {
-  /** Its seconds per simulated second. */
+  /** The clock's seconds per simulated second. */
   rate = 1
   #setAtNanos = 0
   #aheadThen: number
   #monotonicThen = 0
 
-  /** An accurate clock, ahead by so many milliseconds. */
+  /** A clock without drift that is `aheadMillis` ahead. */
   constructor(aheadMillis = 0) {
     this.#aheadThen = aheadMillis
   }

@@ -26,7 +26,7 @@ const definedBy =
  * program fails, the error names the seed and the page that shows all messages.
  *
  * ```ts
- * it.cluster("has what a crashed node told", layer, { size: 3 }, ({ nodes: [one, two] }) =>
+ * it.cluster("keeps the value of a crashed node", layer, { size: 3 }, ({ nodes: [one, two] }) =>
  *   Effect.gen(function* () {
  *     yield* one.call(Broadcast.broadcast, { message: 7 })
  *     yield* Effect.sleep("1 second")
@@ -77,7 +77,7 @@ export const run = <Size extends number, A, E>(
   })
 }
 
-/** The result of a search: lines for the error, the seed that repeats it, and the moment at which it went wrong. */
+/** The result of a search: lines for the error, the seed that repeats the failure, and the moment that caused it. */
 interface Found extends Pick<FailedTest.Summary, "pinpoint"> {
   readonly found?: ReadonlyArray<string>
   readonly repeated?: string

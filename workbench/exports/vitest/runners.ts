@@ -25,13 +25,13 @@ const definedBy =
 
 /**
  * Defines a test whose program uses a cluster that runs this application, as in production, see
- * {@link Application.run}. If the program fails, the error has the fewest faults and inputs with which it does, and the
- * moment at which it went wrong.
+ * {@link Application.run}. If the program fails, the error has the fewest faults and inputs that cause the failure,
+ * and the moment at which the run went wrong.
  * Experimental, like `effect/cluster`: minor releases may change it.
  */
 export const runners = SeededTest.withVariants(definedBy)
 
-/** How long a failure may be searched for its smallest case and its moment. */
+/** The time limit for finding the smallest case of a failure, and the moment that caused it. */
 const atMostMillis = 28_000
 
 /** The test with one seed, or with a case that was found. */
@@ -60,7 +60,7 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   const size = options.runners
   const failsAlike = (chosen: Application.Case, future?: Future) =>
     Effect.map(repeat(chosen, future), (other) => nameOf(other) === nameOf(outcome))
-  // In another future, no fault begins from its moment on.
+  // No fault begins after another future has branched off.
   const faultsBefore = (fromNanos: number) =>
     repeated.faults.filter(
       (each) => !isStrike(each) || ("seconds" in each && record.originNanos + each.seconds * 1e9 < fromNanos)

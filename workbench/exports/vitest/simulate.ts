@@ -93,7 +93,7 @@ const failure = (lines: ReadonlyArray<string>): Error => {
   return error
 }
 
-/** The results as `glomers test` stores them, so that `glomers check` can read those of Maelstrom's workloads. */
+/** The results as `glomers test` stores them, so that `glomers check` can read runs of Maelstrom's workloads. */
 const resultsOf = (
   { anomalies, options, result, warnings, workload }: JudgedTest.JudgedTest,
   { seed, strict = false }: JudgedTest.Settings

@@ -14,8 +14,8 @@ const definedBy =
     SeededTest.define(it, name, options, (seed, context) => run(effect, seed, context, options.fibers))
 
 /**
- * Defines a test whose clock advances by itself: when all fibers wait, it jumps to the time at which the first one goes
- * on. So sleeps, timeouts and schedules take no real time, and nothing has to adjust a `TestClock`. The seed decides
+ * Defines a test whose clock advances by itself: when all fibers wait, it jumps to the time at which the first fiber
+ * wakes. Sleeps, timeouts and schedules take no real time, and nothing has to adjust a `TestClock`. The seed decides
  * everything random, including the order of fibers; `Date.now` and `Math.random` are not simulated.
  *
  * ```ts

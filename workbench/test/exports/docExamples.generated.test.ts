@@ -248,7 +248,7 @@ return { layer }
   }))
 )
 
-it.cluster("has what a crashed node told", layer, { size: 3 }, ({ nodes: [one, two] }) =>
+it.cluster("keeps the value of a crashed node", layer, { size: 3 }, ({ nodes: [one, two] }) =>
   Effect.gen(function* () {
     yield* one.call(Broadcast.broadcast, { message: 7 })
     yield* Effect.sleep("1 second")
