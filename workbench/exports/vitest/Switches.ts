@@ -50,8 +50,9 @@ export const explain = Effect.fnUntraced(function* (mode: Mode | undefined, fail
   )
   const lines = [summary]
   for (const [index, { after, before, others, title }] of earliest!.entries()) {
-    lines.push(title, ...quote("after", after), ...quote("before", latest![index]?.before ?? before))
-    lines.push(...others.flatMap((place) => quote("meanwhile", place)))
+    const next = latest![index]?.before ?? before
+    const around = after === next ? quote("at", after) : [...quote("after", after), ...quote("before", next)]
+    lines.push(title, ...around, ...others.flatMap((place) => quote("meanwhile", place)))
   }
   return lines
 }, exclusively)
@@ -102,8 +103,11 @@ const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, t
     const [past, future] = [steps.slice(0, index).toReversed(), steps.slice(index)]
     const [ownPast, ownFuture] = [past.filter(isOwn), future.filter(isOwn)]
     const meanwhile = future.slice(0, ownFuture[0] && future.indexOf(ownFuture[0]))
+    const unseen = steps.some(isOwn) ? "" : " (write its code with Effect.gen to see its lines)"
     return {
-      title: fiber ? `A fiber yields${name ? ` in ${name}` : ""}:` : "A timer or message overtakes ready fibers:",
+      title: fiber
+        ? `A fiber yields${name ? ` in ${name}` : ""}${unseen}:`
+        : "A timer or message overtakes ready fibers:",
       // A fiber without a generator is located by the last line of any fiber, which usually started it.
       after: placesIn(ownPast.filter(({ isDone }) => isDone))[0] ?? placesIn(past)[0],
       before: placesIn([...ownFuture.slice(0, 10), ...ownPast.slice(0, 1)])[0],
@@ -112,12 +116,13 @@ const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, t
   })
 }, Effect.scoped)
 
-/** The distinct `file:line` of the first steps. Lines of libraries are returned only if there are no others. */
+/** The distinct `file:line` of the first steps, outside glomers. Libraries count only if no other line does. */
 const placesIn = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
   const frame = /^ +at (?:.*? \()?(?:file:\/\/)?(.*:\d+):\d+\)?$/m
-  const all = [...new Set(steps.slice(0, 200).flatMap(({ stack = "" }) => frame.exec(stack)?.[1] ?? []))]
-  const own = all.filter((place) => !/node_modules|workbench\W(engine|exports)/.test(place))
-  return own.length > 0 ? own : all
+  const all = new Set(steps.slice(0, 200).flatMap(({ stack = "" }) => frame.exec(stack)?.[1] ?? []))
+  const outside = [...all].filter((place) => !/workbench\W(engine|exports)/.test(place))
+  const own = outside.filter((place) => !place.includes("node_modules"))
+  return own.length > 0 ? own : outside
 }
 
 const quote = (label: string, place = ""): ReadonlyArray<string> => {

@@ -62,6 +62,36 @@ describe("the order of fibers", () => {
     })
   )
 
+  it.effect("names a line once if the race lies around a single yield*", () =>
+    Effect.gen(function* () {
+      const program = Effect.gen(function* () {
+        const created: Array<Deferred.Deferred<void>> = []
+        const createOnce = Effect.gen(function* () {
+          if (created.length === 0) {
+            created.push(yield* Deferred.make<void>())
+          }
+        })
+        yield* Effect.all([createOnce, createOnce], { concurrency: 2 })
+        assert.lengthOf(created, 1)
+      })
+      assert.match(yield* simulate(program), /A fiber yields:\n +at .*Deferred\.make.*\n +meanwhile /)
+    })
+  )
+
+  it.effect("says how to get the lines of a fiber without a generator, and quotes no line of glomers", () =>
+    Effect.gen(function* () {
+      const program = Effect.gen(function* () {
+        const counter = yield* Ref.make(0)
+        const increment = Effect.flatMap(Ref.get(counter), (count) => Ref.set(counter, count + 1))
+        yield* Effect.all([increment, increment], { concurrency: 2 })
+        assert.strictEqual(yield* Ref.get(counter), 2)
+      })
+      const message = yield* simulate(program)
+      assert.match(message, /write its code with Effect\.gen.*\n +after .*Effect\.all/)
+      assert.notInclude(message, "workbench/engine")
+    })
+  )
+
   it.effect("is first in, first out with the option or the variable", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* simulate(overdraws, "fifo"), "passes")
