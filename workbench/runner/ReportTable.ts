@@ -121,9 +121,13 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
         ...sections,
         ...(report.smallest === undefined ? toShrink(report, program) : []),
         ...toPinpoint(report, program),
+        ...(!valid && report.nodes?.kind === "layer" && report.options?.fibers === "random" ? [toLines] : []),
         ...(stored === undefined ? [] : [`  Files of this run: ${stored}`])
       ].join("\n")
 }
+
+/** The command is a minified bundle, so only a test that runs the sources can name lines. */
+const toLines = '  For the lines of a race between fibers, test the layer with it.simulate and fibers: "random".'
 
 const oneLine = (evidence: Evidence): string => `${EvidenceText.headline(evidence)}${EvidenceText.more(evidence)}`
 

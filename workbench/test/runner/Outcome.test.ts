@@ -60,6 +60,15 @@ describe("the outcome of a run", () => {
     assert.include(Outcome.details(lost(1)), "When it went wrong: ")
     assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")
   })
+
+  it("says how to get the lines of a race if a layer failed with random orders of fibers", () => {
+    const report = lost(0)
+    const details = (kind: string, fibers: string) =>
+      Outcome.details({ ...report, nodes: { kind }, options: { fibers } } as unknown as TestReport)
+    assert.include(details("layer", "random"), 'it.simulate and fibers: "random"')
+    assert.notInclude(details("layer", "fifo"), "it.simulate")
+    assert.notInclude(details("guest", "random"), "it.simulate")
+  })
 })
 
 describe("the outcomes of several runs", () => {
