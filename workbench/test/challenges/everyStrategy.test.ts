@@ -33,7 +33,8 @@ describe.each(challenges)("a small test of $id", (challenge) => {
           ...official(challenge),
           nodeCount,
           concurrency: 4 * nodeCount,
-          rate: 30,
+          // With fewer operations, some seeds have no successful compare-and-set.
+          rate: challenge.id === "lin-kv" ? 100 : 30,
           timeLimit: "2 seconds",
           nemesis: [],
           fibers: "random",
