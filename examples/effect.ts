@@ -45,32 +45,34 @@ export const stuckWorkflow = {
     })
 }
 
-/** The runs of a singleton by their number, each as often as it has done something. */
-const ticks: Array<number> = []
-let runs = 0
+/** The highest number of ticks that one instance of a singleton made after another runner had taken over. */
+let lateTicks = 0
+
+const ticker = (name: string) => {
+  let newest = 0
+  const tick = Effect.gen(function* () {
+    const instance = ++newest
+    for (let late = 0; ; late += instance < newest ? 1 : 0) {
+      lateTicks = Math.max(lateTicks, late)
+      yield* Effect.sleep("500 millis")
+    }
+  })
+  return Singleton.make(name, tick)
+}
 
 /**
- * A runner that was paused, and then does not reach the database, still waits ten seconds before it gives up its locks.
- * By then they may have expired, and another runner has started the same singleton.
+ * A runner that was paused, and then cannot reach the database, still waits ten seconds before it gives up its locks.
+ * By then the locks may have expired, and another runner has started the same singleton.
+ *
+ * With several singletons, a fault on either runner can show the bug. Pauses last up to a minute, and locks 35 seconds.
  */
 export const twoSingletons = {
-  layer: Singleton.make(
-    "Ticker",
-    Effect.suspend(() => {
-      const run = runs++
-      return Effect.forever(
-        Effect.delay(
-          Effect.sync(() => ticks.push(run)),
-          "100 millis"
-        )
-      )
-    })
-  ),
+  layer: Layer.mergeAll(Layer.empty, ...["a", "b", "c", "d", "e", "f"].map(ticker)),
   program: ({ chaos }: DataCentre<2>) =>
     Effect.gen(function* () {
-      ticks.length = 0
-      yield* chaos({ seconds: 200, interval: "20 seconds", kinds: ["pause", "partition"] })
-      const late = ticks.filter((run, index) => ticks.slice(0, index).some((earlier) => earlier > run))
-      assert.isAtMost(late.length, 10, "ticks of a singleton that another runner had already taken over")
+      lateTicks = 0
+      yield* chaos({ seconds: 300, interval: "30 seconds", kinds: ["pause", "partition"] })
+      // Any pause allows one late tick: its timer fires before the runner can learn that it has lost the lock.
+      assert.isAtMost(lateTicks, 2, "ticks of a singleton that another runner had already taken over")
     })
 }

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, type Scope } from "effect"
-import { ClusterSchema } from "effect/cluster"
+import { ClusterSchema, Entity } from "effect/cluster"
+import { Rpc } from "effect/rpc"
 import { SqlClient } from "effect/sql"
 import { Account, layer } from "../../../../examples/account.ts"
 import * as Application from "../../../engine/runners/Application.ts"
@@ -10,6 +11,35 @@ const options = { runners: 1, shardingConfig: { shardsPerGroup: 4 } } as const
 const run = <A, E>(
   program: (dataCentre: Application.DataCentre<1>) => Effect.Effect<A, E, Application.Platform | Scope.Scope>
 ) => Effect.flatMap(Application.run(layer, options, { seed: "1" }, program), ({ exit }) => exit)
+
+const Worker = Entity.make("Worker", [Rpc.make("Work").annotate(ClusterSchema.Persisted, true)])
+
+/** Whether long partitions make an entity start `work` while another runner is still doing it. */
+const runsTwice = Effect.fnUntraced(function* (work: Effect.Effect<void>, seed: string) {
+  const running = new Set<string>()
+  let isTwice = false
+  const workers = Worker.toLayer({
+    Work: ({ address: { entityId } }) =>
+      Effect.acquireUseRelease(
+        Effect.sync(() => {
+          isTwice ||= running.has(entityId)
+          running.add(entityId)
+        }),
+        () => work,
+        () => Effect.sync(() => running.delete(entityId))
+      )
+  })
+  const { exit } = yield* Application.run(workers, { ...options, runners: 2 }, { seed }, ({ chaos, inputs }) =>
+    Effect.gen(function* () {
+      const worker = yield* Worker.client
+      yield* Effect.forEach(inputs(6), (n) => worker(`w${n}`).Work(undefined, { discard: true }))
+      yield* Effect.sleep("1 second")
+      yield* chaos({ seconds: 400, kinds: ["partition-long"] })
+    })
+  )
+  yield* exit
+  return isTwice
+})
 
 describe("the platform of it.runners", () => {
   it.live("gives SQL the simulated time, with or without 'now'", () =>
@@ -102,6 +132,16 @@ describe("the platform of it.runners", () => {
       const times = repeated.faults.flatMap((fault) => ("seconds" in fault ? [fault.seconds] : []))
       assert.isTrue(Exit.isSuccess(exit))
       assert.isAbove(Math.max(...times.slice(1).map((seconds, index) => seconds - times[index]!)), 12)
+    })
+  )
+
+  it.live("runs an entity on two runners during a long partition, but only if its handler is uninterruptible", () =>
+    Effect.gen(function* () {
+      const work = Effect.sleep("10 minutes")
+      const overlapping = yield* Effect.findFirst(["1", "2", "3", "4", "5", "6", "7", "8", "9", "10"], (seed) =>
+        runsTwice(Effect.uninterruptible(work), seed)
+      )
+      assert.isFalse(yield* runsTwice(work, yield* Effect.fromOption(overlapping)))
     })
   )
 })
