@@ -1,5 +1,5 @@
 /** Tests nodes in simulated time, with a workload and its faults. */
-import { Data, Effect, Logger, Option, SubscriptionRef } from "effect"
+import { Data, Effect, Logger, Option, References, SubscriptionRef } from "effect"
 import { excerpt } from "../../../src/protocol/Text.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { found } from "../findings/Finding.ts"
@@ -74,7 +74,10 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
     yield* guard(now)
     yield* progress === undefined ? Effect.void : SubscriptionRef.set(progress, now)
   })
-  return yield* Effect.catch(run(Effect.provideService(test.run, Logger.CurrentLoggers, new Set()), report), (error) =>
+  // Only nodes are preempted at random. Preempting clients too would double the cost and find no race in a node.
+  const clients =
+    options.fibers === "random" ? Effect.provideService(test.run, References.PreventSchedulerYield, true) : test.run
+  return yield* Effect.catch(run(Effect.provideService(clients, Logger.CurrentLoggers, new Set()), report), (error) =>
     error instanceof Flood
       ? Effect.flatMap(test.soFar, (record) =>
           Option.isSome(record)

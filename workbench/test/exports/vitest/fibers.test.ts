@@ -1,9 +1,23 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
-import { Cause, Data, Deferred, Effect, Exit, Fiber, FileSystem, Ref, type Scope, Semaphore } from "effect"
+import {
+  Cause,
+  Context,
+  Data,
+  Deferred,
+  Effect,
+  Exit,
+  Fiber,
+  FileSystem,
+  Option,
+  Ref,
+  type Scope,
+  Semaphore
+} from "effect"
 import { readFileSync } from "node:fs"
 import { layer } from "../../../../examples/gossip.ts"
 import { withdraw } from "../../../../examples/wallet.ts"
+import { Transport } from "../../../../src/services/Transport.ts"
 import * as JudgedTest from "../../../engine/run/JudgedTest.ts"
 import * as FiberOrder from "../../../engine/simulation/FiberOrder.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
@@ -189,6 +203,17 @@ describe("the order of fibers", () => {
       vi.stubEnv("GLOMERS_FIBERS", "random")
       assert.match(yield* firstFailure(test, 20), aroundSwitch)
     }).pipe(Effect.provide(NodeServices.layer))
+  )
+
+  it.effect("preempts the nodes in a workload's run, but not its clients", () =>
+    Effect.gen(function* () {
+      const areNodes = new Set<boolean>()
+      const test = JudgedTest.run(layer, { workload: "broadcast", rate: 20, timeLimit: "1 second", fibers: "random" })
+      yield* Effect.provideService(test, FiberOrder.Search, {
+        onSwitch: (_, fiber) => fiber && areNodes.add(Option.isSome(Context.getOption(fiber.context, Transport)))
+      })
+      assert.deepStrictEqual([...areNodes], [true])
+    })
   )
 
   it.effect("is an option of a workload's run, which repeats it without the variable", () =>
