@@ -72,7 +72,10 @@ describe("it.runners", () => {
     Effect.gen(function* () {
       const message = yield* firstFailure(lostMessage.layer, lostMessage.program)
       assert.match(message, /^Smallest case: [\d.]+ stop n\d; inputs \d+$/m, mended)
-      assert.match(message, /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays .* failed in the same way/m)
+      assert.match(
+        message,
+        /^The run went wrong between \S+ s and \S+ s\. Replays .* failed in the same way .* \d+ of \d+ times/m
+      )
       const [, repeated] = /^To run it again: GLOMERS_SEED='([^']+)' npx vitest run test\/account/m.exec(message)!
       const again = (yield* failureOf(lostMessage.layer, lostMessage.program, repeated!))!
       assert.strictEqual(again.replace(/All of it: .*/, ""), message.replace(/All of it: .*/, ""))
