@@ -20,7 +20,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
       assert.strictEqual(code, 0)
       assert.match(
         stdout,
-        /^The run went wrong between \S+ s and \S+ s\. Of \d+ replays .* lost the same value; of \d+/m
+        /^The run went wrong between \S+ s and \S+ s\. Replays .* lost the same value \d+ of \d+ times; after it, \d+/m
       )
       assert.match(yield* fileSystem.readFileString(`${stored}/pinpoint.json`), /"verdict":"stretch"/)
       assert.deepStrictEqual(lines((yield* run(["pinpoint", stored!])).stdout), lines(stdout))
