@@ -6,6 +6,7 @@ import { Duration, Effect, Layer, Predicate, Schedule } from "effect"
 import { type Body, Init, type Message, MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Handlers from "../../src/services/Handlers.ts"
+import { Reconnections } from "../../src/services/Kv.ts"
 import * as Node from "../../src/services/Node.ts"
 import * as NodeProgram from "../../src/services/NodeProgram.ts"
 import { Transport } from "../../src/services/Transport.ts"
@@ -66,6 +67,7 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
     hasStarted = true
     return yield* NodeProgram.run(behaviour, Layer.succeedContext(stores)).pipe(
       Effect.provideService(Transport, transport),
+      Effect.provideService(Reconnections, reconnections),
       Effect.raceFirst(lost)
     )
   })

@@ -70,7 +70,7 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
         Effect.map(log === own ? Effect.void : log.catchUp, read)
 
       yield* node.handle(Forward, ({ record }) => own.append(record))
-      yield* node.handle(ListOwnCommits, ({ keys }) => Effect.sync(() => ({ offsets: own.logs.committed(keys) })))
+      yield* node.handle(ListOwnCommits, ({ keys }) => Effect.sync(() => ({ offsets: own.logs().committed(keys) })))
 
       return {
         send: ({ key, msg }) => {
@@ -84,7 +84,7 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
             Record.toEntries(Array.groupBy(Object.entries(offsets), ([key]) => ownerOf(key))),
             ([owner, entries]) =>
               askOr(owner, node.call(Kafka.poll, owner, { offsets: Object.fromEntries(entries) }), (log) =>
-                readFrom(log, () => ({ msgs: log.logs.poll(entries) }))
+                readFrom(log, () => ({ msgs: log.logs().poll(entries) }))
               ),
             { concurrency: "unbounded" }
           )
@@ -98,11 +98,11 @@ export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Owners
             node.peers,
             (peer) =>
               askOr(peer, node.call(ListOwnCommits, peer, { keys }), (log) =>
-                readFrom(log, () => ({ offsets: log.logs.committed(keys) }))
+                readFrom(log, () => ({ offsets: log.logs().committed(keys) }))
               ),
             { concurrency: "unbounded" }
           )
-          return { offsets: Logs.highest([own.logs.committed(keys), ...listed.map(({ offsets }) => offsets)]) }
+          return { offsets: Logs.highest([own.logs().committed(keys), ...listed.map(({ offsets }) => offsets)]) }
         })
       }
     })

@@ -219,6 +219,45 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
     )
   )
 
+  it.live("continues from the store's log if a lost revision was used again and overwritten", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const nats = yield* Nats
+      const others = yield* NatsStores.store(cluster, "lin-kv")
+      let isCutOff = false
+      const request: typeof nats.request = (ask) =>
+        Effect.suspend(() => (isCutOff ? new Disconnected({ text: "cut off" }) : nats.request(ask)))
+      yield* NatsNode.run(layerOf("5b"), { cluster, candidate: { ...candidate, size: 1 } }).pipe(
+        Effect.provideService(Nats, { ...nats, request }),
+        Effect.forkScoped
+      )
+      const client = yield* NatsNode.makeClient(cluster)
+      const poll = answered(client.call(Kafka.poll, n0, { offsets: { k: 0 } }))
+      const send = (msg: string) => Effect.andThen(poll, client.call(Kafka.send, n0, { key: "k", msg }))
+      yield* send("kept")
+      const restore = yield* server.backUp
+      yield* server.start
+      yield* Effect.retry(send("lost"), Schedule.spaced("50 millis"))
+
+      isCutOff = true
+      yield* Effect.all([server.kill, restore, server.start])
+      // A node that repeats a create stores its segment twice.
+      const segment = { name: "other", records: ["a", "b"].map((msg) => ["k", msg, msg]) }
+      const write = Effect.retry(others.write("segment 1 of n0", segment), Schedule.spaced("20 millis"))
+      yield* Effect.replicateEffect(write, 2)
+      isCutOff = false
+      assert.deepStrictEqual(yield* send("new"), { offset: 3 })
+      assert.deepStrictEqual(
+        (yield* poll).msgs["k"]!.map(([, msg]) => msg),
+        ["kept", "a", "b", "new"]
+      )
+    }).pipe(
+      Effect.scoped,
+      Effect.provide(NatsServer.layerConnected),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
+
   it.live("stores records that together exceed the store's value limit, and refuses a single oversized record", () =>
     Effect.gen(function* () {
       const layer = layerOf("5b")

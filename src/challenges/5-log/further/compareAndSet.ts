@@ -15,7 +15,7 @@ import { Json } from "../../../protocol/Json.ts"
 import { Kafka, Offsets } from "../../../protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import { Abort, type RpcError, TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
-import { LinKv } from "../../../services/Kv.ts"
+import { LinKv, Reconnections } from "../../../services/Kv.ts"
 import * as GroupCommit from "../../../services/GroupCommit.ts"
 import { makeIds } from "../../../services/Incarnation.ts"
 import { Node } from "../../../services/Node.ts"
@@ -28,36 +28,41 @@ export const layer: NodeLayer = Kafka.toLayer(
   Effect.gen(function* () {
     const segments = (yield* LinKv).collection({ key: SegmentName, value: Segment })
     const nextId = yield* makeIds
-    /** The full segments of each log. */
-    const full = new Map<string, Array<Segment>>()
+    const reconnections = yield* Reconnections
+    let cache = { connection: reconnections(), logs: new Map<string, Array<Segment>>() }
+
+    /** The full segments of a log that were seen on this connection. The store may have lost those seen before. */
+    const fullOf = (key: string): ReadonlyArray<Segment> => {
+      cache = cache.connection === reconnections() ? cache : { connection: reconnections(), logs: new Map() }
+      return cache.logs.get(key) ?? []
+    }
 
     const keepIfFull = (key: string, index: number, segment: Segment) => {
-      const known = full.get(key) ?? []
-      if (segment.length === segmentSize && known.length === index) {
-        full.set(key, [...known, segment])
+      if (segment.length === segmentSize && fullOf(key).length === index) {
+        cache.logs.set(key, [...fullOf(key), segment])
       }
     }
 
+    const read = (key: string, index: number): Effect.Effect<Segment, RpcError> =>
+      Effect.map(segments.readOption([key, index]), orEmpty)
+
     const append = (key: string, name: string, record: Schema.Json): Effect.Effect<number, RpcError> => {
-      const index = full.get(key)?.length ?? 0
+      const index = fullOf(key).length
       return segments
         .updateEffect([key, index], (current) => {
-          const segment = Option.getOrElse(current, () => [])
+          const segment = orEmpty(current)
           keepIfFull(key, index, segment)
           if (indexIn(name, segment) >= 0) {
             return Effect.succeed(segment)
           }
-          return segment.length < segmentSize
+          return segment.length < segmentSize && fullOf(key).length >= index
             ? Effect.succeed([...segment, [name, record]])
-            : Effect.fail(new SegmentFull({ text: "the segment is full" }))
+            : Effect.fail(new OtherSegment({ text: "the segment is not the last one" }))
         })
         .pipe(
           Effect.catchIf(isRefusal, (error) =>
             Effect.filterOrFail(
-              Effect.map(
-                segments.readOption([key, index]),
-                Option.getOrElse((): Segment => [])
-              ),
+              read(key, index),
               (segment) => indexIn(name, segment) >= 0,
               // Hides the store's values from clients.
               () => (error._tag === "PreconditionFailed" ? new TemporarilyUnavailable({ text: error.text }) : error)
@@ -68,7 +73,7 @@ export const layer: NodeLayer = Kafka.toLayer(
             return index * segmentSize + indexIn(name, segment)
           }),
           Effect.catchIf(
-            (error) => error instanceof SegmentFull,
+            (error) => error instanceof OtherSegment,
             () => append(key, name, record)
           )
         )
@@ -77,14 +82,10 @@ export const layer: NodeLayer = Kafka.toLayer(
     const readFrom = Effect.fnUntraced(function* (key: string, from: number) {
       const records: Array<readonly [number, Schema.Json]> = []
       for (let index = Math.floor(from / segmentSize); records.length < defaultLimits.perKey; index++) {
-        const segment = full.get(key)?.[index] ?? Option.getOrElse(yield* segments.readOption([key, index]), () => [])
+        const segment = fullOf(key)[index] ?? (yield* read(key, index))
         keepIfFull(key, index, segment)
-        for (const [i, [, record]] of segment.entries()) {
-          const offset = index * segmentSize + i
-          if (offset >= from) {
-            records.push([offset, record])
-          }
-        }
+        const numbered = segment.map(([, record], i) => [index * segmentSize + i, record] as const)
+        records.push(...numbered.filter(([offset]) => offset >= from))
         if (segment.length < segmentSize) {
           break
         }
@@ -114,17 +115,19 @@ const SegmentName = Schema.Tuple([Schema.String, Schema.Int])
 const Segment = Schema.Array(Schema.Tuple([Schema.String, Json]))
 type Segment = typeof Segment.Type
 
+const orEmpty = Option.getOrElse((): Segment => [])
+
 /** The index of a record in a segment, or −1. */
 const indexIn = (name: string, segment: Segment) => segment.findLastIndex(([known]) => known === name)
 
 /** The maximum number of records in a segment. */
 const segmentSize = 64
 
-/** Ends an update without a change: other nodes have filled the segment, and the record belongs in the next one. */
-class SegmentFull extends Abort {}
+/** Ends an update without a change: the segment is full, or the segments before it may be lost. */
+class OtherSegment extends Abort {}
 
 /** Whether the compare-and-set was refused. It may have been applied all the same, see above. */
-const isRefusal = (error: RpcError) => error.definite && !(error instanceof SegmentFull)
+const isRefusal = (error: RpcError) => error.definite && !(error instanceof OtherSegment)
 
 /**
  * Committed offsets: each node stores the commits that it received under its own key, several at a time.

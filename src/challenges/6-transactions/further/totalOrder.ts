@@ -20,7 +20,7 @@
 import { Effect, MutableHashMap, Option, Schema } from "effect"
 import type { RpcError } from "../../../protocol/RpcError.ts"
 import { type MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
-import { LinKv } from "../../../services/Kv.ts"
+import { LinKv, Reconnections } from "../../../services/Kv.ts"
 import { makeIds } from "../../../services/Incarnation.ts"
 import type { NodeLayer } from "../../../services/NodeProgram.ts"
 import * as Policy from "../../../services/Policy.ts"
@@ -33,12 +33,14 @@ export const layer: NodeLayer = Txn.toLayer(
     const kv = yield* LinKv
     const roots = kv.collection({ key: Schema.String, value: Root })
     const pages = kv.collection({ key: Schema.String, value: Page })
+    const reconnections = yield* Reconnections
     const nextId = yield* makeIds
 
-    const registers = Registers.make<number>((a, b) => a - b)
+    let registers = Registers.make<number>((a, b) => a - b)
     /** The root that the registers correspond to. */
     let root = noRoot
-    let isCaughtUp = false
+    /** The connection on which the registers were read. On a later connection the store may have lost their root. */
+    let readOn: number | undefined
     /** The last page that was read or written. */
     let held: { readonly name: string; readonly page: Page } | undefined
 
@@ -67,8 +69,14 @@ export const layer: NodeLayer = Txn.toLayer(
     })
 
     const catchUp = Effect.gen(function* () {
-      const names = yield* catchUpTo(Option.getOrElse(yield* roots.readOption(rootKey), () => noRoot))
-      isCaughtUp = true
+      const newest = Option.getOrElse(yield* roots.readOption(rootKey), () => noRoot)
+      if (readOn !== reconnections()) {
+        registers = Registers.make<number>((a, b) => a - b)
+        root = noRoot
+      }
+      const connection = reconnections()
+      const names = yield* catchUpTo(newest)
+      readOn = connection
       return names
     })
 
@@ -94,7 +102,7 @@ export const layer: NodeLayer = Txn.toLayer(
     })
 
     const attempt = Effect.fnUntraced(function* (name: string, txns: ReadonlyArray<ReadonlyArray<MicroOperation>>) {
-      if (!isCaughtUp) {
+      if (readOn !== reconnections()) {
         yield* catchUp
       }
       const { completed, writes } = registers.execute(txns)
