@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import * as Cluster from "../../nats/Cluster.ts"
 import { http } from "../flags/CommonFlags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
-import { parameters as ofNode } from "../node/command.ts"
+import { parameters as ofNode } from "../node/parameters.ts"
 
 /** Arguments and flags of `glomers cluster up`. */
 export const parameters = {

@@ -1,39 +1,15 @@
 /** `glomers node <challenge>`: runs one node, as Maelstrom starts it, or of a cluster on NATS. */
 import { Effect, Layer, Option } from "effect"
-import { Command, Flag } from "effect/cli"
+import { Command } from "effect/cli"
 import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
-import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability, Storage } from "../../../src/services/Storage.ts"
 import * as ChallengeLookup from "../../runner/ChallengeLookup.ts"
-import * as NatsFlags from "../flags/NatsFlags.ts"
-import * as CommonFlags from "../flags/CommonFlags.ts"
-import { abortRate, abortRateProblem, durability } from "../../runner/TestFlags.ts"
+import { abortRateProblem } from "../../runner/TestFlags.ts"
 import { cannotRun } from "../../runner/CannotRun.ts"
 import { remark } from "../output/Output.ts"
 import * as DataDirectory from "./DataDirectory.ts"
+import { parameters } from "./parameters.ts"
 import { runNode } from "./startNode.ts"
-
-export const parameters = {
-  challenge: CommonFlags.challenge("The challenge that this node solves"),
-  strategy: CommonFlags.strategy("Built-in solution to run"),
-  abortRate,
-  durability,
-  dataDir: Flag.String("data-dir").pipe(
-    Flag.withDescription("Folder for stored data, with a subfolder per node; created if needed"),
-    Flag.optional
-  ),
-  transport: NatsFlags.transport,
-  cluster: NatsFlags.anyCluster,
-  node: Flag.String("node").pipe(
-    Flag.withSchema(NodeId),
-    Flag.withDescription("Name of this node in the cluster, such as n0 (default: the first free name)"),
-    Flag.optional
-  ),
-  nodes: Flag.optional(NatsFlags.nodes),
-  replicas: NatsFlags.replicas,
-  http: CommonFlags.http,
-  login: NatsFlags.login
-}
 
 /** The command. It does not load the workbench. */
 export const node = Command.make(
