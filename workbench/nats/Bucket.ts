@@ -3,7 +3,7 @@ import type { StreamAPI } from "@nats-io/jetstream"
 import { Context, Duration, Effect, Option, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { fromClient, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
+import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
 
 /** Definite: the key is not at the expected revision, or exists though it was to be created. */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
@@ -70,7 +70,6 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
   yield* untilAnswered(request(() => kv.get("any")))
   const encodeValue = Schema.encodeSync(schema)
   const decodeValue = Schema.decodeUnknownEffect(schema)
-  const encode = (value: A) => JSON.stringify(encodeValue(value))
   const decode = (key: string, text: string) =>
     Effect.try({ try: () => parseJson(text), catch: () => new Error("not JSON") }).pipe(
       Effect.flatMap(decodeValue),
@@ -87,7 +86,7 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
   }
   const set = (key: string, value: A, send: (text: string) => Promise<number>) =>
     request(() => {
-      const text = encode(value)
+      const text = JSON.stringify(encodeValue(value))
       return send(text).then((revision) => note(key, revision, text))
     })
 
@@ -154,21 +153,15 @@ const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, Nats
 const patience = (retries: number): number => 200 * 2 ** retries
 
 const client = Effect.gen(function* () {
-  const { connection } = yield* Nats
-  const timeout = Duration.toMillis(yield* Policy.RpcTimeout)
-  const { jetstream } = yield* Effect.promise(() => import("@nats-io/jetstream"))
   const { Kvm } = yield* Effect.promise(() => import("@nats-io/kv"))
-  return new Kvm(jetstream(connection, { timeout }))
+  return new Kvm(yield* jetStream)
 })
 
 /** Sends a request about the stream in which JetStream stores a bucket. */
 const requestStream = Effect.fnUntraced(function* <A>(name: string, ask: (api: StreamAPI, name: string) => Promise<A>) {
   const { request } = yield* Nats
-  const options = { checkAPI: false, timeout: Duration.toMillis(yield* Policy.RpcTimeout) }
-  const { jetstreamManager } = yield* Effect.promise(() => import("@nats-io/jetstream"))
-  return yield* request((connection) =>
-    jetstreamManager(connection, options).then(({ streams }) => ask(streams, `KV_${name}`))
-  )
+  const api = yield* jetStream
+  return yield* request(() => api.jetstreamManager(false).then(({ streams }) => ask(streams, `KV_${name}`)))
 })
 
 /**

@@ -2,7 +2,7 @@
  * A cluster on a NATS server: its subjects and buckets, and the record that all its nodes must agree on. `Lease.ts`
  * decides which process is which node.
  */
-import { Effect, Option, Schedule, Schema } from "effect"
+import { Array, Effect, Option, Schedule, Schema } from "effect"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { versioned } from "../../src/services/StoredFormat.ts"
 import * as Bucket from "./Bucket.ts"
@@ -17,26 +17,17 @@ export type ClusterName = typeof ClusterName.Type
 // Subjects and buckets
 
 /**
- * The subject of all messages to a node, a client or a service of a cluster. Each message is JSON in Maelstrom's
- * protocol, with its `src` and `dest`.
+ * The subject of a node, a client or a service of a cluster. Without an address, it matches the subjects of all.
+ *
+ * - `to`: the messages to the address, as JSON in Maelstrom's protocol, with `src` and `dest`.
+ * - `lost`: the messages to the address that a test drops. Only observers subscribe to it.
+ * - `links`, `process`: a test controls the node's links or its process.
+ * - `lease`: a process asks whether another process still runs as the node.
  */
-export const subject = (cluster: ClusterName, dest: NodeId): string => `glomers.${cluster}.to.${token(dest)}`
+export const subject = (cluster: ClusterName, kind: Kind, address?: NodeId): string =>
+  `glomers.${cluster}.${kind}.${address === undefined ? "*" : token(address)}`
 
-/** Matches the subjects of all messages of a cluster. */
-export const everything = (cluster: ClusterName): string => `glomers.${cluster}.to.*`
-
-/** The subject of messages to a node that a test drops. Only observers subscribe to it. */
-export const lost = (cluster: ClusterName, dest: NodeId): string => `glomers.${cluster}.lost.${token(dest)}`
-
-/** Matches the subjects of all messages that a test drops. */
-export const everythingLost = (cluster: ClusterName): string => `glomers.${cluster}.lost.*`
-
-/**
- * The subject of a node on which a test controls its links or its process, or on which a process asks whether another
- * process still runs as this node.
- */
-export const control = (cluster: ClusterName, what: "lease" | "links" | "process", node: NodeId): string =>
-  `glomers.${cluster}.${what}.${token(node)}`
+type Kind = "to" | "lost" | "links" | "process" | "lease"
 
 /** The name of a bucket of a cluster. `what` must not contain `_`, because the cluster's name may. */
 export const bucket = (cluster: ClusterName, what: string): string => `glomers_${cluster}_${what}`
@@ -101,38 +92,26 @@ export const join = Effect.fn("Cluster.join")(
   function* (cluster: ClusterName, candidate: Candidate) {
     const { replicas = 1, size, ...program } = candidate
     const records = yield* Effect.provideService(openRecord(cluster), Bucket.Replicas, replicas)
-    if (size !== undefined) {
-      const [first, ...others] = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
-      yield* records.update(recordKey, { ...program, nodes: [first!, ...others], replicas }, 0).pipe(
-        // Another node creates the record. Its write may still be in flight.
-        Effect.catchTag("Conflict", () =>
-          Effect.repeat(records.read(recordKey), {
-            until: Option.isSome,
-            times: 100,
-            schedule: Schedule.spaced("20 millis")
-          })
-        )
-      )
-    }
     const found = yield* records.read(recordKey)
     if (Option.isNone(found)) {
-      return yield* new OtherCluster({ text: `there is no cluster ${cluster} yet: say how many nodes it is to have` })
+      if (size === undefined) {
+        return yield* new OtherCluster({ text: `there is no cluster ${cluster} yet: say how many nodes it is to have` })
+      }
+      const record: ClusterRecord = { ...program, nodes: Array.makeBy(size, (i) => NodeId.make(`n${i}`)), replicas }
+      return yield* Effect.as(records.update(recordKey, record, 0), record)
     }
     const { revision, value: record } = found.value
     const problem = difference(candidate, record)
     if (problem !== undefined) {
-      return yield* new OtherCluster({
-        text: `the cluster ${cluster} ${problem}; glomers cluster remove ${cluster} deletes it with its stores`
-      })
+      const text = `the cluster ${cluster} ${problem}; glomers cluster remove ${cluster} deletes it with its stores`
+      return yield* new OtherCluster({ text })
     }
     const { build } = candidate
     if (record.build !== build) {
       const up = yield* nodesUp(cluster)
-      // Another node may have started with this build since the record was read.
-      const now = up.length > 0 ? yield* records.read(recordKey) : found
-      if (Option.isSome(now) && now.value.revision !== revision) {
-        return yield* new Bucket.Conflict({ text: "the record has changed" })
-      }
+      // A new release continues with the data of the old release. While nodes are up, this only checks the revision:
+      // they may have started with this build since the record was read.
+      yield* records.update(recordKey, up.length > 0 ? record : { ...record, build }, revision)
       if (up.length > 0) {
         return yield* new OtherCluster({
           text:
@@ -140,13 +119,11 @@ export const join = Effect.fn("Cluster.join")(
             `is ${build}: end all nodes, then start them with the new build`
         })
       }
-      // A new release continues with the data of the old release.
-      yield* records.update(recordKey, { ...record, build }, revision)
     }
     return { ...record, build }
   },
-  // Another node has written the record at the same time.
-  Effect.retry({ while: ({ _tag }) => _tag === "Conflict", times: 10 })
+  // Another node has written the record at the same time. Its write may still be in flight.
+  Effect.retry({ while: ({ _tag }) => _tag === "Conflict", times: 100, schedule: Schedule.spaced("20 millis") })
 )
 
 /**

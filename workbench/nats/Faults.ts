@@ -4,11 +4,11 @@
  * A test holds each fault by a lease, which it renews every three seconds. Ten seconds after the last renewal the fault
  * ends, even if the test was killed.
  */
-import { Clock, Context, Duration, Effect, Option, Queue, Random, Result, Schema } from "effect"
+import { Context, Duration, Effect, Fiber, Option, Queue, Random, Result, Schema } from "effect"
 import { Init, type Message } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { encodeMessage, Transport } from "../../src/services/Transport.ts"
-import { type ClusterName, control, lost } from "./Cluster.ts"
+import { type ClusterName, subject } from "./Cluster.ts"
 import { Nats, type NatsError } from "./Nats.ts"
 import * as Parts from "./Parts.ts"
 
@@ -67,82 +67,69 @@ export class Held extends Schema.TaggedError<Held>()("Held", { holder: Schema.St
  * Fails with `Held` while another holder has it.
  */
 export const set = Effect.fn("Faults.set")(function* <A, Report>(
-  subject: string,
-  { report, value }: LeasedSetting<A, Report>,
+  address: string,
+  setting: LeasedSetting<A, Report>,
   holder: string,
-  setting?: A
+  value?: A
 ): Effect.fn.Return<Option.Option<Report>, NatsError | Held, Nats> {
   const { isConnected, request } = yield* Nats
-  const payload = Schema.encodeSync(Schema.fromJsonString(Request(value)))({
-    holder,
-    ...(setting !== undefined && { setting })
-  })
-  const answer = yield* request((connection) => connection.request(subject, payload, { timeout: answerMillis })).pipe(
-    Effect.asSome,
-    Effect.catchTag("Disconnected", (error) => (isConnected() ? Effect.succeedNone : Effect.fail(error)))
+  const codec = codecOf(setting)
+  const payload = Schema.encodeSync(codec.request)({ holder, ...(value !== undefined && { setting: value }) })
+  const answer = yield* request((connection) => connection.request(address, payload, { timeout: answerMillis })).pipe(
+    Effect.catchTag("Disconnected", (error) => (isConnected() ? Effect.undefined : Effect.fail(error)))
   )
-  if (Option.isNone(answer)) {
+  if (answer === undefined) {
     return Option.none()
   }
-  const reply = yield* Effect.orDie(
-    Schema.decodeUnknownEffect(Schema.fromJsonString(Reply(report)))(answer.value.string())
-  )
+  const reply = Schema.decodeUnknownSync(codec.reply)(answer.string())
   return "report" in reply ? Option.some(reply.report) : yield* new Held({ holder: reply.holder })
 })
 
 /** The maximum time for applying a setting. */
 const answerMillis = 1000
 
-const Request = <A>(value: Schema.Codec<A, Schema.Json>) =>
-  Schema.Struct({ holder: Schema.String, setting: Schema.optionalKey(value) })
-
-const Reply = <Report>(report: Schema.Codec<Report, Schema.Json>) =>
-  Schema.Union([Schema.Struct({ report }), Schema.Struct({ holder: Schema.String })])
+const codecOf = <A, Report>({ report, value }: LeasedSetting<A, Report>) => ({
+  request: Schema.fromJsonString(Schema.Struct({ holder: Schema.String, setting: Schema.optionalKey(value) })),
+  reply: Schema.fromJsonString(Schema.Union([Schema.Struct({ report }), Schema.Struct({ holder: Schema.String })]))
+})
 
 /** Applies the settings that arrive on a subject until the scope closes. `apply` also runs for each renewal. */
 export const follow = Effect.fn("Faults.follow")(function* <A, Report, R>(
-  subject: string,
-  { report, usual, value }: LeasedSetting<A, Report>,
+  address: string,
+  leased: LeasedSetting<A, Report>,
   apply: (value: A) => Effect.Effect<Report, never, R>
 ) {
-  const leaseMillis = Duration.toMillis(yield* LeaseTime)
+  const leaseTime = yield* LeaseTime
   const { isConnected, reconnections, subscribe } = yield* Nats
-  const requests = yield* subscribe(subject)
-  const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Request(value)))
-  const encode = Schema.encodeSync(Schema.fromJsonString(Reply(report)))
-  let lease: { readonly holder: string; readonly untilMillis: number; readonly connection: number } | undefined
-  const leaseOf = (holder: string) =>
-    Effect.map(Clock.currentTimeMillis, (now) => ({
-      holder,
-      untilMillis: now + leaseMillis,
-      connection: reconnections()
-    }))
+  const requests = yield* subscribe(address)
+  const codec = codecOf(leased)
+  const encode = Schema.encodeSync(codec.reply)
+  let lease: { readonly holder: string; readonly expiry: Fiber.Fiber<void> } | undefined
+
+  /** Completes after a whole lease time on one connection: the holder cannot renew while the server is down. */
+  const expire: Effect.Effect<void> = Effect.gen(function* () {
+    const before = reconnections()
+    yield* Effect.sleep(leaseTime)
+    yield* isConnected() && reconnections() === before ? Effect.void : expire
+  })
 
   const next = Effect.gen(function* () {
-    const now = yield* Clock.currentTimeMillis
-    const taken = Queue.take(requests)
-    const message = yield* lease === undefined
-      ? Effect.asSome(taken)
-      : Effect.timeoutOption(taken, Math.max(0, lease.untilMillis - now))
-    if (Option.isNone(message)) {
-      if (lease !== undefined && (!isConnected() || reconnections() !== lease.connection)) {
-        // The holder may have renewed the lease while the server was down.
-        lease = yield* leaseOf(lease.holder)
-        return
-      }
+    const message = yield* Effect.raceFirst(Queue.take(requests), lease ? Fiber.join(lease.expiry) : Effect.never)
+    if (message === undefined) {
       lease = undefined
-      return yield* apply(usual)
+      return yield* apply(leased.usual)
     }
-    const request = decode(message.value.string())
+    const request = Schema.decodeUnknownOption(codec.request)(message.string())
     if (Option.isNone(request)) {
       return
     }
     const { holder, setting } = request.value
     if (lease !== undefined && lease.holder !== holder) {
-      return message.value.respond(encode({ holder: lease.holder }))
+      return message.respond(encode({ holder: lease.holder }))
     }
-    lease = setting === undefined ? undefined : yield* leaseOf(holder)
-    return message.value.respond(encode({ report: yield* apply(setting ?? usual) }))
+    lease?.expiry.interruptUnsafe()
+    lease = setting === undefined ? undefined : { holder, expiry: yield* Effect.forkChild(expire) }
+    return message.respond(encode({ report: yield* apply(setting ?? leased.usual) }))
   })
   yield* Effect.forkScoped(Effect.forever(next))
 })
@@ -160,7 +147,7 @@ export const makeTransport = Effect.fnUntraced(function* (
   const random = yield* Random.Random
   let faults = links.usual
   let requests = 0
-  yield* follow(control(cluster, "links", node), links, (value) =>
+  yield* follow(subject(cluster, "links", node), links, (value) =>
     Effect.sync(() => {
       faults = value
       return { requests }
@@ -177,12 +164,10 @@ export const makeTransport = Effect.fnUntraced(function* (
     return faults.cut.includes(dest) || happens(faults.loss) ? 0 : happens(faults.duplicate) ? 2 : 1
   }
 
-  const lose = (message: Message): boolean =>
-    Result.isSuccess(
-      Result.flatMap(encodeMessage(message), (text) =>
-        Result.try(() => Parts.publish(connection, lost(cluster, message.dest), text, false))
-      )
-    )
+  const lose = (message: Message): boolean => {
+    const publish = (text: string) => Parts.publish(connection, subject(cluster, "lost", message.dest), text, false)
+    return Result.isSuccess(Result.flatMap(encodeMessage(message), (text) => Result.try(() => publish(text))))
+  }
 
   return Transport.of({
     run: (onMessage) =>
@@ -195,9 +180,7 @@ export const makeTransport = Effect.fnUntraced(function* (
         const copies = copiesOf(message)
         return copies === 0
           ? Effect.sync(() => void lose(message))
-          : copies === 1
-            ? transport.send(message)
-            : Effect.andThen(transport.send(message), transport.send(message))
+          : Effect.replicateEffect(transport.send(message), copies, { discard: true })
       }),
     sendUnsafe: (message) => {
       const copies = copiesOf(message)

@@ -14,10 +14,10 @@
  *
  * Messages that a process sent before it lost its lease may still arrive later, as after a crash.
  */
-import { Clock, Context, Deferred, Duration, Effect, Option, Queue, Schedule, Schema } from "effect"
+import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
-import { bucket, type ClusterName, control, nodesUp } from "./Cluster.ts"
+import { bucket, type ClusterName, nodesUp, subject } from "./Cluster.ts"
 import { Nats } from "./Nats.ts"
 
 /** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */
@@ -43,8 +43,7 @@ export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
 export const take = Effect.fn("Lease.take")(function* (
   cluster: ClusterName,
   names: ReadonlyArray<NodeId>,
-  wanted: NodeId | undefined,
-  seen: Bucket.Seen
+  wanted: NodeId | undefined
 ) {
   const { reconnections, subscribe } = yield* Nats
   const clock = yield* Clock.Clock
@@ -53,6 +52,7 @@ export const take = Effect.fn("Lease.take")(function* (
   const owners = yield* Bucket.open(bucket(cluster, "record"), Schema.String)
   // Not from the seeded `Random`: the id must differ between processes.
   const owner = globalThis.crypto.randomUUID()
+  const seen: Bucket.Seen = new Map()
 
   const logOnce = yield* Effect.cached(
     Effect.logInfo(`All nodes of ${cluster} are up: waiting to take the place of one that ends`)
@@ -71,8 +71,8 @@ export const take = Effect.fn("Lease.take")(function* (
   yield* Effect.addFinalizer(() => Effect.ignore(Effect.timeout(release, "1 second")))
   yield* owners.write(node, owner)
   /** Whether the previous process has ended. If it is paused or cut off, it may still have its folder and its port. */
-  const isPredecessorGone = yield* predecessorEnded(control(cluster, "lease", node), leaseMillis)
-  const questions = yield* subscribe(control(cluster, "lease", node))
+  const isPredecessorGone = yield* predecessorEnded(subject(cluster, "lease", node), leaseMillis)
+  const questions = yield* subscribe(subject(cluster, "lease", node))
 
   // A paused process cannot notice that time passes, and the monotonic clock stops while the machine sleeps.
   const now = () => ({
@@ -110,7 +110,6 @@ export const take = Effect.fn("Lease.take")(function* (
   })
 
   yield* Effect.retry(renew, { while: (error) => error._tag === "Conflict" })
-  const lost = yield* Deferred.make<never, LeaseLost>()
   /**
    * Whether this process may act as the node. False while that is uncertain: after a pause, and after each reconnection
    * until the lease is renewed. Ends before the successor begins, though clocks may differ in speed.
@@ -127,7 +126,7 @@ export const take = Effect.fn("Lease.take")(function* (
         ? Effect.logWarning(`${node} handles no messages until it can renew its lease: ${reason}`)
         : Effect.logInfo(`${node} handles messages again`)
     })
-  yield* Effect.timeoutOption(Queue.takeAll(questions), "100 millis").pipe(
+  const renewing = yield* Effect.timeoutOption(Queue.takeAll(questions), "100 millis").pipe(
     Effect.flatMap((asked) => (Option.isSome(asked) || age() > leaseMillis / 3 ? renew : Effect.void)),
     Effect.andThen(report("the server is slow")),
     // The next renewal detects a conflict, and tries again after any other error.
@@ -136,16 +135,11 @@ export const take = Effect.fn("Lease.take")(function* (
       ({ text }) => report(text)
     ),
     Effect.forever,
-    Effect.catch((error) => Deferred.fail(lost, error)),
     Effect.forkScoped
   )
-  return {
-    node,
-    isHeld,
-    isPredecessorGone,
-    /** Fails when this process must end. */
-    lost: Deferred.await(lost)
-  }
+  /** Fails when this process must end. */
+  const lost: Effect.Effect<never, LeaseLost> = Fiber.join(renewing)
+  return { node, isHeld, isPredecessorGone, seen, lost }
 })
 
 /** Whether a process has the name of a node, or had it a few seconds ago. */
@@ -156,9 +150,9 @@ export const isTaken = (cluster: ClusterName, node: NodeId) =>
  * Asks the predecessor to end, until the server reports that it has, or its lease has certainly expired. Returns
  * whether it has ended.
  */
-const predecessorEnded = Effect.fnUntraced(function* (subject: string, leaseMillis: number) {
+const predecessorEnded = Effect.fnUntraced(function* (address: string, leaseMillis: number) {
   const { isConnected, request } = yield* Nats
-  const hasEnded = request((connection) => connection.request(subject, "", { timeout: 50 })).pipe(
+  const hasEnded = request((connection) => connection.request(address, "", { timeout: 50 })).pipe(
     Effect.as(false),
     Effect.catchIf(
       (error) => error._tag !== "Refused",

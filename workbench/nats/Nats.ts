@@ -1,22 +1,10 @@
-/**
- * A connection to a NATS server, which carries messages between machines and keeps stores and queues for them.
- *
- * ```ts
- * const program = Effect.gen(function* () {
- *   const nats = yield* Nats
- *   const orders = yield* nats.subscribe("orders.*")
- *   nats.connection.publish("orders.new", "7")
- *   const { data } = yield* Queue.take(orders)
- * })
- * program.pipe(Effect.scoped, Effect.provide(Nats.layer({ address: Settings.local })))
- * ```
- */
+/** A connection to a NATS server, which carries messages between machines and keeps stores and queues for them. */
 import type { Msg, NatsConnection, NodeConnectionOptions } from "@nats-io/transport-node"
 import {
   Context,
-  Deferred,
   Duration,
   Effect,
+  Fiber,
   FileSystem,
   Layer,
   Predicate,
@@ -24,9 +12,10 @@ import {
   Redacted,
   Schedule,
   Schema,
-  Scope,
+  type Scope,
   Stream
 } from "effect"
+import * as Policy from "../../src/services/Policy.ts"
 import * as Settings from "./Settings.ts"
 
 /** The minimum time before the client tries to reconnect. */
@@ -45,119 +34,102 @@ export const ConnectTimeout = Context.Reference<Duration.Duration>("glomers/nats
 })
 
 /** A connection that is restored with all its subscriptions whenever it is lost, until its scope closes. */
-export class Nats extends Context.Service<
-  Nats,
-  {
-    /**
-     * The client itself, for messages without a response: `publish` delivers at most once, and messages are lost while
-     * there is no connection.
-     */
-    readonly connection: NatsConnection
-
-    /** Sends a request to the server. Fails at once, with `Disconnected`, while there is no connection. */
-    request<A>(ask: (connection: NatsConnection) => Promise<A>): Effect.Effect<A, NatsError>
-
-    /**
-     * The messages published on a subject from now on, in the order of each sender, until the scope closes. If several
-     * subscribers name the same `group`, each message is delivered to one of them. Fails if the server does not permit
-     * it.
-     */
-    subscribe(subject: string, group?: string): Effect.Effect<Queue.Dequeue<Msg>, NatsError, Scope.Scope>
-
-    readonly isConnected: () => boolean
-
-    /** The number of reconnections. If it has not changed, and there is a connection, no message was lost. */
-    readonly reconnections: () => number
-
-    /** Fails when the connection will not be restored, for instance because the server rejects the login. */
-    readonly closed: Effect.Effect<never, NatsError>
-  }
->()("glomers/nats/Nats") {
+export class Nats extends Context.Service<Nats, Effect.Success<ReturnType<typeof make>>>()("glomers/nats/Nats") {
   /** Connects. Fails if there is no server, or if it rejects the login. */
   static readonly layer = (settings: Settings.Settings): Layer.Layer<Nats, NatsError, FileSystem.FileSystem> =>
-    Layer.effect(
-      Nats,
-      Effect.gen(function* () {
-        const connection = yield* Effect.acquireRelease(connect(settings), (connection) =>
-          // Flushes the published messages, if the server still answers.
-          Effect.promise(() => connection.flush().catch(() => {})).pipe(
-            Effect.timeoutOption("1 second"),
-            Effect.andThen(Effect.promise(() => connection.close()))
-          )
-        )
-        const where = Settings.show(settings.address)
-        const closed = yield* Deferred.make<never, NatsError>()
-        let isConnected = true
-        let reconnections = 0
-        let hasReported = false
-
-        yield* Stream.fromAsyncIterable(connection.status(), fromClient).pipe(
-          Stream.runForEach((status) => {
-            if (status.type === "disconnect" && isConnected) {
-              isConnected = false
-              return Effect.logWarning(`Lost the connection to ${where}`).pipe(ofNats)
-            }
-            if (status.type === "reconnect") {
-              isConnected = true
-              reconnections += 1
-              return Effect.logInfo(`Connected to ${where} again`).pipe(ofNats)
-            }
-            // A message that is not permitted is lost. Only the first is logged, since all others may be refused too.
-            if (status.type === "error" && !hasReported) {
-              hasReported = true
-              return Effect.logError(status.error.message).pipe(ofNats)
-            }
-            return Effect.void
-          }),
-          Effect.ignore,
-          Effect.forkScoped
-        )
-        yield* Effect.promise(() => connection.closed()).pipe(
-          Effect.flatMap((error) => {
-            isConnected = false
-            return Deferred.fail(closed, error ? fromClient(error) : new Disconnected({ text: "disconnected" }))
-          }),
-          Effect.forkScoped
-        )
-
-        const request = <A>(ask: (connection: NatsConnection) => Promise<A>): Effect.Effect<A, NatsError> =>
-          Effect.suspend(() =>
-            isConnected
-              ? Effect.tryPromise({ try: () => ask(connection), catch: fromClient })
-              : Effect.fail(new Disconnected({ text: `there is no connection to ${where}` }))
-          )
-
-        return Nats.of({
-          connection,
-          request,
-          subscribe: Effect.fnUntraced(function* (subject, group) {
-            const messages = yield* Queue.unbounded<Msg>()
-            let refusal: Error | undefined
-            const callback = (error: Error | null, message: Msg) => {
-              if (error === null) {
-                Queue.offerUnsafe(messages, message)
-              } else {
-                refusal = error
-              }
-            }
-            yield* Effect.acquireRelease(
-              Effect.try({
-                try: () => connection.subscribe(subject, { callback, ...(group !== undefined && { queue: group }) }),
-                catch: fromClient
-              }),
-              (subscription) => Effect.sync(() => subscription.unsubscribe())
-            )
-            // The server has accepted or refused the subscription once it answers a request sent after it.
-            yield* request((connection) => connection.flush())
-            return yield* refusal === undefined ? Effect.succeed(messages) : Effect.fail(fromClient(refusal))
-          }),
-          isConnected: () => isConnected,
-          reconnections: () => reconnections,
-          closed: Deferred.await(closed)
-        })
-      })
-    )
+    Layer.effect(Nats, make(settings))
 }
+
+const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
+  const connection = yield* Effect.acquireRelease(connect(settings), (connection) =>
+    // Sends what was published before, if the server still answers.
+    Effect.promise(() => connection.flush().catch(() => {})).pipe(
+      Effect.timeoutOption("1 second"),
+      Effect.andThen(Effect.promise(() => connection.close()))
+    )
+  )
+  const closing = yield* Effect.forkScoped(Effect.promise(() => connection.closed()))
+  const where = Settings.show(settings.address)
+  let isAway = false
+  let reconnections = 0
+  let hasReported = false
+  const isConnected = (): boolean => !isAway && !connection.isClosed()
+
+  yield* Stream.fromAsyncIterable(connection.status(), fromClient).pipe(
+    Stream.runForEach((status) => {
+      if (status.type === "disconnect" && isConnected()) {
+        isAway = true
+        return Effect.logWarning(`Lost the connection to ${where}`)
+      }
+      if (status.type === "reconnect") {
+        isAway = false
+        reconnections += 1
+        return Effect.logInfo(`Connected to ${where} again`)
+      }
+      // A message that is not permitted is lost. Only the first is logged, since all others may be refused too.
+      if (status.type === "error" && !hasReported) {
+        hasReported = true
+        return Effect.logError(status.error.message)
+      }
+      return Effect.void
+    }),
+    Effect.annotateLogs({ component: "Nats" }),
+    Effect.ignore,
+    Effect.forkScoped
+  )
+
+  /** Sends a request to the server. Fails at once, with `Disconnected`, while there is no connection. */
+  const request = <A>(ask: (connection: NatsConnection) => Promise<A>): Effect.Effect<A, NatsError> =>
+    Effect.suspend(() =>
+      isConnected()
+        ? Effect.tryPromise({ try: () => ask(connection), catch: fromClient })
+        : Effect.fail(new Disconnected({ text: `there is no connection to ${where}` }))
+    )
+
+  /**
+   * The messages published on a subject from now on, in the order of each sender, until the scope closes. If several
+   * subscribers name the same `group`, each message is delivered to one of them. Fails if the server forbids it.
+   */
+  const subscribe = Effect.fnUntraced(function* (subject: string, group?: string) {
+    const messages = yield* Queue.unbounded<Msg>()
+    let refusal: Error | undefined
+    const callback = (error: Error | null, message: Msg) => {
+      if (error === null) {
+        Queue.offerUnsafe(messages, message)
+      } else {
+        refusal = error
+      }
+    }
+    const options = { callback, ...(group !== undefined && { queue: group }) }
+    yield* Effect.acquireRelease(
+      Effect.try({ try: () => connection.subscribe(subject, options), catch: fromClient }),
+      (subscription) => Effect.sync(() => subscription.unsubscribe())
+    )
+    // The server has accepted or refused the subscription once it answers a request sent after it.
+    yield* request((connection) => connection.flush())
+    return refusal === undefined ? messages : yield* fromClient(refusal)
+  })
+
+  return {
+    /** The client itself. Its `publish` delivers at most once, and loses messages while there is no connection. */
+    connection,
+    request,
+    subscribe,
+    isConnected,
+    /** The number of reconnections. If it has not changed, and there is a connection, no message was lost. */
+    reconnections: (): number => reconnections,
+    /** Fails when the connection will not be restored, for instance because the server rejects the login. */
+    closed: Effect.flatMap(Fiber.join(closing), (error) =>
+      Effect.fail(error ? fromClient(error) : new Disconnected({ text: "disconnected" }))
+    )
+  }
+})
+
+/** The client of JetStream, whose requests fail after `Policy.RpcTimeout`. */
+export const jetStream = Effect.gen(function* () {
+  const { jetstream } = yield* Effect.promise(() => import("@nats-io/jetstream"))
+  return jetstream((yield* Nats).connection, { timeout: Duration.toMillis(yield* Policy.RpcTimeout) })
+})
 
 /**
  * Runs `attempt` in a scope of its own, and again after a pause as long as it fails with an error that `isAway`,
@@ -175,7 +147,6 @@ export const retryWhileAway = <A, E, R>(
 const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
   const { address, ca, cert, creds, key } = settings
   const fileSystem = yield* FileSystem.FileSystem
-  const [reconnectWait, heartbeat] = [yield* ReconnectWait, yield* Heartbeat]
   const { connect, credsAuthenticator } = yield* Effect.promise(() => import("@nats-io/transport-node"))
 
   const login = Effect.fnUntraced(function* (file: string) {
@@ -185,21 +156,17 @@ const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
     )
     const authenticator = credsAuthenticator(content)
     // Otherwise the client would report this only when it logs in, and without the name of the file.
-    return yield* Effect.try({
-      try: () => {
-        authenticator("")
-        return authenticator
-      },
-      catch: () => new Refused({ text: `the file ${file} has no credentials of NATS`, code: 0 })
-    })
+    const text = `the file ${file} has no credentials of NATS`
+    yield* Effect.try({ try: () => authenticator(""), catch: () => new Refused({ text, code: 0 }) })
+    return authenticator
   })
   const { password = address.password, token = address.token, user = address.user } = settings
   const tls = { ...(ca && { caFile: ca }), ...(cert && { certFile: cert }), ...(key && { keyFile: key }) }
   const options: NodeConnectionOptions = {
     servers: [...address.servers],
     maxReconnectAttempts: -1,
-    reconnectTimeWait: Duration.toMillis(reconnectWait),
-    pingInterval: Duration.toMillis(heartbeat),
+    reconnectTimeWait: Duration.toMillis(yield* ReconnectWait),
+    pingInterval: Duration.toMillis(yield* Heartbeat),
     timeout: Duration.toMillis(yield* ConnectTimeout),
     noAsyncTraces: true,
     ...(user !== undefined && { user }),
@@ -218,8 +185,6 @@ const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
   }
   return yield* Effect.tryPromise({ try: () => connect(options), catch: error })
 })
-
-const ofNats = Effect.annotateLogs({ component: "Nats" })
 
 /** Definite: the request had no effect, because there is no connection or no responder for now. Try again later. */
 export class Disconnected extends Schema.TaggedError<Disconnected>()("Disconnected", { text: Schema.String }) {
@@ -250,7 +215,7 @@ export const fromClient = (cause: unknown, server?: string): NatsError => {
     return fromClient(cause.cause, server)
   }
   const code = Predicate.hasProperty(cause, "code") ? cause.code : undefined
-  const problem = words.get(code) ?? words.get(name) ?? message
+  const problem = unknownAuthority.has(code) ? untrusted : (words.get(code) ?? words.get(name) ?? message)
   const text = server === undefined ? problem : `${server}: ${problem}`
   if (Predicate.isNumber(code)) {
     return passing.has(code) ? new Disconnected({ text }) : new Refused({ text, code })
@@ -282,13 +247,10 @@ const unknownAuthority = new Set<unknown>([
   "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE"
 ])
+const untrusted = "no authority that is known here vouches for its certificate"
 
 /** Explanations for errors whose own text is unclear, by code or name. */
 const words = new Map<unknown, string>([
-  ...Array.from(
-    unknownAuthority,
-    (code) => [code, "no authority that is known here vouches for its certificate"] as const
-  ),
   [insufficientResources, "JetStream has insufficient resources, its storage may be full"],
   ["TimeoutError", "NATS gave no answer in time"],
   ["JetStreamNotEnabled", "the server has no JetStream, or not yet: nats-server -js has it"]

@@ -2,7 +2,7 @@
  * Runs a node of a cluster on NATS. It does not wait for an `init` as Maelstrom would send it: it derives its identity
  * from the cluster's record and its lease, and sends the `init` to itself.
  */
-import { Duration, Effect, Layer, Predicate, Schedule } from "effect"
+import { Duration, Effect, Latch, Layer, Predicate, Schedule } from "effect"
 import { type Body, Init, type Message, MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Handlers from "../../src/services/Handlers.ts"
@@ -50,9 +50,8 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
   const before = reconnections()
   let hasStarted = false
   const attempt = Effect.gen(function* () {
-    const seen: Bucket.Seen = new Map()
-    const { replicas, transport: network, ...lease } = yield* join(membership, seen, prepare)
-    const { isHeld, lost, node } = lease
+    const { replicas, transport: network, ...lease } = yield* join(membership, prepare)
+    const { isHeld, lost, node, seen } = lease
     const transport = yield* Effect.raceFirst(wrap(network, lease), lost)
     const stores = yield* Layer.build(NatsStores.layer(membership.cluster, seen)).pipe(
       Effect.provideService(Bucket.Replicas, replicas),
@@ -82,13 +81,9 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
   )
 })
 
-/**
- * Joins a cluster, and returns the transport of the node that this process is until the scope closes. `seen` has the
- * newest entries that the node has read or written. See {@link Extension} for `prepare`.
- */
+/** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   { candidate, cluster, node }: Membership,
-  seen: Bucket.Seen = new Map(),
   prepare: Extension<E, R>["prepare"] = () => Effect.void
 ) {
   const { nodes, replicas } = yield* Cluster.join(cluster, candidate)
@@ -97,7 +92,7 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
       text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
     })
   }
-  const lease = yield* Lease.take(cluster, nodes, node, seen).pipe(Effect.provideService(Bucket.Replicas, replicas))
+  const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
   const transport = yield* Faults.makeTransport(cluster, lease.node, network)
@@ -135,36 +130,21 @@ const initialised = (
     dest: node,
     body: { type: Init.type, msg_id: MessageId.make(1), node_id: node, node_ids: nodes } as Body
   }
-  let isUp = false
-  const waiting: Array<Message> = []
-  const greet = ({ body, src }: Message) =>
-    transport.send({
-      src: node,
-      dest: src,
-      body: { type: Init.replyType, ...(body.msg_id !== undefined && { in_reply_to: body.msg_id }) }
-    })
-  const onUp = Effect.suspend(() => {
-    isUp = true
-    return Effect.andThen(Effect.logInfo(`${node} is up`), Effect.forEach(waiting.splice(0), greet, { discard: true }))
-  })
+  const up = Latch.makeUnsafe()
+  const greet = ({ body, src }: Message) => {
+    const reply = { type: Init.replyType, ...(body.msg_id !== undefined && { in_reply_to: body.msg_id }) }
+    return transport.send({ src: node, dest: src, body: reply }).pipe(up.whenOpen, Effect.forkChild, Effect.asVoid)
+  }
+  // An error is dropped: the program fails with it as well.
+  const onReply = ({ body }: Message) =>
+    body.type === Init.replyType ? Effect.andThen(Effect.logInfo(`${node} is up`), up.open) : Effect.void
   return {
     run: (onMessage) =>
       Effect.andThen(
         onMessage(init),
-        transport.run((message) => {
-          if (message.body.type !== Init.type) {
-            return onMessage(message)
-          }
-          return isUp ? greet(message) : Effect.sync(() => void waiting.push(message))
-        })
+        transport.run((message) => (message.body.type === Init.type ? greet(message) : onMessage(message)))
       ),
-    send: (message) =>
-      message.dest === host
-        ? // An error is dropped: the program fails with it as well.
-          message.body.type === Init.replyType
-          ? onUp
-          : Effect.void
-        : transport.send(message),
+    send: (message) => (message.dest === host ? Effect.asVoid(onReply(message)) : transport.send(message)),
     sendUnsafe: (message) => message.dest !== host && transport.sendUnsafe(message)
   }
 }
@@ -172,14 +152,7 @@ const initialised = (
 /** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const host = NodeId.make("c init")
 
-/**
- * A client of a cluster, which calls its nodes and services until the scope closes.
- *
- * ```ts
- * const client = yield* NatsNode.makeClient(cluster)
- * const { offset } = yield* client.call(Kafka.send, NodeId.make("n0"), { key: "k", msg: 1 })
- * ```
- */
+/** A client of a cluster, which calls its nodes and services until the scope closes. */
 export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: Cluster.ClusterName) {
   // Not from the seeded `Random`: the id must differ between clients.
   const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)

@@ -38,10 +38,7 @@ export const layer = (cluster: Cluster.ClusterName, seen?: Bucket.Seen): Layer.L
     Layer.effect(LinKv, kv("lin-kv")),
     Layer.effect(SeqKv, kv("seq-kv")),
     Layer.effect(LwwKv, kv("lww-kv")),
-    Layer.effect(
-      LinTso,
-      Effect.map(timestamps(cluster, seen), (next) => LinTso.of({ next }))
-    )
+    Layer.effect(LinTso, timestamps(cluster, seen))
   )
 }
 
@@ -64,33 +61,31 @@ export const serve = Effect.fn("NatsStores.serve")(function* (cluster: Cluster.C
 })
 
 const serveAll = Effect.fnUntraced(function* (cluster: Cluster.ClusterName) {
-  for (const name of storeNames) {
-    const { cas, read, write } = yield* store(cluster, name)
-    const handlers = KeyValue.toLayer({
+  for (const name of names) {
+    const service = yield* name === "lin-tso" ? timestampService(cluster) : keyValueService(cluster, name)
+    const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
+    const handlers = yield* Handlers.make(transport)
+    yield* Layer.build(Layer.provide(service, Layer.succeed(RpcServer, handlers)))
+    yield* Effect.forkScoped(transport.run(handlers.dispatch))
+  }
+  yield* Effect.logInfo(`The services of ${cluster} are up`)
+  return yield* Effect.never
+})
+
+const keyValueService = (cluster: Cluster.ClusterName, name: StoreName) =>
+  Effect.map(store(cluster, name), ({ cas, read, write }) =>
+    KeyValue.toLayer({
       read: ({ key }) => Effect.map(read(key), (value) => ({ value })),
       write: ({ key, value }) => Effect.as(write(key, value), {}),
       cas: ({ create_if_not_exists, from, key, to }) =>
         Effect.as(cas(key, { from, to, create: create_if_not_exists === true }), {})
     })
-    yield* serveOne(cluster, name, handlers)
-  }
-  const next = yield* timestamps(cluster)
-  const answer = () => Effect.map(next, (ts) => ({ ts }))
-  yield* serveOne(cluster, "lin-tso", Layer.effectDiscard(RpcServer.use((server) => server.handle(Timestamp, answer))))
-  yield* Effect.logInfo(`The services of ${cluster} are up`)
-  return yield* Effect.never
-})
+  )
 
-const serveOne = Effect.fnUntraced(function* (
-  cluster: Cluster.ClusterName,
-  name: string,
-  layer: Layer.Layer<never, never, RpcServer>
-) {
-  const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
-  const handlers = yield* Handlers.make(transport)
-  yield* Layer.build(Layer.provide(layer, Layer.succeed(RpcServer, handlers)))
-  yield* Effect.forkScoped(transport.run(handlers.dispatch))
-})
+const timestampService = (cluster: Cluster.ClusterName) =>
+  Effect.map(timestamps(cluster), ({ next }) =>
+    Layer.effectDiscard(RpcServer.use((server) => server.handle(Timestamp, () => Effect.map(next, (ts) => ({ ts })))))
+  )
 
 /** The names of the key-value stores. */
 export const storeNames = ["lin-kv", "seq-kv", "lww-kv"] as const
@@ -138,10 +133,8 @@ export const store = Effect.fn("NatsStores.store")(function* (
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
 /** Timestamps of a cluster: the revisions of a key that is written once per timestamp. */
-const timestamps = Effect.fn("NatsStores.timestamps")(function* (cluster: Cluster.ClusterName, seen?: Bucket.Seen) {
-  const bucketOfOne = yield* open(cluster, "lin-tso", seen)
-  return Effect.mapError(bucketOfOne.write("ts", null), toRpcError)
-})
+const timestamps = (cluster: Cluster.ClusterName, seen?: Bucket.Seen) =>
+  Effect.map(open(cluster, "lin-tso", seen), ({ write }) => ({ next: Effect.mapError(write("ts", null), toRpcError) }))
 
 /** Removes all data of the services of a cluster. Timestamps continue to increase. */
 export const clear = Effect.fn("NatsStores.clear")(function* (cluster: Cluster.ClusterName) {

@@ -17,13 +17,13 @@ import * as Parts from "./Parts.ts"
  */
 export const make = Effect.fnUntraced(function* (cluster: ClusterName, address: NodeId, group?: string) {
   const { connection, subscribe } = yield* Nats
-  const incoming = yield* subscribe(subject(cluster, address), group)
+  const incoming = yield* subscribe(subject(cluster, "to", address), group)
 
   /** Fails if the message or its address is too long. */
   const publish = (message: Message): Result.Result<void, unknown> => {
     const isRequest = message.body.msg_id !== undefined && message.body.in_reply_to === undefined
     return Result.flatMap(encodeMessage(message), (text) =>
-      Result.try(() => Parts.publish(connection, subject(cluster, message.dest), text, isRequest))
+      Result.try(() => Parts.publish(connection, subject(cluster, "to", message.dest), text, isRequest))
     )
   }
 

@@ -32,21 +32,18 @@ export const local: Address = { servers: ["127.0.0.1:4222"], isEncrypted: false 
  * host, and further servers follow after commas. None if the text is something else.
  */
 export const parse = (text: string): Option.Option<Address> => {
-  const urls = text.split(",").map((part) => Result.try(() => new URL(part.trim())))
-  const valid = urls.flatMap((url) =>
-    Result.isSuccess(url) && protocols.has(url.success.protocol) && url.success.hostname !== "" ? [url.success] : []
-  )
-  const [first] = valid
-  if (first === undefined || valid.length < urls.length) {
+  const urls = text.split(",").map((part) => Result.getOrUndefined(Result.try(() => new URL(part.trim()))))
+  if (!urls.every((url): url is URL => url !== undefined && protocols.has(url.protocol) && url.hostname !== "")) {
     return Option.none()
   }
+  const first = urls[0]!
   const login = Result.try(() => [decodeURIComponent(first.username), decodeURIComponent(first.password)] as const)
   if (Result.isFailure(login)) {
     return Option.none()
   }
   const [user, password] = login.success
   return Option.some({
-    servers: valid.map(({ hostname, port }) => `${hostname}:${port === "" ? defaultPort : port}`),
+    servers: urls.map(({ hostname, port }) => `${hostname}:${port === "" ? defaultPort : port}`),
     isEncrypted: first.protocol === "tls:",
     ...(password !== "" && { user, password: Redacted.make(password) }),
     ...(password === "" && user !== "" && { token: Redacted.make(user) })

@@ -1,53 +1,24 @@
-/**
- * A work queue on JetStream: each item is delivered to one worker, and to another worker if it is not done in time.
- *
- * ```ts
- * const queue = yield* WorkQueue.open("orders", Schema.fromJsonString(Order))
- * yield* queue.put("pizza.17", order)
- * const take = yield* queue.taker("pizza")
- * for (const { done, value, working } of yield* take(1, Duration.seconds(30))) {
- *   yield* working(bake(value))
- *   yield* done
- * }
- * ```
- */
+/** A work queue on JetStream: each item is delivered to one worker, and to another if it is not done in time. */
 import type { JsMsg } from "@nats-io/jetstream"
-import { Context, Duration, Effect, Schedule, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Schema, Stream } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
-import { fromClient, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
+import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
 
 /** How long an item stays with a worker that sends no heartbeat. Workers send heartbeats three times as often. */
 export const HoldTime = Context.Reference<Duration.Duration>("glomers/nats/WorkQueue/HoldTime", {
   defaultValue: () => Duration.seconds(6)
 })
 
-/** An item that this process has taken. */
-export interface Taken<out A> {
-  readonly value: A
-  /** How often the item has been taken: more than once if another worker has not finished it. */
-  readonly times: number
-  /** Runs the work on the item, and keeps the item from other workers in the meantime. */
-  working<B, E, R>(work: Effect.Effect<B, E, R>): Effect.Effect<B, E, R>
-  /** Removes the item from the queue. */
-  readonly done: Effect.Effect<unknown>
-  /** Returns the item to the queue at once. */
-  readonly giveBack: Effect.Effect<void>
-}
-
-/** Takes up to `max` items, and waits for them at most `wait`, which must be a second or more. */
-export type Take<A> = (max: number, wait: Duration.Duration) => Effect.Effect<ReadonlyArray<Taken<A>>, NatsError>
-
 /**
  * Opens a queue, or creates it. Its name consists of letters, digits, `-` and `_`. It has items of one type by name:
  * words of those characters, separated by dots. Items that are not taken are removed after a week.
  */
 export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, schema: Schema.Codec<A, string>) {
-  const { connection, request } = yield* Nats
+  const { request } = yield* Nats
   const holdTime = yield* HoldTime
-  const timeout = Duration.toMillis(yield* Policy.RpcTimeout)
-  const { jetstream, jetstreamManager } = yield* Effect.promise(() => import("@nats-io/jetstream"))
-  const manager = yield* request((connection) => jetstreamManager(connection, { timeout }))
-  const client = jetstream(connection, { timeout })
+  const timeout = yield* Policy.RpcTimeout
+  const client = yield* jetStream
+  const manager = yield* request(() => client.jetstreamManager())
   yield* request(() =>
     manager.streams.add({
       name,
@@ -63,24 +34,12 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
   const decode = Schema.decodeEffect(schema)
   const encode = Schema.encodeSync(schema)
 
-  const taken = Effect.fnUntraced(function* (message: JsMsg): Effect.fn.Return<Taken<A>, NatsError> {
-    const value = yield* Effect.mapError(
-      decode(message.string()),
-      (error) => new Refused({ text: `${message.subject} has an unexpected form: ${error.message}`, code: 0 })
-    )
-    const stillWorking = Effect.repeat(
-      Effect.sync(() => message.working()),
-      Schedule.spaced(Duration.divideUnsafe(holdTime, 3))
-    )
-    return {
-      value,
-      times: message.info.deliveryCount,
-      working: (work) => Effect.raceFirst(work, Effect.andThen(stillWorking, Effect.never)),
-      // If the acknowledgement is lost, the item is delivered again.
-      done: Effect.promise(() => message.ackAck().catch(() => false)),
-      giveBack: Effect.sync(() => message.nak())
-    }
-  })
+  const read = (message: JsMsg): Effect.Effect<Taken<A>, NatsError> =>
+    Effect.mapBoth(decode(message.string()), {
+      onSuccess: (value) => taken(message, value, holdTime),
+      onFailure: (error) =>
+        new Refused({ text: `${message.subject} has an unexpected form: ${error.message}`, code: 0 })
+    })
 
   return {
     /**
@@ -94,7 +53,7 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
         Effect.catchIf(exists, () => Effect.succeed(Effect.void))
       ),
     /** Returns the function that takes items whose names start with a word. All takers of a word share its items. */
-    taker: Effect.fnUntraced(function* (word: string): Effect.fn.Return<Take<A>, NatsError> {
+    taker: Effect.fnUntraced(function* (word: string) {
       yield* request(() =>
         manager.consumers.add(name, {
           durable_name: word,
@@ -106,15 +65,16 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
         })
       )
       const consumer = yield* request(() => client.consumers.get(name, word))
-      return (max, wait) =>
+      /** Takes up to `max` items, and waits for them at most `wait`, which must be a second or more. */
+      return (max: number, wait: Duration.Duration): Effect.Effect<ReadonlyArray<Taken<A>>, NatsError> =>
         Effect.acquireUseRelease(
           request(() => consumer.fetch({ max_messages: max, expires: Duration.toMillis(wait), bind: true })),
-          (messages) => Stream.fromAsyncIterable(messages, fromClient).pipe(Stream.mapEffect(taken), Stream.runCollect),
+          (messages) => Stream.fromAsyncIterable(messages, fromClient).pipe(Stream.mapEffect(read), Stream.runCollect),
           (messages) => Effect.promise(() => messages.close())
         ).pipe(
           // The client library waits forever if the server goes away in between.
           Effect.timeoutOrElse({
-            duration: Duration.sum(wait, Duration.millis(timeout)),
+            duration: Duration.sum(wait, timeout),
             orElse: () => Effect.fail(new NoAnswer({ text: `${name} does not answer` }))
           })
         )
@@ -123,6 +83,25 @@ export const open = Effect.fn("WorkQueue.open")(function* <A>(name: string, sche
     close: (word: string) => Effect.asVoid(request(() => manager.consumers.delete(name, word)))
   }
 })
+
+/** An item that this process has taken. */
+export interface Taken<A> extends ReturnType<typeof taken<A>> {}
+
+const taken = <A>(message: JsMsg, value: A, holdTime: Duration.Duration) => {
+  const heartbeat = Effect.sync(() => message.working())
+  const heartbeats = Effect.forever(Effect.andThen(heartbeat, Effect.sleep(Duration.divideUnsafe(holdTime, 3))))
+  return {
+    value,
+    /** How often the item has been taken: more than once if another worker has not finished it. */
+    times: message.info.deliveryCount,
+    /** Runs the work on the item, and keeps the item from other workers in the meantime. */
+    working: <B, E, R>(work: Effect.Effect<B, E, R>): Effect.Effect<B, E, R> => Effect.raceFirst(work, heartbeats),
+    /** Removes the item from the queue. If the acknowledgement is lost, the item is delivered again. */
+    done: Effect.promise(() => message.ackAck().catch(() => false)),
+    /** Returns the item to the queue at once. */
+    giveBack: Effect.sync(() => message.nak())
+  }
+}
 
 const maxAge = Duration.weeks(1)
 

@@ -120,7 +120,7 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
     }
     return dataOf === undefined ? {} : { dataOf }
   }, turn.withPermit)
-  yield* Faults.follow(Cluster.control(cluster, "process", node), Faults.condition, obey)
+  yield* Faults.follow(Cluster.subject(cluster, "process", node), Faults.condition, obey)
 
   const start = Effect.gen(function* () {
     if (condition.is === "down") {

@@ -51,9 +51,9 @@ const ofProcesses = new Set<string>(["pause", "crash", "crash-for-good"])
 const take = Effect.fn("TestedCluster.take")(
   function* (cluster: Cluster.ClusterName, nodes: ReadonlyArray<NodeId>, test: string, strikesNodes: boolean) {
     const setLinks = (node: NodeId, faults?: Faults.LinkFaults) =>
-      Faults.set(Cluster.control(cluster, "links", node), Faults.links, test, faults)
+      Faults.set(Cluster.subject(cluster, "links", node), Faults.links, test, faults)
     const setProcess = (node: NodeId, condition?: Faults.NodeCondition) =>
-      Faults.set(Cluster.control(cluster, "process", node), Faults.condition, test, condition)
+      Faults.set(Cluster.subject(cluster, "process", node), Faults.condition, test, condition)
     const ofAll = <A, E, R>(set: (node: NodeId) => Effect.Effect<A, E, R>) =>
       Effect.forEach(nodes, set, { concurrency: "unbounded" })
 
@@ -179,8 +179,8 @@ const makeNetwork = Effect.fnUntraced(function* (cluster: Cluster.ClusterName, t
     const next = Effect.map(Queue.takeAll(messages), (all) => all.forEach((each) => observe(textOf(each), isLost)))
     yield* Effect.forkScoped(Effect.forever(next))
   })
-  yield* follow(Cluster.everything(cluster), false)
-  yield* follow(Cluster.everythingLost(cluster), true)
+  yield* follow(Cluster.subject(cluster, "to"), false)
+  yield* follow(Cluster.subject(cluster, "lost"), true)
 
   const change = (apply: () => unknown) => {
     apply()
@@ -193,7 +193,7 @@ const makeNetwork = Effect.fnUntraced(function* (cluster: Cluster.ClusterName, t
     send: (message) => {
       underWay.set(keyOf(message), begin(message))
       connection.publish(
-        Cluster.subject(cluster, message.dest),
+        Cluster.subject(cluster, "to", message.dest),
         JSON.stringify({ ...message, src: onWire(message.src) })
       )
       return undefined

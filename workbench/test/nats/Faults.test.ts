@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Option, Queue, Schedule, Schema } from "effect"
-import * as Cluster from "../../nats/Cluster.ts"
-import { ClusterName, everything, everythingLost } from "../../nats/Cluster.ts"
+import { ClusterName, subject } from "../../nats/Cluster.ts"
 import * as Faults from "../../nats/Faults.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as NatsTransport from "../../nats/NatsTransport.ts"
@@ -25,10 +24,10 @@ describe.skipIf(!NatsServer.isInstalled)("the transport of a node under test", (
   it.live("loses and duplicates messages to nodes, visibly to observers, but none to clients", () =>
     Effect.gen(function* () {
       const { subscribe } = yield* Nats
-      const [arrived, lost] = [yield* subscribe(everything(cluster)), yield* subscribe(everythingLost(cluster))]
+      const [arrived, lost] = [yield* subscribe(subject(cluster, "to")), yield* subscribe(subject(cluster, "lost"))]
       const { send, sendUnsafe } = yield* Faults.makeTransport(cluster, n0, yield* NatsTransport.make(cluster, n0))
       const set = (faults: Faults.LinkFaults) =>
-        Faults.set(Cluster.control(cluster, "links", n0), Faults.links, "a test", faults)
+        Faults.set(subject(cluster, "links", n0), Faults.links, "a test", faults)
       const tell = (type: string) =>
         Effect.forEach([n1, n2, c1], (dest) => {
           const message = { src: n0, dest, body: { type } as Body }
@@ -70,7 +69,7 @@ describe.skipIf(!NatsServer.isInstalled)("the transport of a node under test", (
       yield* peer.send({ src: n1, dest: n0, body: { type: "gossip" } as Body })
       yield* Queue.takeN(received, 3)
       assert.deepStrictEqual(
-        yield* Faults.set(Cluster.control(cluster, "links", n0), Faults.links, "a test", Faults.links.usual),
+        yield* Faults.set(subject(cluster, "links", n0), Faults.links, "a test", Faults.links.usual),
         Option.some({ requests: 1 })
       )
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))

@@ -3,7 +3,7 @@ import { Array, Duration, Effect, Fiber, Queue, References, Schedule, Schema } f
 import { defaultStrategy, findStrategy } from "../../../src/challenges/Challenge.ts"
 import { find } from "../../../src/challenges/registry.ts"
 import * as Bucket from "../../nats/Bucket.ts"
-import { ClusterName, everything, subject } from "../../nats/Cluster.ts"
+import { ClusterName, subject } from "../../nats/Cluster.ts"
 import { LeaseTime } from "../../nats/Lease.ts"
 import { Disconnected, Nats } from "../../nats/Nats.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
@@ -35,7 +35,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
   it.live("runs an unchanged challenge, and shows all messages to observers", () =>
     Effect.gen(function* () {
       const layer = layerOf("5b")
-      const messages = yield* (yield* Nats).subscribe(everything(cluster))
+      const messages = yield* (yield* Nats).subscribe(subject(cluster, "to"))
       for (const _ of [n0, n1, n2]) {
         yield* Effect.forkScoped(NatsNode.run(layer, { cluster, candidate }))
       }
@@ -348,7 +348,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       const client = yield* NatsNode.makeClient(cluster)
       yield* answered(client.call(Echo.echo, n0, { echo: 1 }))
       const body = { type: "echo", msg_id: 1, echo: 1 }
-      connection.publish(subject(cluster, n0), JSON.stringify({ src: "c".repeat(5000), dest: n0, body }))
+      connection.publish(subject(cluster, "to", n0), JSON.stringify({ src: "c".repeat(5000), dest: n0, body }))
       const long = "ä€".repeat(1 << 20)
       assert.isTrue((yield* client.call(Echo.echo, n0, { echo: long })).echo === long)
       assert.strictEqual((yield* Nats).reconnections(), 0)
@@ -376,7 +376,10 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       yield* Effect.flatMap(Effect.provideService(NatsNode.join(one), Nats, cutOff), handle("former"))
       isCutOff = true
       yield* Effect.flatMap(NatsNode.join(one), handle("next"))
-      nats.connection.publish(subject(cluster, n0), JSON.stringify({ src: "c1", dest: n0, body: { type: "add" } }))
+      nats.connection.publish(
+        subject(cluster, "to", n0),
+        JSON.stringify({ src: "c1", dest: n0, body: { type: "add" } })
+      )
       yield* Effect.repeat(
         Effect.sync(() => handled.length),
         { until: (count) => count > 2, schedule: Schedule.spaced("20 millis") }

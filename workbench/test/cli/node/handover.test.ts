@@ -22,12 +22,12 @@ const startNode = startNodeWith()
 /** Sends requests to n0 without a pause. Returns the effect that waits for the reply to a new one, and all replies. */
 const ask = Effect.gen(function* () {
   const { connection, subscribe } = yield* Nats
-  const incoming = yield* subscribe(subject(cluster, client))
+  const incoming = yield* subscribe(subject(cluster, "to", client))
   const replies: Array<number> = []
   let asked = 0
   const request = Effect.sync(() => {
     const body = { type: "echo", msg_id: ++asked, echo: asked }
-    connection.publish(subject(cluster, n0), JSON.stringify({ src: client, dest: n0, body }))
+    connection.publish(subject(cluster, "to", n0), JSON.stringify({ src: client, dest: n0, body }))
   })
   yield* Effect.forkScoped(Effect.repeat(request, Schedule.spaced("1 millis")))
   const reply = Effect.map(Queue.take(incoming), (message) => {

@@ -4,7 +4,7 @@ import { defaultStrategy, findStrategy } from "../../../../../src/challenges/Cha
 import { find } from "../../../../../src/challenges/registry.ts"
 import * as ClusterTest from "../../../../cli/run/ClusterTest.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import { ClusterName, control } from "../../../../nats/Cluster.ts"
+import { ClusterName, subject } from "../../../../nats/Cluster.ts"
 import * as Faults from "../../../../nats/Faults.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import type { NodeLayer } from "../../../../../src/services/NodeProgram.ts"
@@ -30,7 +30,7 @@ const start = (layer: NodeLayer<any>) =>
 const supervise = Effect.fnUntraced(function* (node: string) {
   let condition = Faults.condition.usual
   const orders = yield* Queue.unbounded<Faults.NodeCondition>()
-  const follow = Faults.follow(control(cluster, "process", NodeId.make(node)), Faults.condition, (next) =>
+  const follow = Faults.follow(subject(cluster, "process", NodeId.make(node)), Faults.condition, (next) =>
     Effect.sync(() => {
       const { dataOf } = condition
       condition = next
