@@ -1,5 +1,5 @@
 /** One case of an anomaly: its fields in the results, its finding, and its picture. */
-import { Schema } from "effect"
+import { Array as Arrays, Order, Schema } from "effect"
 import type { Anomaly, Picture } from "../../checkers/Verdict.ts"
 import { getOrInsert } from "../../collections/MultiMap.ts"
 import { type Finding, found } from "../../findings/Finding.ts"
@@ -16,7 +16,7 @@ const key = Schema.String
 const value = Schema.Unknown
 const values = Schema.Array(value)
 const offset = Integer.Json
-/** How far the second of two records is behind the first, in records of the log. */
+/** The distance from the first of two records to the second, in records of the log. */
 const delta = Schema.Int
 const op = OperationName
 const ops = Schema.Array(OperationName)
@@ -26,7 +26,7 @@ const InternalStepBack = Schema.Struct({ key, values, delta, op })
 const StepBack = Schema.Struct({ key, values, delta, ops })
 const Read = Schema.Struct({ key, value, writer: OperationName, reader: OperationName })
 
-/** The fields of each case in results: Maelstrom's, and those of `garbage-read`, on which its checker throws. */
+/** The fields of each case in results: Maelstrom's, and ours for `garbage-read`, on which Maelstrom throws. */
 export const reportedCases = {
   duplicate: Schema.Struct({ key, value, count: Schema.Int, offsets: Schema.Array(offset) }),
   G1a: Read,
@@ -67,7 +67,7 @@ interface Case {
   readonly describe: () => Finding
 }
 
-/** A case whose fields results have under `details`. Operations are given by their index in the history. */
+/** A case that appears in results, with the fields in `details`. Operations are given by their history index. */
 type ReportedCase = {
   readonly [Type in keyof Reported]: Case & { readonly type: Type; readonly details: Reported[Type]["Type"] }
 }[keyof Reported]
@@ -82,99 +82,70 @@ export const byType = (anomalies: ReadonlyArray<AnomalyCase>): ReadonlyMap<strin
 }
 
 /**
- * The case that is easiest to understand: the one whose operations have the fewest records, or the earliest of several.
- * Final polls contain whole logs, so a case from the middle of the run is nearly always shorter. `draw` makes its
- * picture.
+ * Returns the case that is easiest to understand: the earliest of the cases whose operations have the fewest records.
+ * Final polls contain whole logs, so a case from the middle of the run is nearly always shorter.
  */
-export const smallest = (
-  anomalies: ReadonlyArray<AnomalyCase>,
-  draw: (anomaly: AnomalyCase) => Anomaly["picture"]
-): Anomaly => {
+export const smallest = (cases: ReadonlyArray<AnomalyCase>, observations: Observations): Anomaly => {
   const sizes = new Map<Operation, number>()
-  let best: { anomaly: AnomalyCase; size: number; at: number } | undefined
-  for (const anomaly of anomalies) {
-    let size = 0
-    let at = 0
-    for (const operation of anomaly.operations) {
-      size += sizeOf(operation, sizes)
-      at = Math.max(at, operation.index)
-    }
-    if (best === undefined || size < best.size || (size === best.size && at < best.at)) {
-      best = { anomaly, size, at }
-    }
-  }
-  const example = best!.anomaly
-  const picture = draw(example)
-  return found(
-    { ...example.describe(), cases: anomalies.length },
-    [...new Set(example.operations)].toSorted((a, b) => a.index - b.index),
-    picture && { picture }
-  )
+  const sizeOf = (operation: Operation) =>
+    getOrInsert(sizes, operation, () => JSON.stringify(operation.value)?.length ?? 0)
+  const rank = ({ operations }: AnomalyCase): ReadonlyArray<number> => [
+    operations.reduce((sum, operation) => sum + sizeOf(operation), 0),
+    Math.max(...operations.map(({ index }) => index))
+  ]
+  const example = Arrays.sortWith(cases, rank, Order.Array(Order.Number))[0]!
+  const picture = draw(example, observations)
+  const proof = [...new Set(example.operations)].toSorted((a, b) => a.index - b.index)
+  return found({ ...example.describe(), cases: cases.length }, proof, picture && { picture })
 }
-
-const sizeOf = (operation: Operation, sizes: Map<Operation, number>): number =>
-  getOrInsert(sizes, operation, () => JSON.stringify(operation.value)?.length ?? 0)
 
 /** The facts of a client's wrong operation on a log. */
 export const clientOf = ({ key }: Log, { index, process }: ClientOperation) => ({ key, process, entry: index })
 
 export const valuesOf = (messages: ReadonlyArray<Message>): ReadonlyArray<unknown> => messages.map(({ value }) => value)
 
-/** Records shown on either side of one that matters. */
-const around = 2
-/** Records shown as those that matter. */
-const maxAbout = 5
-/** Polls shown. */
-const maxPolls = 6
+/** A picture shows at most so many records of the case, neighbours on either side of each record, and polls. */
+const [maxAbout, around, maxPolls] = [5, 2, 6]
 
 /**
- * Draws a case: the records around those concerned, and which client polled which of them. A case that concerns no
+ * Draws a case: its records with their neighbours, and which client polled which records. A case that concerns no
  * record, such as a commit, has no picture.
  *
- * A poll passed over a record if it returned a later one. If other polls returned the record, only a poll of the proof
- * is blamed, since a client may begin anywhere.
+ * A poll passed over a record if it returned a later record. If other polls returned the record, only a poll of the
+ * proof is blamed, since a client may begin anywhere.
  */
-export const drawing =
-  ({ completions }: Observations) =>
-  ({ about = [], operations }: AnomalyCase): Picture | undefined => {
-    const log = about[0]?.log
-    const concerned = new Set(about)
-    const indexes = log?.byIndex.flatMap((message, index) => (concerned.has(message) ? [index] : [])) ?? []
-    if (log === undefined || indexes.length === 0) {
-      return undefined
-    }
-    const shown = window(indexes.slice(0, maxAbout), log.offsets.length)
-    const offsetsOf = (some: ReadonlyArray<number>) => some.map((index) => `${log.offsets[index]}`)
-    const polls = completions.flatMap(({ operation, polls }) => {
-      const placements = operation.type === "ok" ? polls.get(log) : undefined
-      const isOfProof = operations.includes(operation)
-      const polled = new Set(placements?.map(({ offset }) => offset))
-      const returned = shown.filter((index) => polled.has(log.offsets[index]))
-      const furthest = log.offsets.findLastIndex((offset) => polled.has(offset))
-      const passed = indexes.filter(
-        (index) =>
-          shown.includes(index) &&
-          index < furthest &&
-          !returned.includes(index) &&
-          (isOfProof || log.byIndex[index]!.reader === undefined)
-      )
-      const isShown = isOfProof || passed.length > 0 || returned.some((index) => indexes.includes(index))
-      const poll = { entry: operation.index, process: operation.process }
-      return placements === undefined || !isShown
-        ? []
-        : { isOfProof, poll: { ...poll, returned: offsetsOf(returned), passed: offsetsOf(passed) } }
-    })
-    return {
-      kind: "log",
-      key: log.key,
-      records: shown.map((index, place) => record(log, index, indexes.includes(index), shown[place - 1])),
-      polls: polls
-        .toSorted((left, right) => Number(right.isOfProof) - Number(left.isOfProof))
-        .slice(0, maxPolls)
-        .map(({ poll }) => poll)
-        .toSorted((left, right) => left.entry - right.entry)
-    }
+const draw = ({ about = [], operations }: AnomalyCase, { completions }: Observations): Picture | undefined => {
+  const log = about[0]?.log
+  const concerned = new Set(about)
+  const indexes = log?.byIndex.flatMap((message, index) => (concerned.has(message) ? [index] : [])) ?? []
+  if (log === undefined || indexes.length === 0) {
+    return undefined
   }
+  const shown = window(indexes.slice(0, maxAbout), log.offsets.length)
+  const offsetsOf = (some: ReadonlyArray<number>) => some.map((index) => `${log.offsets[index]}`)
+  const ofLog = completions.filter(({ operation, polls }) => operation.type === "ok" && polls.has(log))
+  const polls = ofLog.flatMap(({ operation, polls }) => {
+    const isOfProof = operations.includes(operation)
+    const polled = new Set(polls.get(log)!.map(({ offset }) => offset))
+    const returned = shown.filter((index) => polled.has(log.offsets[index]))
+    const furthest = log.offsets.findLastIndex((offset) => polled.has(offset))
+    const lacking = shown.filter((index) => indexes.includes(index) && index < furthest && !returned.includes(index))
+    const passed = lacking.filter((index) => isOfProof || log.byIndex[index]!.reader === undefined)
+    const isShown = isOfProof || passed.length > 0 || returned.some((index) => indexes.includes(index))
+    const poll = { entry: operation.index, process: operation.process }
+    return isShown ? { isOfProof, poll: { ...poll, returned: offsetsOf(returned), passed: offsetsOf(passed) } } : []
+  })
+  return {
+    kind: "log",
+    key: log.key,
+    records: shown.map((index, place) => record(log, index, indexes.includes(index), shown[place - 1])),
+    polls: polls
+      .toSorted((left, right) => Number(right.isOfProof) - Number(left.isOfProof))
+      .slice(0, maxPolls)
+      .map(({ poll }) => poll)
+      .toSorted((left, right) => left.entry - right.entry)
+  }
+}
 
 const window = (about: ReadonlyArray<number>, length: number): ReadonlyArray<number> => {
   const near = about.flatMap((index) => Array.from({ length: 2 * around + 1 }, (_, step) => index + step - around))

@@ -16,15 +16,14 @@ import { append, getOrInsert } from "../../collections/MultiMap.ts"
 import { firstWhere } from "../../collections/Sorted.ts"
 import { found } from "../../findings/Finding.ts"
 import type { Operation } from "../../history/History.ts"
-import type { Integer } from "../../json/Integer.ts"
+import { type Integer, max } from "../../json/Integer.ts"
 import * as JepsenKeys from "../../json/JepsenKeys.ts"
 import { canonical, order } from "../../json/JsonValue.ts"
 import * as Anomalies from "./Anomalies.ts"
-import { type AnomalyCase, byType, drawing, reportedCases, smallest } from "./AnomalyCase.ts"
+import { type AnomalyCase, byType, reportedCases, smallest, valuesOf } from "./AnomalyCase.ts"
 import { lostCommits, phantomCommits, possibleCommits, unansweredLists } from "./Commits.ts"
-import { hiddenRecords } from "./FinalPolls.ts"
 import { type Completion, hasRecords, highestOffset, type Log, type Observations, observe } from "./Observations.ts"
-import { pollOrder } from "./Positions.ts"
+import { hiddenRecords, pollOrder } from "./Positions.ts"
 
 /** `time` in nanoseconds, `unseen` the number of messages by key, `messages` up to 32 of each. */
 const UnseenMessages = JepsenKeys.struct({
@@ -36,7 +35,7 @@ const UnseenMessages = JepsenKeys.struct({
 const casesOf = <Details extends Schema.Top>(details: Details) =>
   Schema.optionalKey(Schema.Struct({ count: Schema.Int, errs: Schema.Array(details) }))
 
-/** The cases of each type that we know, and anything else that Maelstrom reports. */
+/** The cases of each known type, and anything else that Maelstrom reports. */
 const Errors = Schema.StructWithRest(
   Schema.Struct({
     ...(Record.map(reportedCases, casesOf) as {
@@ -53,7 +52,7 @@ const Errors = Schema.StructWithRest(
 
 /**
  * - `worstRealtimeLag`: `time` and `lag` in seconds.
- * - `errorTypes`, `badErrorTypes`: the names of all anomalies, and of those that make the run invalid.
+ * - `errorTypes`, `badErrorTypes`: the names of all anomalies, and of the anomalies that make the run invalid.
  * - `infoTxnCauses`: why sends and polls have unknown outcomes.
  * - `errors`: for each type the number of cases, and up to eight of them (`errs`) with Maelstrom's fields, where
  *   operations are given by their index. `unseen` has a summary instead.
@@ -78,8 +77,8 @@ export interface Results extends Schema.Schema.Type<typeof Results> {}
 
 /**
  * Warnings are bugs that Maelstrom does not report: in committed offsets (`Commits.ts`), in polls and sends across an
- * assign or an empty poll (`Positions.ts`, {@link sendOrder}), in what each node shows in the end
- * ({@link hiddenRecords}), and values that are malformed.
+ * assign or an empty poll (`Positions.ts`, `sendOrder`), in the final polls of each node ({@link hiddenRecords}), and
+ * malformed values.
  */
 export const check: Checker<Results> = (history, options) => {
   const observations = observe(history)
@@ -89,11 +88,11 @@ export const check: Checker<Results> = (history, options) => {
   const errors = byType([
     ...Anomalies.duplicates(observations),
     ...Anomalies.inconsistentOffsets(observations),
-    ...Anomalies.internalOrder(observations),
+    ...Anomalies.internalOrder(observations, "poll"),
+    ...Anomalies.internalOrder(observations, "send"),
     ...polls.between,
     ...sends.within,
     ...Anomalies.wrongReads(observations),
-    ...Anomalies.futureReads(observations),
     ...Anomalies.lostWrites(observations),
     ...Anomalies.unseen(observations)
   ])
@@ -110,7 +109,7 @@ export const check: Checker<Results> = (history, options) => {
   const unrecorded = observations.completions.map(({ operation }) => operation).filter(isUnrecordedPoll)
   const undecided = errorTypes.filter((type) => unrecorded.length > 0 && needsAllPolls.has(type))
   const badErrorTypes = errorTypes.filter((type) => !allowed.has(type) && !undecided.includes(type))
-  const example = ([, cases]: readonly [string, ReadonlyArray<AnomalyCase>]) => smallest(cases, drawing(observations))
+  const example = ([, cases]: readonly [string, ReadonlyArray<AnomalyCase>]) => smallest(cases, observations)
   return Verdict.make(
     {
       validity: badErrorTypes.length > 0 ? false : undecided.length > 0 ? "unknown" : true,
@@ -151,68 +150,42 @@ const allowed: ReadonlySet<string> = new Set(["int-send-skip"])
 /** Anomalies of messages that no poll returned. */
 const needsAllPolls: ReadonlySet<string> = new Set(["unseen", "lost-write"])
 
-/**
- * Whether a history lacks what a successful poll returned. Older versions of Maelstrom record the final polls like
- * that.
- */
+/** Whether a successful poll has no result in the history, like the final polls in older versions of Maelstrom. */
 export const isUnrecordedPoll = ({ f, type, value }: Operation): boolean =>
   f === "poll" &&
   type === "ok" &&
   Array.isArray(value) &&
   value.some((micro: unknown) => Array.isArray(micro) && micro.length === 1)
 
-const summary = (type: string, cases: ReadonlyArray<AnomalyCase>) => ({
-  count: cases.length,
-  errs: worstFirst(type, cases)
-    .slice(0, 8)
-    .map((anomaly) => anomaly.details)
-})
-
-/** Sorts the widest skips first, and the furthest steps back. */
-const worstFirst = (type: string, cases: ReadonlyArray<AnomalyCase>): ReadonlyArray<AnomalyCase> => {
+/** Lists the widest skips first, and the furthest steps back. */
+const summary = (type: string, cases: ReadonlyArray<AnomalyCase>) => {
   const sign = type.endsWith("skip") ? -1 : 1
-  return cases.toSorted((a, b) => sign * (deltaOf(a) - deltaOf(b)))
+  const worst = cases.toSorted((a, b) => sign * (deltaOf(a) - deltaOf(b))).slice(0, 8)
+  return { count: cases.length, errs: worst.map(({ details }) => details) }
 }
 
 const deltaOf = ({ details }: AnomalyCase): number => (details !== undefined && "delta" in details ? details.delta : 0)
 
 /** `time` is when the last successful send or poll ended. */
 const unseenSummary = (cases: ReadonlyArray<AnomalyCase>, { completions }: Observations) => {
-  const byLog = [
-    ...Map.groupBy(
-      cases.flatMap(({ about = [] }) => about),
-      ({ log }) => log.key
-    )
-  ]
+  const messages = cases.flatMap(({ about = [] }) => about)
+  const byKey = [...Map.groupBy(messages, ({ log }) => log.key)]
+  const lowest = (missing: typeof messages) => valuesOf(missing).toSorted(order).slice(0, 32)
   return {
     time: completions.findLast(({ operation }) => operation.type === "ok" && hasRecords(operation))!.operation.time,
-    unseen: Object.fromEntries(byLog.map(([key, missing]) => [key, missing.length])),
-    messages: Object.fromEntries(
-      byLog.map(([key, missing]) => [
-        key,
-        missing
-          .map(({ value }) => value)
-          .toSorted(order)
-          .slice(0, 32)
-      ])
-    )
+    unseen: Object.fromEntries(byKey.map(([key, missing]) => [key, missing.length])),
+    messages: Object.fromEntries(byKey.map(([key, missing]) => [key, lowest(missing)]))
   }
 }
 
-const infoCauses = (observations: Observations): ReadonlyArray<unknown> => {
-  const causes = new Map<string, unknown>()
-  for (const { operation } of observations.completions) {
-    if (operation.type === "info" && hasRecords(operation)) {
-      const cause = operation.error ?? null
-      causes.set(canonical(cause), cause)
-    }
-  }
-  return [...causes.values()]
+const infoCauses = ({ completions }: Observations): ReadonlyArray<unknown> => {
+  const unknown = completions.filter(({ operation }) => operation.type === "info" && hasRecords(operation))
+  return [...new Map(unknown.map(({ operation: { error = null } }) => [canonical(error), error])).values()]
 }
 
 /**
- * How far the polls of a run were behind the end of the logs, in real time: the greatest lag, or the first of several,
- * and when that poll began. Both times are in seconds.
+ * How far the polls of a run were behind the end of the logs, in real time: the greatest lag, and the beginning of the
+ * first poll with that lag. Both times are in seconds.
  *
  * A poll of a key lags if, when it began, its client had not yet polled a record that was known to exist. The lag is
  * the time since the end of the first operation that showed such a record. It is a lower bound, and not an anomaly:
@@ -222,74 +195,40 @@ const infoCauses = (observations: Observations): ReadonlyArray<unknown> => {
  * before the first record.
  */
 const worstRealtimeLag = ({ completions }: Observations): Results["worstRealtimeLag"] => {
-  const outdatedSince = logGrowth(completions)
-  const clients = new Map<number, Map<Log, Position>>()
-  let worst:
-    | { readonly time: number; readonly process?: number; readonly key?: string; readonly lag: number }
-    | undefined
-  for (const completion of completions) {
-    const { f, process, type } = completion.operation
-    if (type !== "ok" || (f !== "assign" && f !== "poll" && f !== "txn")) {
-      continue
+  /** Each offset that was the highest known offset of its log, and since when. */
+  const growth = new Map<Log, Array<readonly [offset: Integer, time: number]>>()
+  for (const completion of completions.filter(({ operation }) => operation.type !== "fail")) {
+    for (const [log, offset] of highestOffsets(completion)) {
+      if (offset > (growth.get(log)?.at(-1)?.[0] ?? -1)) {
+        append(growth, log, [offset, completion.operation.time])
+      }
     }
+  }
+  const clients = new Map<number, Map<Log, Integer>>()
+  let worst: Results["worstRealtimeLag"] | undefined
+  for (const completion of completions.filter(({ operation }) => operation.type === "ok")) {
+    const { f, process } = completion.operation
     const positions = getOrInsert(clients, process, () => new Map())
     if (f === "assign") {
-      const assigned = completion.assigned.map(
-        (log) => [log, positions.get(log) ?? { offset: -1, outdated: outdatedSince(log, -1) }] as const
-      )
-      clients.set(process, new Map(assigned))
-      continue
-    }
-    visitOffsets(completion, (log, offset) => {
-      if (offset > (positions.get(log)?.offset ?? Number.NEGATIVE_INFINITY)) {
-        positions.set(log, { offset, outdated: outdatedSince(log, offset) })
+      clients.set(process, new Map(completion.assigned.map((log) => [log, positions.get(log) ?? -1])))
+    } else if (f === "poll" || f === "txn") {
+      for (const [log, offset] of highestOffsets(completion)) {
+        positions.set(log, max(positions.get(log) ?? offset, offset))
       }
-    })
-    const { time } = completion.invocation
-    for (const [{ key }, { outdated }] of positions) {
-      const lag = Math.max(time - outdated, 0)
-      if (worst === undefined || lag > worst.lag) {
-        worst = { time, process, key, lag }
+      const { time } = completion.invocation
+      for (const [log, position] of positions) {
+        const known = growth.get(log) ?? []
+        const outdated = known[firstWhere(known, ([offset]) => offset > position)]?.[1] ?? time
+        const lag = Math.max(time - outdated, 0)
+        worst = worst === undefined || lag > worst.lag ? { time, process, key: log.key, lag } : worst
       }
     }
   }
   return worst === undefined ? { time: 0, lag: 0 } : { ...worst, time: worst.time / 1e9, lag: worst.lag / 1e9 }
 }
 
-/** A client's highest offset, and since when a later record is known. */
-interface Position {
-  readonly offset: Integer
-  readonly outdated: number
-}
-
-/** Returns the function that tells when a log was first known to have a record beyond an offset. */
-const logGrowth = (completions: ReadonlyArray<Completion>): ((log: Log, offset: Integer) => number) => {
-  /** The highest offset known so far, with the time since when. */
-  const growth = new Map<Log, Array<readonly [offset: Integer, time: number]>>()
-  for (const completion of completions) {
-    if (completion.operation.type !== "fail") {
-      visitOffsets(completion, (log, offset) => {
-        if (offset > (growth.get(log)?.at(-1)?.[0] ?? -1)) {
-          append(growth, log, [offset, completion.operation.time])
-        }
-      })
-    }
-  }
-  return (log, offset) => {
-    const known = growth.get(log) ?? []
-    return known[firstWhere(known, ([other]) => other > offset)]?.[1] ?? Number.POSITIVE_INFINITY
-  }
-}
-
-/** Visits the highest offset polled from each log (-1 without records), and the highest one sent. */
-const visitOffsets = ({ polls, sends }: Completion, visit: (log: Log, offset: Integer) => void): void => {
-  for (const [log, placements] of polls) {
-    visit(log, highestOffset(placements))
-  }
-  for (const [log, placements] of sends) {
-    const offset = highestOffset(placements)
-    if (offset >= 0) {
-      visit(log, offset)
-    }
-  }
+/** The highest offset polled from each log (-1 without records), and the highest offset sent to each log. */
+const highestOffsets = ({ polls, sends }: Completion): ReadonlyArray<readonly [Log, Integer]> => {
+  const of = (records: typeof polls) => Array.from(records, ([log, some]) => [log, highestOffset(some)] as const)
+  return [...of(polls), ...of(sends).filter(([, offset]) => offset >= 0)]
 }

@@ -4,13 +4,13 @@
  * Maelstrom's client requests committed offsets but (as of 0.2.4) continues as if there were none. Anomalies of commits
  * are only found if a client records the node's answer under `committed` of the assign, as ours does.
  */
-import { firstWhere } from "../../collections/Sorted.ts"
 import { Predicate } from "effect"
 import { append } from "../../collections/MultiMap.ts"
+import { firstWhere } from "../../collections/Sorted.ts"
 import { type ClientBinding, type ClientOperation, nodeIndex, nodeName } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
 import type { AnomalyCase } from "./AnomalyCase.ts"
-import { highestOffset, type Log, type Observations, type Placement } from "./Observations.ts"
+import { type Completion, highestOffset, type Log, type Observations, type Placement } from "./Observations.ts"
 
 /** The highest offset that may have been committed, or -1 for none, and the poll that may have committed it. */
 interface Commit {
@@ -25,15 +25,16 @@ export type Commits = (log: Log, index: number) => Commit
  * Collects the offsets that clients may have committed.
  *
  * A client commits the highest offset of every poll that returned records, before the poll completes. Our clients
- * record under `commit-index` the first entry after they sent it. In Maelstrom's histories it may have been sent at any
- * time during the poll. A poll of unknown outcome may have committed any offset of the keys assigned to its client.
+ * record under `commit-index` the first entry after they sent the commit. In Maelstrom's histories the commit may have
+ * been sent at any time during the poll. A poll of unknown outcome may have committed any offset of the keys assigned
+ * to its client.
  */
 export const possibleCommits = (observations: Observations): Commits => {
-  const commits = new Map<Log, Array<OffsetSince>>()
+  const commits: Array<OffsetSince> = []
   const held = new Map<number, Set<Log>>()
   const unknown = (operation: ClientOperation, begin: number): void => {
     for (const log of held.get(operation.process) ?? []) {
-      append(commits, log, { begin, offset: Number.POSITIVE_INFINITY, operation })
+      commits.push({ log, begin, offset: Number.POSITIVE_INFINITY, operation })
     }
   }
 
@@ -49,48 +50,40 @@ export const possibleCommits = (observations: Observations): Commits => {
       for (const [log, placements] of polls) {
         held.get(operation.process)?.add(log)
         if (placements.length > 0) {
-          append(commits, log, { begin, offset: committedBy(placements), operation })
+          commits.push({ log, begin, offset: committedBy(placements), operation })
         }
       }
     }
   }
-  for (const operation of observations.pending) {
-    if (operation.f === "poll" || operation.f === "txn") {
-      unknown(operation, operation.index)
-    }
+  for (const operation of observations.pending.filter(({ f }) => f === "poll" || f === "txn")) {
+    unknown(operation, operation.index)
   }
-
-  return highestBefore(commits)
+  return highestBefore(commits, ({ log }) => log)
 }
 
-/** An offset that counts from the history entry `begin` on. */
+/** An offset of a log that counts from the history entry `begin` on. */
 interface OffsetSince extends Commit {
+  readonly log: Log
+  readonly operation: ClientOperation
   readonly begin: number
 }
 
-/** The highest offset of a key that counts before the history entry with an index. */
-const highestBefore = <Key>(
-  offsets: ReadonlyMap<Key, ReadonlyArray<OffsetSince>>
-): ((key: Key, index: number) => Commit) => {
+/** Groups offsets by a key, and returns a function that finds a group's highest offset before a history entry. */
+const highestBefore = <Key>(offsets: ReadonlyArray<OffsetSince>, keyOf: (offset: OffsetSince) => Key) => {
   /** The offsets that raised the maximum, in the order in which they began to count. */
   const raising = new Map<Key, Array<OffsetSince>>()
-  for (const [key, all] of offsets) {
-    for (const commit of all.toSorted((a, b) => a.begin - b.begin)) {
-      if (commit.offset > (raising.get(key)?.at(-1)?.offset ?? -1)) {
-        append(raising, key, commit)
-      }
+  for (const commit of offsets.toSorted((a, b) => a.begin - b.begin)) {
+    if (commit.offset > (raising.get(keyOf(commit))?.at(-1)?.offset ?? -1)) {
+      append(raising, keyOf(commit), commit)
     }
   }
-  return (key, index) => {
+  return (key: Key, index: number): Commit => {
     const all = raising.get(key) ?? []
     return all[firstWhere(all, ({ begin }) => begin >= index) - 1] ?? { offset: -1, operation: undefined }
   }
 }
 
-/**
- * The offset that a client commits after it has polled these records, of which there is at least one. It is unknown
- * without the offset of each.
- */
+/** The offset that a client commits after a poll with records. Infinite if the offset of any record is unknown. */
 const committedBy = (placements: ReadonlyArray<Placement>): Integer.Integer =>
   placements.some(({ offset }) => offset === undefined) ? Number.POSITIVE_INFINITY : highestOffset(placements, 0)
 
@@ -122,53 +115,42 @@ export const phantomCommits = (observations: Observations, commits: Commits): Re
  *   that the node itself acknowledged, and in the final phase for those of any node.
  *
  * Commits advance an offset, so listed offsets may only grow. But a node need not know of commits at other nodes: if it
- * lists less, its consumers see records again and skip none. Only in the final phase, when faults are healed and the
- * network had time, must all nodes agree.
+ * lists a lower offset, its consumers see records again and skip none. Only in the final phase, when faults are healed
+ * and the network had time, must all nodes agree.
  */
 export const lostCommits = (observations: Observations, binding: ClientBinding): ReadonlyArray<AnomalyCase> => {
   const lists = committedLists(observations)
-  if (lists.length === 0) {
-    return []
-  }
+  const acknowledged = observations.completions.flatMap(({ operation, polls }) =>
+    [...(operation.type === "ok" ? polls : [])]
+      .filter(([, placements]) => placements.length > 0 && committedBy(placements) < Number.POSITIVE_INFINITY)
+      .map(([log, placements]): OffsetSince => ({
+        log,
+        offset: committedBy(placements),
+        operation,
+        begin: operation.index
+      }))
+  )
   /** One log at one node. */
-  const placeOf = (log: Log, operation: ClientOperation): string => `${nodeIndex(operation, binding)} ${log.key}`
-  const shown = new Map<string, Array<OffsetSince>>()
-  const acknowledged = new Map<string, Array<OffsetSince>>()
-  const acknowledgedAnywhere = new Map<Log, Array<OffsetSince>>()
-
-  for (const { log, offset, operation } of lists) {
-    append(shown, placeOf(log, operation), { offset, operation, begin: operation.index })
-  }
-  for (const { operation, polls } of observations.completions) {
-    for (const [log, placements] of operation.type === "ok" ? polls : []) {
-      const offset = placements.length === 0 ? Number.POSITIVE_INFINITY : committedBy(placements)
-      if (offset < Number.POSITIVE_INFINITY) {
-        const commit = { offset, operation, begin: operation.index }
-        append(acknowledged, placeOf(log, operation), commit)
-        append(acknowledgedAnywhere, log, commit)
-      }
-    }
-  }
-
-  const highestListed = highestBefore(shown)
-  const highestOwn = highestBefore(acknowledged)
-  const highestAnywhere = highestBefore(acknowledgedAnywhere)
+  const placeOf = ({ log, operation }: OffsetSince): string => `${nodeIndex(operation, binding)} ${log.key}`
+  const highestListed = highestBefore(lists, placeOf)
+  const highestOwn = highestBefore(acknowledged, placeOf)
+  const highestAnywhere = highestBefore(acknowledged, ({ log }) => log)
+  const byPlace = Map.groupBy(acknowledged, placeOf)
   const finalPhase = lists.find(({ operation }) => operation.final === true)?.invocation.index ?? 0
 
-  return lists.flatMap(({ invocation, log, offset, operation }): ReadonlyArray<AnomalyCase> => {
-    const place = placeOf(log, operation)
+  return lists.flatMap((list): AnomalyCase | [] => {
+    const { invocation, log, offset, operation } = list
+    const place = placeOf(list)
     const listed = offset === Number.NEGATIVE_INFINITY ? undefined : `${offset}`
     const facts = { key: log.key, node: nodeName(operation, binding), entry: operation.index, listed }
     const before = highestListed(place, invocation.index)
     if (before.operation !== undefined && offset < before.offset) {
       const { index } = before.operation
-      return [
-        {
-          type: "nonmonotonic-commit",
-          operations: [before.operation, invocation, operation],
-          describe: () => ({ kind: "nonmonotonic-commit", ...facts, committed: `${before.offset}`, since: index })
-        }
-      ]
+      return {
+        type: "nonmonotonic-commit",
+        operations: [before.operation, invocation, operation],
+        describe: () => ({ kind: "nonmonotonic-commit", ...facts, committed: `${before.offset}`, since: index })
+      }
     }
     const own = highestOwn(place, invocation.index)
     const any = operation.final === true ? highestAnywhere(log, finalPhase) : own
@@ -177,32 +159,18 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
       return []
     }
     // A client that is behind the others may have replaced the greater offset with its own.
-    const replacement = acknowledged.get(place)?.findLast((each) => each.offset === offset && each.begin > commit.index)
-    return [
-      {
-        type: "lost-commit",
-        operations: [commit, replacement?.operation ?? [], invocation, operation].flat(),
-        describe: () => ({
-          kind: "lost-commit",
-          ...facts,
-          committed: `${committed}`,
-          since: commit.index,
-          acknowledger: nodeName(commit, binding)
-        })
-      }
-    ]
+    const replacement = byPlace.get(place)?.findLast((each) => each.offset === offset && each.begin > commit.index)
+    const lost = { committed: `${committed}`, since: commit.index, acknowledger: nodeName(commit, binding) }
+    return {
+      type: "lost-commit",
+      operations: [commit, replacement?.operation ?? [], invocation, operation].flat(),
+      describe: () => ({ kind: "lost-commit", ...facts, ...lost })
+    }
   })
 }
 
-/** The committed offset of one log that a node listed: lower than all others if it listed none. */
-interface CommittedList {
-  readonly log: Log
-  readonly offset: Integer.Integer
-  readonly invocation: ClientOperation
-  readonly operation: ClientOperation
-}
-
-const committedLists = ({ completions }: Observations): ReadonlyArray<CommittedList> =>
+/** The committed offsets that nodes listed. If a node listed no offset for a log, it counts as negative infinity. */
+const committedLists = ({ completions }: Observations): ReadonlyArray<OffsetSince & Pick<Completion, "invocation">> =>
   completions.flatMap(({ assigned, invocation, operation }) => {
     const listed = operation["committed"]
     if (operation.f !== "assign" || operation.type !== "ok" || !Predicate.isObject(listed)) {
@@ -211,11 +179,11 @@ const committedLists = ({ completions }: Observations): ReadonlyArray<CommittedL
     return assigned.map((log) => {
       const json = Predicate.hasProperty(listed, log.key) ? listed[log.key] : undefined
       const offset = Integer.isInteger(json) ? Integer.fromJson(json) : Number.NEGATIVE_INFINITY
-      return { log, offset, invocation, operation }
+      return { log, offset, invocation, operation, begin: operation.index }
     })
   })
 
-/** Nodes that answered no final request for committed offsets, so that these were not checked. */
+/** Nodes that answered no final request for committed offsets, so their offsets were not checked. */
 export const unansweredLists = ({ completions }: Observations, binding: ClientBinding): ReadonlyArray<AnomalyCase> => {
   const lists = completions.map(({ operation }) => operation).filter(({ f, final }) => f === "assign" && final === true)
   return [...Map.groupBy(lists, (operation) => nodeIndex(operation, binding)).values()]

@@ -6,7 +6,7 @@
  * assignments rather than subscriptions, and with clients that crash. Sends and polls are lists of one micro-operation,
  * because Jepsen's checker is made for transactions of several.
  */
-import { Duration, Effect, Predicate, type Random, Schema } from "effect"
+import { Duration, Effect, Predicate, type Random, Record, Schema } from "effect"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { CallError, Connection } from "../../clients/Client.ts"
 import { accepting, anything, byKey, integer, listOf, must } from "../../clients/Replies.ts"
@@ -19,13 +19,13 @@ import type { Completion, Generator, Invocation, Workload, WorkloadClient, Workl
 import { check, isUnrecordedPoll, Results } from "./Checker.ts"
 import { highestOffset, visitRecords } from "./Observations.ts"
 
-/** Appends a message to a log. It completes as `["send", key, [offset, message]]`. */
+/** Appends a message to a log. The operation completes as `["send", key, [offset, message]]`. */
 export interface Send extends Invocation {
   readonly f: "send"
   readonly value: readonly [readonly ["send", key: string, message: number]]
 }
 
-/** Reads on in the assigned logs. It completes as `["poll", { key: [[offset, message], …] }]`. */
+/** Polls the assigned logs. The operation completes as `["poll", { key: [[offset, message], …] }]`. */
 export interface Poll extends Invocation {
   readonly f: "poll"
   readonly value: readonly [readonly ["poll"]]
@@ -57,7 +57,7 @@ export const send = (key: string, message: number): Send => ({ f: "send", value:
 
 const offsets = byKey(integer)
 
-/** The calls, with the replies that clients accept. Requests also accept any offset, since clients repeat a node's. */
+/** The calls, with the replies that clients accept. Requests also accept any offset, since nodes choose them. */
 export const calls = {
   send: accepting(Kafka.send, { offset: integer }),
   poll: {
@@ -134,8 +134,8 @@ const makeClient = (connection: Connection, { nextIndex }: WorkloadOptions): Wor
         offsets: toJson(processed.map(([key, offset]) => [key, Integer.max(offset, 0)]))
       })
     }
-    // Maelstrom advances the positions before it commits. If the node then refuses the commit, the poll counts as one
-    // that never took place, and the next one seems to have skipped its records.
+    // Maelstrom advances the positions before it commits. If the node then refuses the commit, the poll counts as
+    // failed, and the next poll seems to have skipped its records.
     for (const [key, offset] of polled) {
       const next = Integer.plus(offset, 1)
       positions.set(key, Integer.max(positions.get(key) ?? next, next))
@@ -204,25 +204,17 @@ const makeGenerator = (options: WorkloadOptions, random: Random.Random): KafkaGe
     if (unseen.size === 0 || !Draw.chance(random, unseenProbability)) {
       return { f: "assign", value: [key] }
     }
-    return {
-      f: "assign",
-      value: [...new Set([...unseen.keys(), key])],
-      // Of no use to the client. It tells a reader of the history where these keys come from.
-      unseen: Object.fromEntries(
-        [...unseen].map(([unread, { polled, sent }]) => [
-          unread,
-          { polled: Integer.toJson(polled), sent: Integer.toJson(sent) }
-        ])
-      )
-    }
+    const offsets = Array.from(unseen, ([unread, both]) => [unread, Record.map(both, Integer.toJson)] as const)
+    // The client ignores `unseen`. It shows a reader of the history where these keys come from.
+    return { f: "assign", value: [...new Set([...unseen.keys(), key])], unseen: Object.fromEntries(offsets) }
   }
 
   return {
     knownOffsets,
 
     next: () => {
-      // The first client crashes soon after the test begins, and each next one within twice the mean interval. A crash
-      // that is due competes with all other operations, so it happens with even odds each time.
+      // The first client crashes soon after the test begins, and each further crash follows within twice the mean
+      // interval. A crash that is due competes with all other operations, so it happens with even odds each time.
       if (nowNanos >= nextCrashNanos && !Draw.chance(random, 1 / 2)) {
         const meanNanos = Number(Duration.toNanosUnsafe(crashInterval)) / options.concurrency
         nextCrashNanos = nowNanos + 2 * meanNanos * random.nextDoubleUnsafe()
@@ -241,14 +233,11 @@ const makeGenerator = (options: WorkloadOptions, random: Random.Random): KafkaGe
 
     observe: (operation) => {
       nowNanos = Math.max(nowNanos, operation.time)
-      const [sent, polled] = [highestOffsets(operation, "send"), highestOffsets(operation, "poll")]
-      for (const key of new Set([...sent.keys(), ...polled.keys()])) {
-        const before = unseen.get(key) ?? { polled: -1, sent: -1 }
-        const after = {
-          polled: Integer.max(before.polled, polled.get(key) ?? -1),
-          sent: Integer.max(before.sent, sent.get(key) ?? -1)
-        }
-        knownOffsets.set(key, Integer.max(knownOffsets.get(key) ?? -1, Integer.max(after.polled, after.sent)))
+      for (const [key, offset] of highestOffsets(operation, operation.f === "send" ? "send" : "poll")) {
+        const after = { polled: -1, sent: -1, ...unseen.get(key) }
+        const side = operation.f === "send" ? "sent" : "polled"
+        after[side] = Integer.max(after[side], offset)
+        knownOffsets.set(key, Integer.max(knownOffsets.get(key) ?? -1, offset))
         if (after.polled < after.sent) {
           unseen.set(key, after)
         } else {
@@ -269,7 +258,7 @@ const crashInterval = Duration.seconds(30)
 
 /**
  * The final phase of one client: it starts afresh, and polls every log from the beginning until it has seen all known
- * records. `known` has the highest offset of every key. With `lists`, the client first lists the committed offsets.
+ * records. `known` holds the highest offset of every key. With `lists`, the client first lists the committed offsets.
  *
  * After `FinalPolls` of `jepsen.tests.kafka`.
  */
@@ -325,19 +314,17 @@ export const finalPolls = (known: KafkaOffsets, random: Random.Random, lists = f
 /** The mean time between two polls. */
 const pollInterval = Duration.millis(200)
 
-/**
- * A real consumer would wait for records as long as `poll-ms` says. This one does not, but Maelstrom records the key.
- */
+/** A real consumer would wait `poll-ms` for records. This client does not wait, but Maelstrom records the field. */
 const finalPoll: KafkaInvocation = { ...poll, "poll-ms": 1000 }
 
 /** Offsets by key; -1 if a key is known without any offset. */
 export type KafkaOffsets = ReadonlyMap<string, Integer.Integer>
 
-/** The highest offset that an operation sent to each key, or polled from it. Only successful operations have any. */
+/** The highest offset that a successful operation sent to each key, or polled from it. */
 const highestOffsets = (operation: Operation, f: "send" | "poll"): KafkaOffsets => {
   const highest = new Map<string, Integer.Integer>()
   if (operation.type === "ok" && isClientOperation(operation)) {
-    visitRecords(operation, f, [], (key, records) => highest.set(key, highestOffset(records)))
+    visitRecords(operation, f, (key, records) => highest.set(key, highestOffset(records)))
   }
   return highest
 }

@@ -1,40 +1,41 @@
 /**
- * What a history shows of the logs: which client sent each message, which client polled it, and at which offset.
+ * The logs as a history shows them: which client sent each message, which client polled it, and at which offset.
  *
  * A history names the same record again and again: the final polls alone repeat every log once for each client. So
  * keys, messages and offsets are interned while the history is read, once, and the checks compare references instead of
  * values.
  */
-import { firstWhere } from "../../collections/Sorted.ts"
 import { Predicate } from "effect"
 import { getOrInsert } from "../../collections/MultiMap.ts"
+import { firstWhere } from "../../collections/Sorted.ts"
 import { type ClientOperation, clientOperations, type History, pairs } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
 import { canonical } from "../../json/JsonValue.ts"
 
 /**
- * One key with everything that the history shows of it, and the order of its messages, as acknowledged sends and polls
- * show it.
+ * The messages of one key, in the order that acknowledged sends and polls show.
  *
  * Offsets may be sparse, so positions are counted by index: the offsets at which some message was seen, without the
- * gaps. If several messages were seen at one offset, the first one seen stands for all of them; the conflict is an
+ * gaps. If several messages were seen at one offset, the first message represents all of them; the conflict is an
  * anomaly of its own.
  *
  * - `messages`: by the identity of their values.
  * - `seen`: every message at every offset where it was seen, in the order of first sight.
  * - `offsets`: the offsets in ascending order.
- * - `placements`: the same as `seen` for each index.
+ * - `placements`: the part of `seen` at each index.
  * - `byIndex`: one message for each index.
  * - `indexOf`: the index of a message, or its highest index if it has several. A message without an offset is absent.
+ * - `lastPoll`: the last successful poll that returned the key.
  */
 export interface Log {
   readonly key: string
-  readonly messages: ReadonlyMap<unknown, Message>
-  readonly seen: ReadonlyArray<Placement>
-  readonly offsets: ReadonlyArray<Integer.Integer>
-  readonly placements: ReadonlyArray<ReadonlyArray<Placement>>
-  readonly byIndex: ReadonlyArray<Message>
-  readonly indexOf: ReadonlyMap<Message, number>
+  readonly messages: Map<unknown, Message>
+  readonly seen: Array<Placement>
+  offsets: ReadonlyArray<Integer.Integer>
+  placements: ReadonlyArray<ReadonlyArray<Placement>>
+  byIndex: ReadonlyArray<Message>
+  indexOf: ReadonlyMap<Message, number>
+  lastPoll?: ClientOperation
 }
 
 /**
@@ -44,17 +45,17 @@ export interface Log {
  * - `writer`: the end of the send, whatever its outcome; absent if the send never ended.
  * - `acknowledged`, `aborted`: the end of the send, if it was `ok` or `fail`.
  * - `reader`: the first successful poll that returned the value.
- * - `placements`: the offsets where it was seen. One of them may have no offset.
+ * - `placements`: the offsets at which the value was seen.
  */
 export interface Message {
   readonly log: Log
   readonly value: unknown
-  readonly attempt: ClientOperation | undefined
-  readonly writer: ClientOperation | undefined
-  readonly acknowledged: ClientOperation | undefined
-  readonly aborted: ClientOperation | undefined
-  readonly reader: ClientOperation | undefined
-  readonly placements: ReadonlyArray<Placement>
+  readonly placements: Array<Placement>
+  attempt?: ClientOperation
+  writer?: ClientOperation
+  acknowledged?: ClientOperation
+  aborted?: ClientOperation
+  reader?: ClientOperation
 }
 
 /** A message at an offset, and the first operation that showed it there. */
@@ -66,15 +67,18 @@ export interface Placement {
 
 /**
  * The end of an operation, with the records that it sent and polled by log, in the order of its micro-operations.
- * `assigned` are the logs that an assign names. Without an `invocation` in the history, it is its own.
+ * `assigned` are the logs that an assign names. If the history lacks the invocation, `invocation` is the operation
+ * itself.
  */
 export interface Completion {
   readonly operation: ClientOperation
   readonly invocation: ClientOperation
-  readonly sends: ReadonlyMap<Log, ReadonlyArray<Placement>>
-  readonly polls: ReadonlyMap<Log, ReadonlyArray<Placement>>
+  readonly sends: Records
+  readonly polls: Records
   readonly assigned: ReadonlyArray<Log>
 }
+
+type Records = ReadonlyMap<Log, ReadonlyArray<Placement>>
 
 /**
  * - `completions`: the ends of the clients' operations in history order.
@@ -85,60 +89,50 @@ export interface Observations {
   readonly logs: ReadonlyMap<string, Log>
   readonly completions: ReadonlyArray<Completion>
   readonly pending: ReadonlyArray<ClientOperation>
-  readonly malformed: ReadonlyArray<MalformedPart>
+  readonly malformed: ReadonlyArray<{ readonly operation: ClientOperation; readonly reason: string }>
 }
 
 /** Reads a history once, ignoring operations of the nemesis. */
 export const observe = (history: History): Observations => {
-  const logs = new Map<string, MutableLog>()
+  const logs = new Map<string, Log>()
   const completions: Array<Completion> = []
   const pending: Array<ClientOperation> = []
-  const malformed: Array<MalformedPart> = []
+  const malformed: Array<Observations["malformed"][number]> = []
   const counterparts = pairs(history)
-  const logOf = (key: string): MutableLog =>
-    getOrInsert(logs, key, () => ({ key, messages: new Map(), seen: [], ...noOrder }))
+  const logOf = (key: string): Log => getOrInsert(logs, key, () => ({ key, messages: new Map(), seen: [], ...noOrder }))
   const recordsOf = (operation: ClientOperation, f: "send" | "poll"): Records => {
     let found: Map<Log, Array<Placement>> | undefined
-    visitRecords(operation, f, malformed, (key, records) => {
+    const visit = (key: string, records: ReadonlyArray<NamedRecord>): void => {
       const log = logOf(key)
       const placements = getOrInsert((found ??= new Map()), log, () => [])
-      for (const { offset, value } of records) {
-        const message = messageOf(log, value)
-        if (f === "send") {
-          noteSend(message, operation)
-        } else if (operation.type === "ok") {
-          message.reader ??= operation
-        }
-        const isKnown = f === "poll" || operation.type === "ok"
-        placements.push(placementOf(log, message, isKnown ? offset : undefined, operation))
+      if (f === "poll" && operation.type === "ok") {
+        log.lastPoll = operation
       }
-    })
+      for (const record of records) {
+        placements.push(note(log, record, operation, f))
+      }
+    }
+    visitRecords(operation, f, visit, (reason) => malformed.push({ operation, reason }))
     return found ?? noRecords
   }
   for (const operation of clientOperations(history)) {
+    const { f, type, value } = operation
     const counterpart = counterparts.get(operation)
-    if (operation.type !== "invoke") {
-      completions.push({
-        operation,
-        invocation: counterpart ?? operation,
-        sends: recordsOf(operation, "send"),
-        polls: recordsOf(operation, "poll"),
-        assigned:
-          operation.f === "assign" && Array.isArray(operation.value) ? operation.value.map(String).map(logOf) : []
-      })
-      continue
-    }
-    visitRecords(operation, "send", malformed, (key, records) => {
-      for (const { value } of records) {
-        messageOf(logOf(key), value).attempt ??= operation
-      }
-    })
-    if (counterpart === undefined) {
+    const sends = recordsOf(operation, "send")
+    if (type !== "invoke") {
+      const polls = recordsOf(operation, "poll")
+      const assigned = f === "assign" && Array.isArray(value) ? value.map(String).map(logOf) : []
+      completions.push({ operation, invocation: counterpart ?? operation, sends, polls, assigned })
+    } else if (counterpart === undefined) {
       pending.push(operation)
     }
   }
   for (const log of logs.values()) {
-    putInOrder(log)
+    const byOffset = Map.groupBy(log.seen, ({ offset }) => offset!)
+    log.offsets = [...byOffset.keys()].toSorted(Integer.order)
+    log.placements = log.offsets.map((offset) => byOffset.get(offset)!)
+    log.byIndex = log.placements.map((candidates) => candidates[0]!.message)
+    log.indexOf = new Map(log.byIndex.map((message, index) => [message, index]))
   }
   return { logs, completions, pending, malformed }
 }
@@ -147,63 +141,34 @@ export const observe = (history: History): Observations => {
 export const hasRecords = (operation: ClientOperation): boolean =>
   operation.f === "poll" || operation.f === "send" || operation.f === "txn"
 
-type Mutable<A> = { -readonly [K in keyof A]: A[K] }
-type MutableMessage = Mutable<Message> & { readonly placements: Array<Placement> }
-type MutableLog = Mutable<Log> & {
-  readonly messages: Map<unknown, MutableMessage>
-  readonly seen: Array<Placement>
-}
-type Records = ReadonlyMap<Log, ReadonlyArray<Placement>>
-
 /** Shared by all operations without records: most operations only send or only poll, and most polls return nothing. */
 const noRecords: Records = new Map()
 
 const noOrder = { offsets: [], placements: [], byIndex: [], indexOf: new Map<Message, number>() }
 
-const putInOrder = (log: MutableLog): void => {
-  const byOffset = Map.groupBy(log.seen, ({ offset }) => offset!)
-  log.offsets = [...byOffset.keys()].toSorted(Integer.order)
-  log.placements = log.offsets.map((offset) => byOffset.get(offset)!)
-  log.byIndex = log.placements.map((candidates) => candidates[0]!.message)
-  log.indexOf = new Map(log.byIndex.map((message, index) => [message, index]))
-}
-
-const noteSend = (message: MutableMessage, operation: ClientOperation): void => {
-  message.attempt ??= operation
-  message.writer = operation
+/** Notes that an operation sent or polled a record. The offset of a send only counts if the send was acknowledged. */
+const note = (log: Log, record: NamedRecord, operation: ClientOperation, f: "send" | "poll"): Placement => {
+  const { value } = record
+  const message = getOrInsert(log.messages, identityOf(value), () => ({ log, value, placements: [] }))
+  if (f === "send") {
+    message.attempt ??= operation
+  }
+  if (f === "send" && operation.type !== "invoke") {
+    message.writer = operation
+  }
   if (operation.type === "ok") {
-    message.acknowledged ??= operation
-  } else if (operation.type === "fail") {
+    message[f === "send" ? "acknowledged" : "reader"] ??= operation
+  } else if (operation.type === "fail" && f === "send") {
     message.aborted ??= operation
   }
-}
-
-const messageOf = (log: MutableLog, value: unknown): MutableMessage =>
-  getOrInsert(log.messages, identityOf(value), () => ({
-    log,
-    value,
-    attempt: undefined,
-    writer: undefined,
-    acknowledged: undefined,
-    aborted: undefined,
-    reader: undefined,
-    placements: []
-  }))
-
-const placementOf = (
-  log: MutableLog,
-  message: MutableMessage,
-  offset: Integer.Integer | undefined,
-  witness: ClientOperation
-): Placement => {
-  for (const placement of message.placements) {
-    if (placement.offset === offset) {
-      return placement
-    }
+  const offset = f === "poll" || operation.type === "ok" ? record.offset : undefined
+  if (offset === undefined) {
+    return { message, offset, witness: operation }
   }
-  const placement: Placement = { message, offset, witness }
-  message.placements.push(placement)
-  if (offset !== undefined) {
+  let placement = message.placements.find((other) => other.offset === offset)
+  if (placement === undefined) {
+    placement = { message, offset, witness: operation }
+    message.placements.push(placement)
     log.seen.push(placement)
   }
   return placement
@@ -217,7 +182,7 @@ const identityOf = (value: unknown): unknown =>
 export const indexFrom = ({ offsets }: Log, offset: Integer.Integer): number =>
   firstWhere(offsets, (other) => other >= offset)
 
-/** The highest offset of some records, or `least` if none has a higher one. */
+/** The highest offset of some records, or `least` if no offset is higher. */
 export const highestOffset = (
   records: Iterable<Pick<Placement, "offset">>,
   least: Integer.Integer = -1
@@ -230,36 +195,29 @@ export const highestOffset = (
 }
 
 /** A record as an operation names it. `offset` is undefined if it is unknown or malformed. */
-export interface NamedRecord {
+interface NamedRecord {
   readonly offset: Integer.Integer | undefined
   readonly value: unknown
 }
 
-/** A part of an operation's value that is not in the workload's form, with the reason in words. */
-export interface MalformedPart {
-  readonly operation: ClientOperation
-  readonly reason: string
-}
-
 /**
  * Visits the records that an operation sent or polled, key by key. It also visits a key that a poll returned without
- * records, since that differs from one that the poll did not return.
+ * records, since that differs from a key that the poll did not return.
  *
  * Values are lists of micro-operations. `["send", key, value]` begins a send, and `["send", key, [offset, value]]` is
  * its result. `["poll"]` begins a poll, and `["poll", { key: [[offset, value], ...] }]` is its result. An offset of
- * `null` is unknown, and `null` for a key's records means none. Anything else is malformed: it is reported with a
- * reason and otherwise ignored.
+ * `null` is unknown, and `null` for a key's records means none. Anything else is malformed: it is passed to `reject`
+ * with a reason, and otherwise ignored.
  */
 export const visitRecords = (
   operation: ClientOperation,
   f: "send" | "poll",
-  malformed: Array<MalformedPart>,
-  visit: (key: string, records: ReadonlyArray<NamedRecord>) => void
+  visit: (key: string, records: ReadonlyArray<NamedRecord>) => void,
+  reject: (reason: string) => void = () => {}
 ): void => {
   if (operation.f !== f && operation.f !== "txn") {
     return
   }
-  const reject = (reason: string) => void malformed.push({ operation, reason })
   const recordOf = (key: string, [offset, value]: ReadonlyArray<unknown>): NamedRecord => {
     if (Integer.isInteger(offset)) {
       return { offset: Integer.fromJson(offset), value }
@@ -270,18 +228,13 @@ export const visitRecords = (
     return { offset: undefined, value }
   }
   const polled = (key: string, pairs: unknown): ReadonlyArray<NamedRecord> => {
-    const returned = (what: unknown, expected: string) =>
+    const returned = (what: unknown, expected: string): [] => {
       reject(`the poll of key ${canonical(key)} returned ${canonical(what)} instead of ${expected}`)
-    if (!Array.isArray(pairs)) {
-      return pairs === null ? [] : (returned(pairs, "a list"), [])
-    }
-    return pairs.flatMap((pair: unknown) => {
-      if (Array.isArray(pair) && pair.length === 2) {
-        return recordOf(key, pair)
-      }
-      returned(pair, "an offset and a message")
       return []
-    })
+    }
+    const recordIn = (pair: unknown) =>
+      Array.isArray(pair) && pair.length === 2 ? recordOf(key, pair) : returned(pair, "an offset and a message")
+    return Array.isArray(pairs) ? pairs.flatMap(recordIn) : pairs === null ? [] : returned(pairs, "a list")
   }
   if (!Array.isArray(operation.value)) {
     return reject(`${canonical(operation.value)} is not a list of micro-operations`)

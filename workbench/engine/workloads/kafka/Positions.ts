@@ -1,8 +1,8 @@
-/** Follows every client through the logs that it polls, and finds where a poll did not continue as it should. */
+/** Follows every client through the logs that it polls, and finds polls that skip, repeat or hide records. */
 import { getOrInsert } from "../../collections/MultiMap.ts"
-import type { ClientOperation } from "../../history/History.ts"
+import { type ClientBinding, type ClientOperation, nodeName } from "../../history/History.ts"
 import * as Integer from "../../json/Integer.ts"
-import { type AnomalyCase, clientOf } from "./AnomalyCase.ts"
+import { type AnomalyCase, clientOf, valuesOf } from "./AnomalyCase.ts"
 import { skipped, stepBack } from "./Anomalies.ts"
 import type { Commits } from "./Commits.ts"
 import {
@@ -19,10 +19,10 @@ import {
  * begins later, and is nonmonotonic if it begins at or before the end.
  *
  * Jepsen only compares neighbouring polls that both returned records of the key, and nothing across an assign that
- * removed the key. What it finds is `between` polls. Nodes can hide records where it does not look, so the cases
+ * removed the key. Its cases are `between` polls. Nodes can hide records where Jepsen does not look, so the cases
  * `elsewhere` come from each client's position, across assigns and empty polls. A client that is assigned a key anew
- * continues at the committed offset, a client that seeks to the beginning at the first record, and any other where its
- * last poll of the key ended:
+ * continues at the committed offset, a client that seeks to the beginning at the first record, and any other client
+ * where its last poll of the key ended:
  *
  * - `commit-skip`: after an assign, the first poll of a key skipped records by beginning beyond every offset that any
  *   client could have committed.
@@ -30,23 +30,24 @@ import {
  * - `nonmonotonic-poll`: a poll went back, with an empty poll in between.
  * - `unassigned-poll`: a poll returned records of a key that its client was not assigned.
  */
-export const pollOrder = (
-  { completions }: Observations,
-  commits: Commits
-): { readonly between: ReadonlyArray<AnomalyCase>; readonly elsewhere: ReadonlyArray<AnomalyCase> } => {
+export const pollOrder = ({ completions }: Observations, commits: Commits) => {
   const between: Array<AnomalyCase> = []
   const elsewhere: Array<AnomalyCase> = []
-  const clients = new Map<number, Client>()
+  /** Each client's last successful poll of each log, as far as Jepsen remembers it, and its position in each log. */
+  const clients = new Map<number, { readonly polls: Map<Log, Completion>; readonly positions: Map<Log, Position> }>()
   for (const completion of completions) {
     const { f, process, type } = completion.operation
     const client = getOrInsert(clients, process, () => ({ polls: new Map(), positions: new Map() }))
     if (f === "assign") {
       clients.set(process, {
-        polls: type === "fail" ? client.polls : only(client.polls, completion.assigned),
+        polls: new Map([...client.polls].filter(([log]) => type === "fail" || completion.assigned.includes(log))),
         positions: type === "ok" ? assigned(completion, client.positions, commits) : client.positions
       })
     } else if ((f === "poll" || f === "txn") && type === "fail") {
-      forget(client.positions)
+      // The positions are unknown now: only the commit may have failed, after the client had moved on.
+      for (const [log, { origin }] of client.positions) {
+        client.positions.set(log, { next: Number.POSITIVE_INFINITY, since: "unknown", origin })
+      }
     }
     for (const [log, placements] of completion.polls) {
       const previous = client.polls.get(log)
@@ -65,15 +66,6 @@ export const pollOrder = (
   }
   return { between, elsewhere }
 }
-
-/** The last successful poll of each log, as far as Jepsen remembers it, and the client's position in each log. */
-interface Client {
-  readonly polls: Map<Log, Completion>
-  readonly positions: Map<Log, Position>
-}
-
-const only = (polls: ReadonlyMap<Log, Completion>, kept: ReadonlyArray<Log>): Map<Log, Completion> =>
-  new Map([...polls].filter(([log]) => kept.includes(log)))
 
 const comparePolls = (previous: Completion, next: Completion, log: Log): AnomalyCase | undefined => {
   const last = previous.polls.get(log)!.at(-1)
@@ -98,8 +90,8 @@ const comparePolls = (previous: Completion, next: Completion, log: Log): Anomaly
 }
 
 /**
- * A client's position in a log: the lowest offset that it may not have passed. If it comes from commits, it is only a
- * bound. `origin` is the assign or the poll that it comes from.
+ * A client's position in a log: the lowest offset that it may not have passed. A position that is derived from commits
+ * is only a bound. `origin` is the assign or poll that set the position.
  */
 interface Position {
   readonly next: Integer.Integer
@@ -110,26 +102,13 @@ interface Position {
 
 const assigned = (completion: Completion, before: ReadonlyMap<Log, Position>, commits: Commits): Map<Log, Position> => {
   const origin = completion.operation
-  const positions = new Map<Log, Position>()
-  for (const log of completion.assigned) {
-    const held = before.get(log)
-    if (origin["seek-to-beginning"] === true) {
-      positions.set(log, { next: 0, since: "beginning", origin })
-    } else if (held !== undefined) {
-      positions.set(log, held)
-    } else {
-      const highest = commits(log, origin.index)
-      positions.set(log, { next: Integer.plus(highest.offset, 1), since: "commit", origin, commit: highest.operation })
-    }
+  const committed = (log: Log): Position => {
+    const highest = commits(log, origin.index)
+    return { next: Integer.plus(highest.offset, 1), since: "commit", origin, commit: highest.operation }
   }
-  return positions
-}
-
-/** After a failed poll the position is unknown: only the commit may have failed, after the client had moved on. */
-const forget = (positions: Map<Log, Position>): void => {
-  for (const [log, { origin }] of positions) {
-    positions.set(log, { next: Number.POSITIVE_INFINITY, since: "unknown", origin })
-  }
+  const beginning: Position | undefined =
+    origin["seek-to-beginning"] === true ? { next: 0, since: "beginning", origin } : undefined
+  return new Map(completion.assigned.map((log) => [log, beginning ?? before.get(log) ?? committed(log)]))
 }
 
 /** Moves the client's position to the end of a poll, and reports a poll that did not begin at the position. */
@@ -167,17 +146,48 @@ const advance = (
           : { kind: "poll-skip", ...client, ...skip, after: since === "beginning" ? since : "poll" }
     }
   }
-  return since !== "poll" || first.offset! >= position.next
-    ? undefined
-    : {
-        type: "nonmonotonic-poll",
-        operations: [origin, poll],
-        describe: () => ({
-          kind: "rewound-poll",
-          ...client,
-          value: first.message.value,
-          offset: `${first.offset}`,
-          reached
-        })
+  const rewound = { ...client, value: first.message.value, offset: `${first.offset}`, reached }
+  return since === "poll" && first.offset! < position.next
+    ? { type: "nonmonotonic-poll", operations: [origin, poll], describe: () => ({ kind: "rewound-poll", ...rewound }) }
+    : undefined
+}
+
+/**
+ * `hidden-records`: in the final phase, a client read a log from the beginning until a poll returned nothing, and
+ * acknowledged records were still missing. Records that no client ever polled are `unseen` instead, and skipped records
+ * are a `poll-skip`.
+ *
+ * Maelstrom only requires that some poll returned each acknowledged record. So it accepts a node that returns fewer
+ * records than the other nodes.
+ */
+export function* hiddenRecords({ completions }: Observations, binding: ClientBinding): Iterable<AnomalyCase> {
+  for (const ofClient of Map.groupBy(completions, ({ operation }) => operation.process).values()) {
+    const start = ofClient.findLastIndex(({ operation: { f, type } }) => f === "assign" && type === "ok")
+    // Clients only seek to the beginning at the end of a test.
+    const isFinal = ofClient[start]?.operation["seek-to-beginning"] === true
+    const polls = isFinal ? ofClient.slice(start).filter(({ operation }) => operation.f === "poll") : []
+    const last = polls.at(-1)
+    if (last?.operation.type !== "ok" || [...last.polls.values()].some((records) => records.length > 0)) {
+      continue
+    }
+    const { invocation, operation: poll } = last
+    for (const log of ofClient[start]!.assigned) {
+      const highest = highestOffset(polls.flatMap((each) => each.polls.get(log) ?? []))
+      const missing = log.byIndex
+        .slice(indexFrom(log, Integer.plus(highest, 1)))
+        .filter(({ acknowledged, reader }) => reader && acknowledged && acknowledged.index < invocation.index)
+        // A record that also has a lower offset is a `duplicate`, and was returned at that offset.
+        .filter(({ placements }) => placements.every(({ offset }) => offset! > highest))
+      if (missing.length > 0) {
+        const facts = { ...clientOf(log, poll), node: nodeName(poll, binding), values: valuesOf(missing) }
+        const operations = [missing[0]!.acknowledged!, poll]
+        yield {
+          type: "hidden-records",
+          about: missing,
+          operations,
+          describe: () => ({ kind: "hidden-records", ...facts })
+        }
       }
+    }
+  }
 }
