@@ -5,29 +5,25 @@
  */
 import { Predicate } from "effect"
 import * as ExactNumber from "../json/ExactNumber.ts"
-import { IntList } from "./IntList.ts"
 
-/**
- * The values that a list can contain: immutable ones that JSON preserves, and whose text has as many bytes as
- * characters.
- */
+/** A list only contains immutable values that JSON preserves, and whose text has one byte for each character. */
 type Element = number | string
 
 /** A list that only grows, and its JSON text. */
 export class GrowingList {
-  readonly #elements: Array<Element> = []
-  /** The end of each element in the text, as far as it was requested. */
-  readonly #ends = new IntList()
-  /** The texts of the first elements, by separator, as far as they were requested. */
+  readonly elements: Array<Element> = []
+  /** The end of each element in the text, computed on demand. */
+  readonly #ends: Array<number> = []
+  /** The texts of the first elements, by separator, computed on demand. */
   readonly #texts = { ",": { count: 0, text: "" }, " ": { count: 0, text: "" } }
 
   /**
-   * Returns `list` as a prefix of this one, which is extended if necessary. Undefined if the two begin differently, or
-   * if `list` contains anything but integers and ASCII strings. If `first` elements are known to match, `list` has only
-   * the rest.
+   * Returns `list` as a prefix of this list, which is extended if necessary. Undefined if the two lists begin
+   * differently, or if `list` contains anything but integers and ASCII strings. If `first` elements are known to match,
+   * `list` has only the rest.
    */
   take(list: ReadonlyArray<unknown>, first = 0): Prefix | undefined {
-    const elements = this.#elements
+    const { elements } = this
     const common = Math.min(elements.length - first, list.length)
     for (let place = 0; place < common; place++) {
       if (elements[first + place] !== list[place]) {
@@ -44,29 +40,21 @@ export class GrowingList {
     return new Prefix(this, first + list.length)
   }
 
-  at(place: number): Element {
-    return this.#elements[place]!
-  }
-
-  slice(start: number, end: number): Array<Element> {
-    return this.#elements.slice(start, end)
-  }
-
   /** The length of the text of the first elements. */
   textLength(length: number): number {
     for (let place = this.#ends.length; place < length; place++) {
-      const begin = place === 0 ? 0 : this.#ends.at(place - 1) + 1
-      this.#ends.push(begin + JSON.stringify(this.#elements[place]).length)
+      const begin = place === 0 ? 0 : this.#ends[place - 1]! + 1
+      this.#ends.push(begin + JSON.stringify(this.elements[place]).length)
     }
-    return length === 0 ? 0 : this.#ends.at(length - 1)
+    return this.#ends[length - 1] ?? 0
   }
 
   /** The first elements as JSON, separated by a comma or a space. */
   text(length: number, separator: Separator): string {
     const written = this.#texts[separator]
     if (written.count < length) {
-      const { length: count } = this.#elements
-      const added = this.#elements.slice(written.count).map((element) => JSON.stringify(element))
+      const { length: count } = this.elements
+      const added = this.elements.slice(written.count).map((element) => JSON.stringify(element))
       const text = [...(written.count === 0 ? [] : [written.text]), ...added].join(separator)
       this.#texts[separator] = { count, text }
     }
@@ -91,7 +79,7 @@ export class Prefix {
 
   /** The elements as a new array, which {@link prefixOf} recognizes. */
   toArray(): ReadonlyArray<Element> {
-    const array = this.list.slice(0, this.length)
+    const array = this.list.elements.slice(0, this.length)
     prefixes.set(array, this)
     return array
   }
@@ -107,7 +95,7 @@ export class Prefix {
 
   /** The JSON text of the elements from an index on. */
   textFrom(place: number): string {
-    return JSON.stringify(this.list.slice(place, this.length)).slice(1, -1)
+    return JSON.stringify(this.list.elements.slice(place, this.length)).slice(1, -1)
   }
 
   /** The text of the elements without brackets: in JSON, or with spaces as in EDN. */
@@ -133,8 +121,8 @@ export class GrowingLists<Key> {
   readonly #lists = new Map<Key, GrowingList>()
 
   /**
-   * Returns a list as a prefix of the previous one from the same source. Undefined if it is short or begins
-   * differently. It is then best stored as it is, since the next one may begin differently again.
+   * Returns a list as a prefix of the previous list from the same source. Undefined if the list is short or begins
+   * differently. Such a list is best stored as it is, since the next list may begin differently again.
    */
   take(key: Key, list: ReadonlyArray<unknown>): Prefix | undefined {
     if (list.length < minLength) {

@@ -41,7 +41,7 @@ export class Groups {
   readonly members: Int32Array
 
   /**
-   * `groupOf` has the group of each member, from 0 to `count - 1`. Without `members`, the members are the indexes of
+   * `groupOf` holds the group of each member, from 0 to `count - 1`. Without `members`, the members are the indexes of
    * `groupOf`.
    */
   constructor(count: number, groupOf: IntList | Int32Array, members?: IntList) {
@@ -89,7 +89,7 @@ export class PairIndex {
     return this.#seconds.at(pair)
   }
 
-  /** The number of a pair, which is added if it is new. */
+  /** Returns the number of a pair, and adds the pair if it is new. */
   add(first: number, second: number): number {
     const slot = this.#slotOf(first, second)
     const known = this.#slots[slot]!
@@ -112,9 +112,7 @@ export class PairIndex {
     }
   }
 
-  /**
-   * The slot of a pair, or the one where it belongs. The factors are large odd numbers that spread neighbouring pairs.
-   */
+  /** The slot of a pair, or the free slot for it. The factors are large and odd, to spread neighbouring pairs. */
   #slotOf(first: number, second: number): number {
     const mask = this.#slots.length - 1
     const mixed = Math.imul(first, 0x9e3779b1) + Math.imul(second, 0x85ebca77)

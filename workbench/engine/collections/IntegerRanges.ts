@@ -1,7 +1,6 @@
 /** Sets of integers as ascending, disjoint, inclusive ranges that do not touch. */
 
-/** The integers from the first to the second, both included. */
-export type IntegerRange = readonly [lower: number, upper: number]
+type IntegerRange = readonly [lower: number, upper: number]
 
 export type IntegerRanges = ReadonlyArray<IntegerRange>
 
@@ -13,8 +12,8 @@ export const contains = (ranges: IntegerRanges, value: unknown): boolean =>
   ranges.some(([lower, upper]) => lower <= value && value <= upper)
 
 /**
- * The set together with itself moved by `delta`: the sums that are possible after an addition that may or may not have
- * taken place. Takes time linear in the number of ranges, of which there are no more than the span of the set allows.
+ * The union of the set and the set shifted by `delta`: the sums that are possible after an addition that may or may not
+ * have taken place. Takes time linear in the number of ranges, which the span of the set limits.
  */
 export const withShifted = (ranges: IntegerRanges, delta: number): IntegerRanges => {
   if (delta === 0) {

@@ -1,7 +1,7 @@
 /** Helpers for `Map`: get-or-insert, and lists of values by key. */
 
 /**
- * Returns the value of a key, or creates and stores one. Values must not be `undefined`.
+ * Returns the value of a key, or creates and stores a value. Values must not be `undefined`.
  *
  * JavaScript will have this as `Map.prototype.getOrInsertComputed`, which Node.js 24 lacks.
  */

@@ -1,6 +1,4 @@
-/** Sorted lists. */
-
-/** The first index where a condition holds, which must hold from there on; the length of the list if there is none. */
+/** Binary search: the first index from which a condition holds, or the length of the list if it never holds. */
 export const firstWhere = <A>(sorted: ArrayLike<A>, holds: (item: A) => boolean): number => {
   let low = 0
   let high = sorted.length

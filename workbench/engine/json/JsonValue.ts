@@ -5,10 +5,9 @@
  * order of an object's keys does not matter.
  */
 import { Order, Predicate } from "effect"
-import { prefixOf, type GrowingList } from "../collections/GrowingList.ts"
-import { IntList } from "../collections/IntList.ts"
-import { isExactNumber, type ExactNumber } from "./ExactNumber.ts"
-import { isInteger } from "./Integer.ts"
+import { getOrInsert } from "../collections/MultiMap.ts"
+import { isExactNumber } from "./ExactNumber.ts"
+import { fromJson, isInteger, order as integers } from "./Integer.ts"
 
 /** The JSON text of a value with sorted keys. Two values have the same text only if they are the same. */
 export const canonical = (value: unknown): string => {
@@ -38,7 +37,6 @@ export const kind = (value: unknown): string => {
   return name !== "a number" ? name : isInteger(value) ? "an integer" : "a float"
 }
 
-/** The types of JSON values. */
 const kinds: ReadonlyArray<readonly [name: string, is: (value: unknown) => boolean]> = [
   ["null", Predicate.isNullish],
   ["a boolean", Predicate.isBoolean],
@@ -79,16 +77,12 @@ const lists: Order.Order<ReadonlyArray<unknown>> = Order.combine(
 )
 
 // Large integers that round to the same double are compared exactly.
-const numbers = (left: unknown, right: unknown) => {
-  const ordering = Order.Number(magnitude(left), magnitude(right))
-  return ordering === 0 && isLargeInteger(left) && isLargeInteger(right)
-    ? Order.BigInt(BigInt(left.rawJSON), BigInt(right.rawJSON))
-    : ordering
-}
+const numbers = (left: unknown, right: unknown) =>
+  isInteger(left) && isInteger(right)
+    ? integers(fromJson(left), fromJson(right))
+    : Order.Number(magnitude(left), magnitude(right))
 
 const magnitude = (value: unknown): number => Number(isExactNumber(value) ? value.rawJSON : value)
-
-const isLargeInteger = (value: unknown): value is ExactNumber => isExactNumber(value) && isInteger(value)
 
 /**
  * Numbers the values of a history from 0 in the order in which they are added, so properties of each value can be
@@ -97,7 +91,8 @@ const isLargeInteger = (value: unknown): value is ExactNumber => isExactNumber(v
 export class ValueIndex {
   readonly #primitives = new Map<unknown, number>()
   readonly #compounds = new Map<string, number>()
-  readonly #values: Array<unknown> = []
+  /** The values by number. */
+  readonly values: Array<unknown> = []
 
   constructor(values: Iterable<unknown> = []) {
     for (const value of values) {
@@ -105,67 +100,16 @@ export class ValueIndex {
     }
   }
 
-  /** The values by number. */
-  get values(): ReadonlyArray<unknown> {
-    return this.#values
-  }
-
   /** The number of a value, or `undefined` if it was never added. */
   get(value: unknown): number | undefined {
     return Predicate.isObjectOrArray(value) ? this.#compounds.get(canonical(value)) : this.#primitives.get(value)
   }
 
-  /** The number of a value, which is added if it is new. */
+  /** Returns the number of a value, and adds the value if it is new. */
   add(value: unknown): number {
-    const known = this.get(value)
-    if (known !== undefined) {
-      return known
-    }
-    const number = this.#values.length
-    this.#values.push(value)
-    if (Predicate.isObjectOrArray(value)) {
-      this.#compounds.set(canonical(value), number)
-    } else {
-      this.#primitives.set(value, number)
-    }
-    return number
+    const next = () => this.values.push(value) - 1
+    return Predicate.isObjectOrArray(value)
+      ? getOrInsert(this.#compounds, canonical(value), next)
+      : getOrInsert(this.#primitives, value, next)
   }
 }
-
-/** The numbers of a list's values, as far as they were requested, and the places of values without a number. */
-interface Lookup {
-  readonly numbers: IntList
-  missing: ReadonlyArray<number>
-}
-
-/** Looks up the values of lists in an index. Lists that share a beginning are looked up only once. */
-export class NumberedLists {
-  readonly #index: ValueIndex
-  readonly #lookups = new Map<GrowingList, Lookup>()
-
-  constructor(index: ValueIndex) {
-    this.#index = index
-  }
-
-  /** The number of each value in the list that an operation has, or -1 if the value has not been added yet. */
-  of(operation: { readonly value: unknown }): Int32Array {
-    const prefix = prefixOf(operation)
-    if (prefix === undefined) {
-      const { value } = operation
-      return Array.isArray(value) ? Int32Array.from(value, this.#numberOf) : nothing
-    }
-    const { length, list } = prefix
-    const lookup = this.#lookups.get(list) ?? { numbers: new IntList(), missing: [] }
-    this.#lookups.set(list, lookup)
-    const { numbers } = lookup
-    const added = Array.from({ length: Math.max(0, length - numbers.length) }, () => numbers.push(-1) - 1)
-    lookup.missing = [...lookup.missing, ...added].filter(
-      (place) => numbers.set(place, this.#numberOf(list.at(place))) === -1
-    )
-    return numbers.items.subarray(0, length)
-  }
-
-  readonly #numberOf = (value: unknown): number => this.#index.get(value) ?? -1
-}
-
-const nothing = new Int32Array()

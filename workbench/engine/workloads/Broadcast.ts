@@ -1,5 +1,5 @@
 /**
- * The `broadcast` and `g-set` workloads: a value sent to one node must eventually be at every node.
+ * The `broadcast` and `g-set` workloads: a value sent to one node must eventually reach every node.
  *
  * They differ in their calls; both are checked as a set that only grows, see `SetChecker.ts`. After
  * `maelstrom.workload.broadcast` and `maelstrom.workload.g-set`.
@@ -14,7 +14,7 @@ import { finalRead, type Read } from "./Generators.ts"
 import { checker, Results } from "./SetChecker.ts"
 import { type Completion, type Generator, type Invocation, setup, type Workload } from "./Workload.ts"
 
-/** Sends an integer: 0, 1, 2, … in the order in which clients begin. `F` is the workload's name for it. */
+/** Sends an integer: 0, 1, 2, … in the order in which clients begin. `F` is the workload's name for this operation. */
 export interface Add<F extends string> extends Invocation {
   readonly f: F
   readonly value: number
@@ -29,9 +29,7 @@ export const calls = {
   readSet: accepting(GrowOnlySet.read, { value: list })
 }
 
-/**
- * What both workloads share. A read completes with the list of the node's values. Adds and reads are equally likely.
- */
+/** The common part of both workloads. A read completes with the node's values. Adds and reads are equally likely. */
 const growingSet = <const F extends string>(add: F) => ({
   functions: [add, "read"],
   misfit: ({ f, type, value }: Operation) =>
@@ -64,10 +62,7 @@ export const broadcast: Workload<Add<"broadcast"> | Read, Generator<Add<"broadca
     invoke: (operation) =>
       operation.f === "broadcast"
         ? Effect.as(connection.call(calls.broadcast, { message: operation.value }), { type: "ok" as const })
-        : Effect.map(connection.call(calls.read, {}), ({ messages }): Completion => ({
-            type: "ok",
-            value: messages ?? []
-          }))
+        : Effect.map(connection.call(calls.read, {}), ({ messages }) => listed(messages))
   }),
 
   onError: withErrors(new Set(["read"]))
@@ -83,11 +78,10 @@ export const gSet: Workload<Add<"add"> | Read, Generator<Add<"add"> | Read>, Res
     invoke: (operation) =>
       operation.f === "add"
         ? Effect.as(connection.call(calls.addToSet, { element: operation.value }), { type: "ok" as const })
-        : Effect.map(connection.call(calls.readSet, {}), ({ value }): Completion => ({
-            type: "ok",
-            value: value ?? []
-          }))
+        : Effect.map(connection.call(calls.readSet, {}), ({ value }) => listed(value))
   }),
 
   onError: exceptions
 }
+
+const listed = (values: ReadonlyArray<unknown> | null): Completion => ({ type: "ok", value: values ?? [] })

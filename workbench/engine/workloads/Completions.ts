@@ -27,7 +27,7 @@ export const exceptions = (_operation: Invocation, error: CallError): Completion
     ? exception(error)
     : { type: "info", exception: true, error: `indeterminate: ${errorName(error)}: ${error.text}` }
 
-/** Whether the error of a completion means that no reply came in time, at this node or at one that it called. */
+/** Whether the error of a completion is a timeout, either of the client or of a node that called another node. */
 export const isTimeout = (error: unknown): boolean =>
   error === "net-timeout" ||
   (Array.isArray(error) && error[0] === "timeout") ||

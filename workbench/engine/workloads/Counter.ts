@@ -16,7 +16,7 @@ import {
   type ClientOperation,
   clientOperations,
   type History,
-  invocations,
+  type Counterparts,
   nodeName,
   type Operation,
   pairs
@@ -60,7 +60,7 @@ export const calls = {
   })
 }
 
-/** A counter whose clients only send the operations that `accept` lets through. */
+/** A counter whose clients only send the operations for which `accept` is true. */
 const counter = (
   name: string,
   accept: (operation: CounterInvocation) => boolean
@@ -122,7 +122,7 @@ const counter = (
         acceptable
       },
       {
-        // A proof would need every addition. The read alone shows what is wrong.
+        // A proof would need every addition. The read alone shows the wrong total.
         anomalies: errors.map((read) =>
           found({ kind: "final-read-unacceptable", ...totalOf(read, options), expected: acceptable }, [read])
         ),
@@ -136,12 +136,12 @@ const counter = (
 export const pnCounter = counter("pn-counter", () => true)
 
 /**
- * Like {@link pnCounter}, without negative adds. Maelstrom draws those too and throws them away, so there are two reads
- * for every add.
+ * Like {@link pnCounter}, without negative adds. Maelstrom draws negative adds too and discards them, so there are two
+ * reads for every add.
  */
 export const gCounter = counter("g-counter", ({ f, value }) => f === "read" || value >= 0)
 
-/** What an operation adds to the counter: 0 for reads. */
+/** The amount that an operation adds to the counter: 0 for reads. */
 const deltaOf = ({ f, value }: ClientOperation): number => (f === "add" && Predicate.isNumber(value) ? value : 0)
 
 const isUnknownAddition = ({ f, type }: ClientOperation): boolean => f === "add" && type === "info"
@@ -158,89 +158,75 @@ const totalOf = (read: ClientOperation, options: CheckOptions) => ({
   returned: read.value
 })
 
-/** Finds bugs, except for those of reads in `known`, which the verdict already calls wrong. */
-type Search = (history: History, known: ReadonlySet<ClientOperation>, options: CheckOptions) => ReadonlyArray<Anomaly>
+/** Finds bugs among some operations of a history. */
+type Search = (
+  operations: ReadonlyArray<ClientOperation>,
+  pairs: Counterparts,
+  options: CheckOptions
+) => Iterable<Anomaly>
 
-/** Bugs that the acceptable sums do not show. */
-const warnings: Search = (history, known, options) => {
-  const onlyGrows = invocations(history).every((operation) => deltaOf(operation) >= 0)
+/** Bugs that the acceptable sums do not show. The `wrong` reads are in the verdict already, and are left out. */
+const warnings = (history: History, wrong: ReadonlySet<Operation>, options: CheckOptions): ReadonlyArray<Anomaly> => {
+  const operations = clientOperations(history).filter((operation) => !wrong.has(operation))
+  const onlyGrows = operations.every((operation) => operation.type !== "invoke" || deltaOf(operation) >= 0)
+  const searches = [impossibleReads, ...(onlyGrows ? [setbacks] : []), disagreements]
   return [
-    ...impossibleReads(history, known, options),
-    ...(onlyGrows ? setbacks(history, known, options) : []),
-    ...disagreements(history, known, options),
+    ...searches.flatMap((search) => Array.from(search(operations, pairs(history), options))),
     ...unansweredFinalReads(history, options)
   ]
 }
 
 /**
- * With more ranges than this, the sums are approximated by one range, which can only hide a bug. Unusual additions then
- * cost no time.
+ * With more ranges than this, the sums are approximated by one range, which can only hide a bug. That keeps the check
+ * fast for unusual additions.
  */
 const maxRanges = 1000
 
-const impossibleReads: Search = (history, known, options) => {
-  const counterparts = pairs(history)
-  const anomalies: Array<Anomaly> = []
+const impossibleReads: Search = function* (operations, counterparts, options) {
   let possible = IntegerRanges.of(0)
-  for (const operation of clientOperations(history)) {
-    if (operation.type === "invoke" && counterparts.get(operation)?.type !== "fail") {
-      possible = coarsened(IntegerRanges.withShifted(possible, deltaOf(operation)))
-    } else if (operation.f === "read" && operation.type === "ok" && !known.has(operation)) {
-      if (!IntegerRanges.contains(possible, operation.value)) {
-        anomalies.push(found({ kind: "impossible-read", ...totalOf(operation, options) }, [operation]))
-      }
+  for (const operation of operations) {
+    const { f, type, value } = operation
+    if (type === "invoke" && counterparts.get(operation)?.type !== "fail") {
+      const sums = IntegerRanges.withShifted(possible, deltaOf(operation))
+      possible = sums.length > maxRanges ? [[sums[0]![0], sums.at(-1)![1]]] : sums
+    } else if (f === "read" && type === "ok" && !IntegerRanges.contains(possible, value)) {
+      yield found({ kind: "impossible-read", ...totalOf(operation, options) }, [operation])
     }
   }
-  return anomalies
 }
 
-const coarsened = (ranges: IntegerRanges.IntegerRanges): IntegerRanges.IntegerRanges => {
-  const [first, last] = [ranges[0], ranges.at(-1)]
-  return ranges.length > maxRanges && first !== undefined && last !== undefined ? [[first[0], last[1]]] : ranges
-}
-
-// A read that began after another one ended must not return less, whatever other reads returned in between.
-const setbacks: Search = (history, known, options) => {
-  const counterparts = pairs(history)
+// A read must not return less than a read that ended before it began, whatever other reads returned in between.
+const setbacks: Search = (operations, counterparts, options) => {
   const greatest = new Map<string, NumericRead>()
-  const before = new Map<Operation, NumericRead>()
+  /** For each invocation, the greatest read of its node until then. */
+  const before = new Map<Operation | undefined, NumericRead | undefined>()
   const anomalies = new Map<NumericRead, Anomaly>()
-  for (const operation of clientOperations(history).filter(({ f }) => f === "read")) {
-    const node = nodeName(operation, options)
+  for (const read of operations.filter(({ f }) => f === "read")) {
+    const node = nodeName(read, options)
     const highest = greatest.get(node)
-    if (operation.type === "invoke" && highest !== undefined) {
-      before.set(operation, highest)
-    }
-    if (!isNumericRead(operation) || known.has(operation)) {
-      continue
-    }
-    const invocation = counterparts.get(operation)
-    const earlier = invocation && before.get(invocation)
-    if (
-      invocation !== undefined &&
-      earlier !== undefined &&
-      operation.value < earlier.value &&
-      !anomalies.has(earlier)
-    ) {
-      const finding = { kind: "went-back", node, returned: operation.value, before: earlier.value } as const
-      anomalies.set(earlier, found(finding, [earlier, invocation, operation]))
-    }
-    if (highest === undefined || operation.value > highest.value) {
-      greatest.set(node, operation)
+    if (read.type === "invoke") {
+      before.set(read, highest)
+    } else if (isNumericRead(read)) {
+      const invocation = counterparts.get(read)
+      const earlier = before.get(invocation)
+      if (earlier !== undefined && read.value < earlier.value && !anomalies.has(earlier)) {
+        const finding = { kind: "went-back", node, returned: read.value, before: earlier.value } as const
+        anomalies.set(earlier, found(finding, [earlier, invocation!, read]))
+      }
+      greatest.set(node, highest === undefined || read.value > highest.value ? read : highest)
     }
   }
-  return [...anomalies.values()]
+  return anomalies.values()
 }
 
 type NumericRead = ClientOperation & { readonly value: number }
 
 const isNumericRead = (operation: ClientOperation): operation is NumericRead =>
-  operation.f === "read" && operation.type === "ok" && Predicate.isNumber(operation.value)
+  operation.type === "ok" && Predicate.isNumber(operation.value)
 
 // If one total only replaced the other, an addition of unknown outcome may have appeared meanwhile.
-const disagreements: Search = (history, known, options) => {
-  const counterparts = pairs(history)
-  const reads = clientOperations(history).filter((operation) => isFinalRead(operation) && !known.has(operation))
+const disagreements: Search = (all, counterparts, options) => {
+  const reads = all.filter(isFinalRead)
   const values = [...Map.groupBy(reads, ({ value }) => canonical(value)).values()].map((equal) => ({
     first: equal[0]!,
     lastBegan: Math.max(...equal.map((read) => counterparts.get(read)?.index ?? read.index))

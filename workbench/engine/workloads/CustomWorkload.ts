@@ -49,18 +49,19 @@ export interface Clients<Op extends CustomInvocation, Output> {
 /** The operations of clients, and the check of their results. */
 export interface Options<Op extends CustomInvocation, Output> extends Clients<Op, Output> {
   /**
-   * Finds anomalies. Operations are in the order in which they began, without those that certainly failed. An anomaly
-   * named `undecided` leaves the validity of the test unknown.
+   * Finds anomalies. Operations are in the order in which they began, without the operations that certainly failed. An
+   * anomaly named `undecided` leaves the validity of the test unknown.
    */
   readonly check: (operations: ReadonlyArray<CustomOperation<Op, Output>>) => ReadonlyArray<Verdict.Anomaly>
 }
 
-/** Only the verdict. */
+/** The results of a custom workload: its validity and the names of its anomalies. */
 export const Results = JepsenKeys.struct({ validity: Validity, anomalyTypes: Schema.Array(Schema.String) })
 export interface Results extends Schema.Schema.Type<typeof Results> {}
 
 /**
- * Makes the workload. After a definite error an operation did not take place; after others its outcome is unknown.
+ * Makes the workload. After a definite error an operation did not take place; after other errors its outcome is
+ * unknown.
  *
  * ```ts
  * const Tickets = Rpcs.make(Rpc.make("draw", { reply: { ticket: Schema.Int } }))
@@ -120,15 +121,10 @@ export const undecided = "undecided"
 const operationsOf = <Op, Output>(history: History): ReadonlyArray<CustomOperation<Op, Output>> =>
   calls(history).flatMap((call) => {
     const { completion, invocation } = call
-    const [, output] = completion?.type === "ok" ? (completion.value as readonly [unknown, Output]) : []
-    return completion?.type === "fail"
-      ? []
-      : [
-          {
-            input: { f: invocation.f, value: invocation.value } as Op,
-            began: invocation.index,
-            ended: completion?.type === "ok" ? { at: completion.index, output: output as Output } : undefined,
-            entries: entries(call)
-          }
-        ]
+    const input = { f: invocation.f, value: invocation.value } as Op
+    const ended =
+      completion?.type === "ok"
+        ? { at: completion.index, output: (completion.value as [unknown, Output])[1] }
+        : undefined
+    return completion?.type === "fail" ? [] : { input, began: invocation.index, ended, entries: entries(call) }
   })

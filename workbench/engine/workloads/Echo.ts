@@ -17,7 +17,7 @@ import * as Draw from "../simulation/Draw.ts"
 import { withErrors } from "./Completions.ts"
 import type { Completion, Generator, Invocation, Workload } from "./Workload.ts"
 
-/** Its value is the text. It completes with the reply's type and text; Maelstrom also records the message ids. */
+/** Sends a text, and completes with the reply's type and text; Maelstrom also records the message ids. */
 export interface EchoInvocation extends Invocation {
   readonly f: "echo"
   readonly value: string

@@ -20,33 +20,26 @@ export const divergence = (history: TransactionHistory, binding: ClientBinding):
   const nodeOf = nodesOf(binding)
   const byKey = finalReads(history)
   const different = [...byKey].filter(([, reads]) => !agree(reads))
-  if (different.length === 0) {
-    return []
-  }
-  const isNew = firstReadInTheEnd(history)
+  const isNew = different.length === 0 ? () => false : firstReadInTheEnd(history)
   const disputed = different.filter(([, reads]) => !agree(reads.filter(({ read }) => !isNew(read))))
-  const [first] = disputed
-  if (first === undefined) {
+  if (disputed.length === 0) {
     return []
   }
-  const [key, reads] = first
+  const [key, reads] = disputed[0]!
   const { writers } = writersOf(history)
   const disputing = new Set(reads.flatMap(({ read }) => writers[read.version] ?? []))
   const answers = reads.map(({ read, reader }) => ({ node: nodeOf(reader), read: content(history, read) }))
   const facts = { over: history.over, key: history.keys.values[key], count: disputed.length, of: byKey.size }
-  // With the writes, messages show how each value came about.
+  // The proof includes the writes, so its messages show the origin of each value.
   const operations = entries([...disputing, ...reads.map(({ reader }) => reader)])
+  const all = disputed.flatMap(([, reads]) => reads)
   return [
     found({ kind: "copies-disagree", ...facts, reads: answers }, operations),
-    ...unheardWrites(
-      history,
-      disputed.flatMap(([, reads]) => reads),
-      nodeOf
-    )
+    ...unheardWrites(history, all, nodeOf)
   ]
 }
 
-/** Whether all final reads of a key returned the same. */
+/** Whether all final reads of a key returned the same value. */
 export const agree = (reads: ReadonlyArray<FinalRead>): boolean =>
   reads.every(({ read }) => read.version === reads[0]!.read.version)
 
@@ -64,12 +57,12 @@ const unheardWrites = (
   nodeOf: (transaction: Transaction) => string
 ): ReadonlyArray<Anomaly> => {
   const { writers } = writersOf(history)
-  const hearing = new Set<string>()
+  const receiving = new Set<string>()
   for (const reader of history.transactions) {
     for (const { version } of reader.externalReads) {
       const writer = writers[version]
       if (writer !== undefined && nodeOf(writer) !== nodeOf(reader)) {
-        hearing.add(nodeOf(reader))
+        receiving.add(nodeOf(reader))
       }
     }
   }
@@ -77,7 +70,7 @@ const unheardWrites = (
   for (const { read, reader } of disputed) {
     const node = nodeOf(reader)
     // Earlier writes may have been replaced before they were sent on.
-    const other = hearing.has(node)
+    const other = receiving.has(node)
       ? -1
       : writers.findLastIndex(
           (writer, version) =>
@@ -85,7 +78,7 @@ const unheardWrites = (
         )
     const writer = writers[other]
     if (writer !== undefined) {
-      hearing.add(node)
+      receiving.add(node)
       const facts = { ...versionOf(history, other), read: content(history, read), node, origin: nodeOf(writer) }
       anomalies.push(among([writer, reader], { kind: "unheard-writes", ...facts }))
     }

@@ -9,7 +9,6 @@ export type ReadOrWrite =
   | { readonly f: "r"; readonly key: number }
   | { readonly f: "w"; readonly key: number; readonly value: number }
 
-/** The options of {@link uniqueWrites}. */
 export interface UniqueWritesOptions {
   /** How many keys are in use at any time. Default: 10. */
   readonly keyCount: number | undefined
@@ -49,7 +48,7 @@ export const uniqueWrites = (
   }
 }
 
-/** A read of everything that a node knows. */
+/** A read of a node's whole state. */
 export interface Read extends Invocation {
   readonly f: "read"
   readonly value: null
@@ -61,10 +60,7 @@ export const maxAttempts = 3
 /** How often a client tries a final request that is refused: for about ten seconds. */
 const maxRefusals = 10
 
-/**
- * The final phase of workloads that end with a look at the state of every node: one read by every client. Maelstrom
- * does not repeat it.
- */
+/** A final phase in which every client reads its node's state once. Unlike in Maelstrom, a failed read is repeated. */
 export const finalRead = (): ((thread: number) => Generator<Read>) => () => {
   const left: Array<Read & { readonly final: true }> = [{ f: "read", value: null, final: true }]
   return repeating({ next: () => left.pop() })
@@ -72,8 +68,8 @@ export const finalRead = (): ((thread: number) => Generator<Read>) => () => {
 
 /**
  * Repeats every request of a client that gets no reply, or is refused for now. Otherwise the state of a node would go
- * unchecked on a slow or lossy network, and where clients get in each other's way. After each refusal a client waits
- * twice as long, and every client for another time.
+ * unchecked on a slow or lossy network, or if clients conflict. The wait doubles after each refusal, and differs from
+ * client to client.
  */
 export const repeating = <Op extends Invocation>({ next, observe }: Generator<Op>): Generator<Op> => {
   let latest: Op | undefined

@@ -13,7 +13,7 @@ import { repeating } from "./Generators.ts"
 import type { Completion, Generator, Invocation, Workload, WorkloadOptions } from "./Workload.ts"
 import { check, Results } from "./LinKvChecker.ts"
 
-/** It completes with the key and its value. */
+/** Reads a key, and completes with the key and its value. */
 export interface Read extends Invocation {
   readonly f: "read"
   readonly value: readonly [key: number, value: null]
@@ -63,7 +63,7 @@ export const workload: Workload<LinKvInvocation, LinKvGenerator, Results> = {
 
   finalGenerator: (options, main) => (options.finalReads ? finalReads(options, main.keys) : undefined),
 
-  // A client that waits for long is one less that runs concurrently.
+  // A short timeout keeps more clients running concurrently.
   replyTimeout: (latency) => Duration.max(Duration.times(latency, 10), Duration.seconds(1)),
 
   client: (connection) => ({
@@ -75,8 +75,7 @@ export const workload: Workload<LinKvInvocation, LinKvGenerator, Results> = {
           return { type: "ok", value: [key, value] }
         }
         case "write": {
-          const [, value] = operation.value
-          yield* connection.call(calls.write, { key, value })
+          yield* connection.call(calls.write, { key, value: operation.value[1] })
           return { type: "ok" }
         }
         case "cas": {
@@ -93,7 +92,7 @@ export const workload: Workload<LinKvInvocation, LinKvGenerator, Results> = {
 
 const isPair = (value: unknown): value is readonly [unknown, unknown] => Array.isArray(value) && value.length === 2
 
-/** Generates operations, and knows which keys are in use. */
+/** Generates operations, and tracks the keys in use. */
 export interface LinKvGenerator extends Generator<LinKvInvocation> {
   readonly keys: () => ReadonlyArray<number>
 }
@@ -105,8 +104,8 @@ export interface LinKvGenerator extends Generator<LinKvInvocation> {
  * For each operation the readers or the writers of one group are drawn, as in Jepsen. If all clients took turns, a read
  * would hardly ever follow a write at another node closely.
  *
- * An operation of unknown outcome may take place at any later time, and each one makes its key harder to check. So a
- * group moves on to a new key after some of them.
+ * An operation of unknown outcome may take place at any later time, which makes its key harder to check. So a group
+ * moves on to a new key after a few such operations.
  */
 const makeGenerator = ({ concurrency, nodeIds }: WorkloadOptions, random: Random.Random): LinKvGenerator => {
   const size = Math.min(2 * nodeIds.length, concurrency)

@@ -12,8 +12,7 @@ import * as Finding from "../findings/Finding.ts"
 import { type Call, calls, entries, type History, type Operation } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import { JepsenOperation } from "../json/JepsenKeys.ts"
-import { canonical, label } from "../json/JsonValue.ts"
-import { ValueIndex } from "../json/JsonValue.ts"
+import { canonical, label, ValueIndex } from "../json/JsonValue.ts"
 import { linearize, type Outcome, type Possibility } from "../linearizability/Linearizability.ts"
 import { decisive } from "../linearizability/UniqueWrites.ts"
 import {
@@ -39,68 +38,75 @@ export const Results = JepsenKeys.struct({
 })
 export interface Results extends Schema.Schema.Type<typeof Results> {}
 
-/**
- * Each key is checked separately: objects that are linearizable one by one are so together (Herlihy and Wing, 1990).
- */
+/** Checks each key separately, since linearizability is a local property (Herlihy and Wing, 1990). */
 export const check = (history: History, options: CheckOptions): Verdict.Verdict<Results> => {
-  const values = new ValueIndex()
-  const judged = registerOperations(history, values, { refusals: false }).map(({ key, operations }) => ({
-    key,
-    outcome: judge(operations, initialOf(options, values))
-  }))
-  const results = judged.map(({ key, outcome }) => {
-    const validity = validities[outcome.verdict]
-    const found =
-      outcome.verdict === "not-linearizable"
-        ? {
-            op: outcome.misfit.call.completion!,
-            configs: outcome.possible.map(({ state }) => ({
-              model: { value: state === "nothing" ? null : values.values[state] }
-            }))
-          }
-        : {}
-    return [label(key), { validity, linearizable: { validity, ...found } }] as const
+  const judged = judgeKeys(history, options, { refusals: false })
+  const keysThatAre = (verdict: Judgement["verdict"]) =>
+    judged.filter((each) => each.verdict === verdict).map(({ key }) => key)
+  // Maelstrom does not check refusals. They are only checked for keys that are linearizable without them.
+  const withRefusals = judgeKeys(history, options, {
+    refusals: true,
+    only: new ValueIndex(keysThatAre("linearizable"))
   })
   return Verdict.make(
     {
-      validity: worst(judged.map(({ outcome }) => validities[outcome.verdict])),
-      results: Object.fromEntries(results),
-      failures: judged.filter(({ outcome }) => outcome.verdict === "not-linearizable").map(({ key }) => key)
+      validity: worst(judged.map(({ verdict }) => validities[verdict])),
+      results: Object.fromEntries(judged.map((judgement) => [label(judgement.key), resultOf(judgement)])),
+      failures: keysThatAre("not-linearizable")
     },
     {
-      anomalies: judged.flatMap(({ key, outcome }) =>
-        outcome.verdict === "not-linearizable"
-          ? [explain("nonlinearizable", key, outcome, values)]
-          : outcome.verdict === "unknown"
-            ? [Finding.found({ kind: "undecided-register", key })]
-            : []
+      anomalies: judged.flatMap((each) =>
+        each.verdict === "unknown"
+          ? Finding.found({ kind: "undecided-register", key: each.key })
+          : explain("nonlinearizable", each)
       ),
-      warnings: warnings(
-        history,
-        judged.filter(({ outcome }) => outcome.verdict === "linearizable").map(({ key }) => key),
-        options
-      )
+      warnings: [
+        ...withRefusals.flatMap((judgement) => explain("wrong-refusal", judgement)),
+        // If the key does not exist, an error is the right answer.
+        ...unansweredFinalReads(history, options).filter(({ operations }) => !operations.some(isNotFound))
+      ]
     }
   )
 }
 
 const validities = { linearizable: true, "not-linearizable": false, unknown: "unknown" } as const
 
-/** Searches for an order. If that takes long, it first tries to find a few operations that decide without a search. */
-const judge = (operations: ReadonlyArray<RegisterOperation>, initial: Content): Judgement => {
-  const model = { ...register, initial }
-  const quick = linearize(model, operations, { maxBytes: quickBytes })
-  // `decisive` assumes an empty register.
-  const few = quick.verdict === "unknown" && initial === "nothing" ? decisive(operations) : operations
-  const outcome = quick.verdict === "unknown" ? linearize(model, few) : quick
-  return { ...outcome, initial, operations, isShort: few.length < operations.length }
+const resultOf = (judgement: Judgement): Results["results"][string] => {
+  const validity = validities[judgement.verdict]
+  const valueOf = (state: Content) => (state === "nothing" ? null : judgement.values.values[state])
+  const misfit = judgement.verdict === "not-linearizable" && {
+    op: judgement.misfit.call.completion!,
+    configs: judgement.possible.map(({ state }) => ({ model: { value: valueOf(state) } }))
+  }
+  return { validity, linearizable: { validity, ...misfit } }
 }
 
-const initialOf = ({ initialValue }: CheckOptions, values: ValueIndex): Content =>
-  initialValue === undefined ? "nothing" : values.add(initialValue)
+/** Searches for an order of each key. If that takes long, it first looks for a few operations that decide the key. */
+const judgeKeys = (
+  history: History,
+  { initialValue }: CheckOptions,
+  { only, refusals }: { readonly refusals: boolean; readonly only?: ValueIndex }
+): ReadonlyArray<Judgement> => {
+  const values = new ValueIndex()
+  const registers = registerOperations(history, values, refusals).filter(
+    ({ key }) => !only || only.get(key) !== undefined
+  )
+  const initial: Content = initialValue === undefined ? "nothing" : values.add(initialValue)
+  const model = { ...register, initial }
+  return Array.from(registers, ({ key, operations }) => {
+    const quick = linearize(model, operations, { maxBytes: quickBytes })
+    // `decisive` assumes an empty register.
+    const few = quick.verdict === "unknown" && initial === "nothing" ? decisive(operations) : operations
+    const outcome = quick.verdict === "unknown" ? linearize(model, few) : quick
+    return { ...outcome, key, values, initial, operations, isShort: few.length < operations.length }
+  })
+}
 
 /** The outcome for a key. If it `isShort`, it was found from a few operations that contradict each other. */
 type Judgement = Outcome<Content, RegisterOperation> & {
+  readonly key: unknown
+  /** The register contains the numbers of these values. */
+  readonly values: ValueIndex
   readonly initial: Content
   readonly operations: ReadonlyArray<RegisterOperation>
   readonly isShort: boolean
@@ -110,29 +116,19 @@ type Judgement = Outcome<Content, RegisterOperation> & {
 const quickBytes = 2 ** 20
 
 /** An operation on a register, with the call that it comes from, and its argument or result without the key. */
-export interface RegisterOperation extends ObjectOperation<Input, Output> {
+interface RegisterOperation extends ObjectOperation<Input, Output> {
   readonly call: Call
   readonly value: unknown
 }
 
-/** The operations on a key, in the order in which they began. */
-export interface KeyOperations {
-  readonly key: unknown
-  readonly operations: ReadonlyArray<RegisterOperation>
-}
-
 /**
- * Converts a history to operations on registers, one for each key. Registers contain the numbers of values in `values`.
- * If operations have no keys, there is a single register.
+ * Converts a history to operations on registers, one for each key, in the order in which they began. If operations have
+ * no keys, there is a single register.
  *
- * Maelstrom concludes nothing from a refusal or from a read of null. With `refusals`, these prove that the key did not
+ * Maelstrom concludes nothing from a refusal or from a read of null. With `refusals`, both prove that the key did not
  * exist or had another value.
  */
-const registerOperations = (
-  history: History,
-  values: ValueIndex,
-  { refusals }: { readonly refusals: boolean }
-): ReadonlyArray<KeyOperations> => {
+const registerOperations = (history: History, values: ValueIndex, refusals: boolean) => {
   const keys = new ValueIndex()
   const byKey = new Map<number, Array<RegisterOperation>>()
   // A read may name its key only in its result.
@@ -150,7 +146,7 @@ const registerOperations = (
     const output = outputOf(call, value, values)
     const proves = output !== undefined && (refusals || !(completion?.type === "fail" || output === "nothing"))
     const ended = completion !== undefined && proves ? { at: completion.index, output } : undefined
-    // A read without a result tells nothing, and a refused operation has changed nothing.
+    // A read without a result proves nothing, and a refused operation has changed nothing.
     if (ended !== undefined || (completion?.type !== "fail" && input.f !== "read")) {
       append(byKey, keys.add(key), { call, value, input, began: invocation.index, ended })
     }
@@ -159,16 +155,11 @@ const registerOperations = (
 }
 
 const inputOf = (f: string, value: unknown, values: ValueIndex): Input => {
-  switch (f) {
-    case "write":
-      return { f, value: values.add(value) }
-    case "cas": {
-      const [from, to] = pair(value)
-      return { f, from: values.add(from), to: values.add(to) }
-    }
-    default:
-      return { f: "read" }
+  if (f === "cas") {
+    const [from, to] = pair(value)
+    return { f, from: values.add(from), to: values.add(to) }
   }
+  return f === "write" ? { f, value: values.add(value) } : { f: "read" }
 }
 
 const outputOf = ({ completion, invocation }: Call, value: unknown, values: ValueIndex): Output | undefined => {
@@ -192,13 +183,11 @@ const pair = (value: unknown): ReadonlyArray<unknown> => (Array.isArray(value) ?
  * Explains why no order of a key's operations is right: the operation that fits nowhere, and for each possible value of
  * the key before it, the operation that wrote this value.
  */
-const explain = (
-  kind: "nonlinearizable" | "wrong-refusal",
-  key: unknown,
-  outcome: Misfit,
-  values: ValueIndex
-): Anomaly => {
-  const { isShort, misfit, possible } = outcome
+const explain = (kind: "nonlinearizable" | "wrong-refusal", outcome: Judgement): Anomaly | [] => {
+  if (outcome.verdict !== "not-linearizable") {
+    return []
+  }
+  const { isShort, key, misfit, possible, values } = outcome
   const held = possible.map(({ state }) => (state === "nothing" ? [] : [values.values[state]]))
   const before = Math.max(...possible.map(({ order }) => order.length))
   const proof = isShort ? possible.flatMap(({ order }) => order) : possible.slice(0, shownStates).flatMap(writer)
@@ -210,25 +199,15 @@ const explain = (
     (input.f === "cas" ? input.from : ended!.output) === zero &&
     outcome.initial === "nothing" &&
     !outcome.operations.some((operation) => writtenBy(operation) === zero)
+  const facts = { key, f: input.f, value, isRefused, entry: ended!.at, held, before, isShort }
   return Finding.found(
-    {
-      kind,
-      key,
-      f: input.f,
-      value,
-      isRefused,
-      entry: ended!.at,
-      held,
-      before,
-      isShort,
-      ...(isUnwrittenZero && { isUnwrittenZero })
-    },
+    { kind, ...facts, ...(isUnwrittenZero && { isUnwrittenZero }) },
     [...new Set(operations)].toSorted((left, right) => left.index - right.index),
-    { picture: picture(outcome, values) }
+    { picture: picture(outcome) }
   )
 }
 
-/** For how many of the possible values the proof includes the operation that wrote them. */
+/** The maximum number of possible values whose writes are part of the proof. */
 const shownStates = 3
 
 /** The last operation of an order that changed the value of the key. */
@@ -239,16 +218,16 @@ const writtenBy = ({ input }: RegisterOperation): Content | undefined =>
   input.f === "write" ? input.value : input.f === "cas" ? input.to : undefined
 
 /** The outcome of a search that found no place for an operation. */
-export type Misfit = Extract<Judgement, { readonly verdict: "not-linearizable" }>
+type Misfit = Extract<Judgement, { readonly verdict: "not-linearizable" }>
 
-/** How many operations of an order are drawn. Earlier ones hardly matter. */
+/** How many operations of an order are drawn. Earlier operations hardly matter. */
 const maxShown = 10
 
 /**
  * The picture of an operation that fits nowhere, after Porcupine's: the last operations of the longest order, and the
- * operation itself. `values` has the values of the registers by number.
+ * operation itself.
  */
-const picture = ({ initial, misfit, possible }: Misfit, values: ValueIndex): PictureOf<"linearization"> => {
+const picture = ({ initial, misfit, possible, values }: Misfit): PictureOf<"linearization"> => {
   const order = possible.reduce<ReadonlyArray<RegisterOperation>>(
     (longest, { order }) => (order.length > longest.length ? order : longest),
     []
@@ -284,22 +263,4 @@ const what = ({ ended, input }: RegisterOperation, nameOf: (content: Content) =>
     case "cas":
       return `cas ${nameOf(input.from)} → ${nameOf(input.to)}${ended?.output === "refused" ? " refused" : ""}`
   }
-}
-
-/** Bugs that Maelstrom does not report. Refusals are only checked for keys that are linearizable without them. */
-const warnings = (
-  history: History,
-  linearizable: ReadonlyArray<unknown>,
-  options: CheckOptions
-): ReadonlyArray<Anomaly> => {
-  const values = new ValueIndex()
-  const looked = new ValueIndex(linearizable)
-  return [
-    ...registerOperations(history, values, { refusals: true }).flatMap(({ key, operations }) => {
-      const outcome = looked.get(key) === undefined ? undefined : judge(operations, initialOf(options, values))
-      return outcome?.verdict === "not-linearizable" ? [explain("wrong-refusal", key, outcome, values)] : []
-    }),
-    // If the key does not exist, an error is the right answer.
-    ...unansweredFinalReads(history, options).filter(({ operations }) => !operations.some(isNotFound))
-  ]
 }

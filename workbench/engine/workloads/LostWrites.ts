@@ -10,7 +10,7 @@ import { writersOf } from "../elle/Versions.ts"
 import type { ClientBinding } from "../history/History.ts"
 import { agree, type FinalRead, finalReads, nodesOf } from "./FinalState.ts"
 
-/** The writes that registers lost: as the final reads show, or if there are none, as {@link unreadWrites} does. */
+/** The writes that registers lost, judged by the final reads. Without final reads, see {@link unreadWrites}. */
 export const lostWrites = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<Anomaly> =>
   finalReads(history).size === 0 ? summary(history, unreadWrites(history, binding)) : lostInTheEnd(history, binding)
 
@@ -27,7 +27,7 @@ interface LostWrite {
   readonly version: number
 }
 
-/** A store that forgets does so many times, so only the first case is shown. */
+/** A store usually loses many writes, so only the first case is shown. */
 const summary = (history: TransactionHistory, lost: ReadonlyArray<LostWrite>): ReadonlyArray<Anomaly> =>
   lost.slice(0, 1).map(({ last: { read, reader }, version, writer }) =>
     among([writer, reader], {
@@ -55,7 +55,7 @@ const missingInTheEnd = (
  * Acknowledged writes that no read returned, in a history without final reads.
  *
  * Reads may be old, so a write only counts as lost if a later transaction at the same node read the key without it,
- * though it did see a write that began after this one was acknowledged. A register must be null again.
+ * though it did see another write that began after the acknowledgement. A register must be null again.
  */
 const unreadWrites = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<LostWrite> => {
   const nodeOf = nodesOf(binding)
@@ -74,19 +74,15 @@ const unreadWrites = (history: TransactionHistory, binding: ClientBinding): Read
     }
   }
   return writers.flatMap((writer, version) => {
-    const last =
-      writer === undefined || wasRead[version] === 1
-        ? undefined
-        : lastReads.get(nodeOf(writer))?.get(history.versions.first(version))
-    const acknowledged = writer?.completion?.index ?? Infinity
-    if (writer === undefined || last === undefined || last.reader.invocation.index < acknowledged) {
+    if (writer?.completion === undefined || wasRead[version] === 1) {
       return []
     }
+    const last = lastReads.get(nodeOf(writer))?.get(history.versions.first(version))
+    const isLater = last !== undefined && Math.min(last.reader.invocation.index, last.newest) >= writer.completion.index
     // A register may have been overwritten.
-    if (last.newest < acknowledged || (history.over === "registers" && last.read.value !== history.initial)) {
-      return []
-    }
-    return { last, writer, version }
+    return isLater && (history.over !== "registers" || last.read.value === history.initial)
+      ? { last, writer, version }
+      : []
   })
 }
 
@@ -102,7 +98,7 @@ const lostInTheEnd = (history: TransactionHistory, binding: ClientBinding): Read
     writers.flatMap((writer, version) => (writer === undefined ? [] : [{ writer, version }])),
     ({ version }) => history.versions.first(version)
   )
-  /** Whether a write began after another one at the same node was acknowledged. */
+  /** Whether a write began after the kept write was acknowledged at the same node. */
   const isLater = (writer: Transaction, kept: Transaction) =>
     kept.completion !== undefined && writer.invocation.index > kept.completion.index && nodeOf(writer) === nodeOf(kept)
 

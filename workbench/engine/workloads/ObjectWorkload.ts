@@ -5,7 +5,6 @@
  * a weaker promise, state an invariant with `CustomWorkload`.
  */
 import type * as Verdict from "../checkers/Verdict.ts"
-import { append } from "../collections/MultiMap.ts"
 import { found } from "../findings/Finding.ts"
 import { linearize, type Outcome } from "../linearizability/Linearizability.ts"
 import type { SequentialObject } from "../linearizability/SequentialObject.ts"
@@ -20,7 +19,7 @@ export interface Options<State, Op extends CustomWorkload.CustomInvocation, Outp
   /** How a single object answers one operation after the other. */
   readonly object: SequentialObject<State, Op, Output>
 
-  /** The name of the object that an operation uses, if there are several. Each is checked separately. */
+  /** The name of the object that an operation uses, if there are several. Each object is checked separately. */
   readonly key?: (operation: Op) => string
 }
 
@@ -32,13 +31,10 @@ export const make = <State, Op extends CustomWorkload.CustomInvocation, Output>(
 }: Options<State, Op, Output>): Workload<Invocation, Generator, CustomWorkload.Results> =>
   CustomWorkload.make({
     ...clients,
-    check: (operations) => {
-      const byObject = new Map<string, Array<CustomWorkload.CustomOperation<Op, Output>>>()
-      for (const operation of operations) {
-        append(byObject, key(operation.input), operation)
-      }
-      return Array.from(byObject, ([name, all]) => explain(name, linearize(object, all))).flat()
-    }
+    check: (operations) =>
+      [...Map.groupBy(operations, ({ input }) => key(input))].flatMap(([name, all]) =>
+        explain(name, linearize(object, all))
+      )
   })
 
 /** Names the operation that fits nowhere, and for each possible state of the object the operation that led to it. */

@@ -1,6 +1,5 @@
 /**
- * Checks the `broadcast` and `g-set` workloads: no acknowledged value may be lost. Follows every value of a growing set
- * through all reads, and decides whether it is stable, stale or lost.
+ * Checks the `broadcast` and `g-set` workloads: no acknowledged value may be lost.
  *
  * After `maelstrom.workload.broadcast` and `jepsen.checker/set-full`.
  */
@@ -14,23 +13,17 @@ import { type ClientOperation, type History, nodeName, pairs } from "../history/
 import * as JepsenKeys from "../json/JepsenKeys.ts"
 import { JepsenOperation } from "../json/JepsenKeys.ts"
 import { order, untyped } from "../json/JsonValue.ts"
-import { follow, type Timeline } from "./SetReads.ts"
+import { follow, outcomeOf, type SetElement } from "./SetReads.ts"
 
-/**
- * An acknowledged value is lost if the last read lacks it. `add` is the workload's name for adding a value. For the
- * warnings see `SetReads.ts`.
- */
+/** `add` is the workload's name for adding a value. For lost values and for warnings, see `SetReads.ts`. */
 export const checker =
   (add: string): Checker<Results> =>
   (history, options) => {
-    const reads = follow(history, add, options)
-    const elements = reads.timelines.map(conclude)
-    const results = resultsOf(elements, add)
-    return Verdict.make(results, {
-      anomalies:
-        results.validity === "unknown" ? [found({ kind: "never-read" })] : losses(history, elements, add, options),
-      warnings: reads.warnings((value) => elements[value]!.outcome === "lost")
-    })
+    const { elements, warnings } = follow(history, add, options)
+    const results = resultsOf(history, elements, add)
+    const anomalies =
+      results.validity === "unknown" ? [found({ kind: "never-read" })] : losses(history, elements, add, options)
+    return Verdict.make(results, { anomalies, warnings })
   }
 
 const losses = (
@@ -44,10 +37,11 @@ const losses = (
   /** The element of a read that equals the value except for its JSON type, as `"0"` for `0`. */
   const lookalike = (read: ClientOperation | undefined, value: unknown): unknown =>
     read && getOrInsert(byLooks, read, () => looksOf(read)).get(untyped(value))
-  return elements.flatMap(({ value, outcome, known, lastAbsent }) => {
-    if (outcome !== "lost" || known === undefined || lastAbsent === undefined) {
-      return []
-    }
+  return having(elements, "lost").map(({ value, ...element }) => {
+    const [known, lastAbsent] = [
+      history[element.known] as ClientOperation,
+      history[element.lastAbsent] as ClientOperation
+    ]
     const read = counterparts.get(lastAbsent)
     const proof = { known: known.index, wasAcknowledged: known.f === add, began: lastAbsent.index }
     return found(
@@ -61,22 +55,16 @@ const losses = (
 const looksOf = ({ value }: ClientOperation): ReadonlyMap<string, unknown> =>
   new Map((Array.isArray(value) ? value : []).map((element: unknown) => [untyped(element), element]))
 
-const Outcome = Schema.Literals(["stable", "lost", "never-read"])
-
 const ElementSummary = JepsenKeys.struct({
   element: Schema.Unknown,
-  outcome: Outcome,
+  outcome: Schema.Literals(["stable", "lost", "never-read"]),
   stableLatency: Schema.NullOr(Schema.Number),
   lostLatency: Schema.NullOr(Schema.Number),
   known: Schema.NullOr(JepsenOperation),
   lastAbsent: Schema.NullOr(JepsenOperation)
 })
-interface ElementSummary extends Schema.Schema.Type<typeof ElementSummary> {}
 
-/**
- * Latencies are in milliseconds, from when an element was first known until it was last absent (stable) or present
- * (lost).
- */
+/** Latencies are milliseconds from an element's first proof until it was last absent (stable) or present (lost). */
 export const Results = JepsenKeys.struct({
   validity: Validity,
   attemptCount: Schema.Int,
@@ -95,39 +83,20 @@ export const Results = JepsenKeys.struct({
 })
 export interface Results extends Schema.Schema.Type<typeof Results> {}
 
-/**
- * An element that a client tried to add.
- *
- * - `outcome`: `stable` if the last read has it; `lost` if the last read lacks it although it began after the element
- *   was known; `never-read` if the history does not tell.
- * - `latency`: milliseconds from when it was known until it was last absent (stable) or present (lost).
- */
-export interface SetElement extends Timeline {
-  readonly outcome: typeof Outcome.Type
-  readonly latency: number | undefined
-}
-
-/** Decides what became of an element. */
-export const conclude = (timeline: Timeline): SetElement => {
-  const { known, lastAbsent, lastPresent } = timeline
-  const [present, absent] = [lastPresent?.index ?? -1, lastAbsent?.index ?? -1]
-  if (known !== undefined && absent < present) {
-    return { ...timeline, outcome: "stable", latency: milliseconds(known, lastAbsent) }
-  }
-  // A read that lacks a known element may have taken place before the addition, if it was invoked before that.
-  return known !== undefined && known.index < absent
-    ? { ...timeline, outcome: "lost", latency: milliseconds(known, lastPresent) }
-    : { ...timeline, outcome: "never-read", latency: undefined }
-}
-
 /** Summarises the elements. Jepsen prints operations with `add` as the name for adding an element. */
-export const resultsOf = (all: ReadonlyArray<SetElement>, add: string): Results => {
+const resultsOf = (history: History, all: ReadonlyArray<SetElement>, add: string): Results => {
   const sorted = all.toSorted((left, right) => order(left.value, right.value))
-  const having = (outcome: SetElement["outcome"]) => sorted.filter((element) => element.outcome === outcome)
-  const [stable, lost, neverRead] = [having("stable"), having("lost"), having("never-read")]
-  const stale = stable.filter(({ latency = 0 }) => latency > 0)
+  const [stable, lost, neverRead] = [having(sorted, "stable"), having(sorted, "lost"), having(sorted, "never-read")]
+  const milliseconds = (known: number, last: number): number =>
+    last < 0 ? 0 : Math.floor(Math.max(0, history[last]!.time + 1 - history[known]!.time) / 1e6)
+  const stableLatency = ({ known, lastAbsent }: SetElement): number => milliseconds(known, lastAbsent)
+  const lostLatency = ({ known, lastPresent }: SetElement): number => milliseconds(known, lastPresent)
+  const stale = stable.filter((element) => stableLatency(element) > 0)
+  const worst = stale.toSorted((left, right) => stableLatency(left) - stableLatency(right)).slice(-worstCount)
+  const printed = (index: number) => ({ ...history[index]!, ...(history[index]!.f === add && { f: "add" }) })
   return {
-    validity: validity(all),
+    // Without a stable element, nothing was tested.
+    validity: lost.length > 0 ? false : stable.length > 0 || "unknown",
     attemptCount: all.length,
     stableCount: stable.length,
     lostCount: lost.length,
@@ -136,44 +105,23 @@ export const resultsOf = (all: ReadonlyArray<SetElement>, add: string): Results 
     neverRead: neverRead.map(({ value }) => value),
     staleCount: stale.length,
     stale: stale.map(({ value }) => value),
-    worstStale: worst(stale).map((element) => summary(element, add)),
-    ...(stable.length > 0 && { stableLatencies: latencies(stable) }),
-    ...(lost.length > 0 && { lostLatencies: latencies(lost) }),
-    // Jepsen looks for elements that a read has less than once, so it never finds a duplicate.
+    worstStale: worst.toReversed().map((element) => ({
+      element: element.value,
+      outcome: "stable",
+      stableLatency: stableLatency(element),
+      lostLatency: null,
+      known: printed(element.known),
+      lastAbsent: printed(element.lastAbsent)
+    })),
+    ...(stable.length > 0 && { stableLatencies: quantiles(stable.map(stableLatency)) }),
+    ...(lost.length > 0 && { lostLatencies: quantiles(lost.map(lostLatency)) }),
+    // Jepsen looks for elements that a read contains less than once, so it never finds a duplicate.
     duplicatedCount: 0,
     duplicated: {}
   }
 }
 
-/** Lost elements make a run invalid. Without a stable element, nothing was tested. */
-const validity = (all: ReadonlyArray<SetElement>): Validity => {
-  if (all.some(({ outcome }) => outcome === "lost")) {
-    return false
-  }
-  return all.some(({ outcome }) => outcome === "stable") ? true : "unknown"
-}
-
-const milliseconds = (known: ClientOperation, last: ClientOperation | undefined): number =>
-  last === undefined ? 0 : Math.floor(Math.max(0, last.time + 1 - known.time) / 1e6)
-
 const worstCount = 8
 
-const worst = (stale: ReadonlyArray<SetElement>): ReadonlyArray<SetElement> =>
-  stale
-    .toSorted((left, right) => (left.latency ?? 0) - (right.latency ?? 0))
-    .toReversed()
-    .slice(0, worstCount)
-
-const summary = ({ value, outcome, latency, known, lastAbsent }: SetElement, add: string): ElementSummary => ({
-  element: value,
-  outcome,
-  stableLatency: outcome === "stable" ? (latency ?? null) : null,
-  lostLatency: outcome === "lost" ? (latency ?? null) : null,
-  known: printed(known, add),
-  lastAbsent: printed(lastAbsent, add)
-})
-
-const printed = (operation: ClientOperation | undefined, add: string) =>
-  operation === undefined ? null : { ...operation, f: operation.f === add ? "add" : operation.f }
-
-const latencies = (of: ReadonlyArray<SetElement>) => quantiles(of.map(({ latency }) => latency ?? 0))
+const having = (elements: ReadonlyArray<SetElement>, outcome: ReturnType<typeof outcomeOf>) =>
+  elements.filter((element) => outcomeOf(element) === outcome)

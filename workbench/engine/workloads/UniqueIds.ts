@@ -3,7 +3,7 @@
  *
  * After `maelstrom.workload.unique-ids`.
  */
-import { Effect, Schema } from "effect"
+import { Array as Arrays, Effect, Schema } from "effect"
 import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Verdict from "../checkers/Verdict.ts"
@@ -11,12 +11,11 @@ import { accepting, anything } from "../clients/Replies.ts"
 import { found } from "../findings/Finding.ts"
 import { type ClientOperation, completions, invocations, nodeName } from "../history/History.ts"
 import * as JepsenKeys from "../json/JepsenKeys.ts"
-import { label, order } from "../json/JsonValue.ts"
-import { ValueIndex } from "../json/JsonValue.ts"
+import { label, order, ValueIndex } from "../json/JsonValue.ts"
 import { withErrors } from "./Completions.ts"
 import type { Completion, Generator, Invocation, Workload } from "./Workload.ts"
 
-/** It completes with the id. */
+/** Requests an id, and completes with that id. */
 export interface GenerateInvocation extends Invocation {
   readonly f: "generate"
   readonly value: null
@@ -52,14 +51,14 @@ export const workload: Workload<GenerateInvocation, Generator<GenerateInvocation
   onError: withErrors(new Set()),
 
   /**
-   * After `jepsen.checker/unique-ids`. Ids may be of any type, and ids of different types are different. Unlike
-   * Maelstrom's checker, this one can also order ids of several types, for `range`.
+   * After `jepsen.checker/unique-ids`. Ids may be of any type, and ids of different types are different. Unlike in
+   * Maelstrom, `range` also works for ids of several types.
    */
   check: (history, options) => {
     const attempts = invocations(history).filter(isGenerate)
-    const acknowledgements = completions(history)
-      .filter(isGenerate)
-      .filter(({ type }) => type === "ok")
+    const acknowledgements = completions(history).filter(
+      (operation) => isGenerate(operation) && operation.type === "ok"
+    )
     const ids = new ValueIndex()
     const duplicates = duplicatesOf(acknowledgements, ids).toSorted(byId)
     const nodesOf = (operations: ReadonlyArray<ClientOperation>) => [
@@ -74,7 +73,9 @@ export const workload: Workload<GenerateInvocation, Generator<GenerateInvocation
         duplicated: Object.fromEntries(
           mostFrequent(duplicates).map(({ id, operations }) => [label(id), operations.length])
         ),
-        range: rangeOf(ids.values)
+        range: Arrays.isArrayNonEmpty(ids.values)
+          ? [Arrays.min(ids.values, order), Arrays.max(ids.values, order)]
+          : [null, null]
       },
       {
         anomalies: duplicates.map(({ id: value, operations: all }) =>
@@ -99,37 +100,21 @@ interface Duplicate {
 
 /** Finds the ids that were returned more than once, and adds all ids to `ids`. */
 const duplicatesOf = (acknowledgements: ReadonlyArray<ClientOperation>, ids: ValueIndex): ReadonlyArray<Duplicate> => {
-  const isRepeated = ({ value }: ClientOperation) => {
-    const known = ids.values.length
-    ids.add(value)
-    return ids.values.length === known
-  }
-  const repeated = new Set(acknowledgements.filter(isRepeated).map(({ value }) => ids.get(value)))
-  // Operations are grouped only if an id is repeated, which hardly ever happens.
-  const uses = repeated.size === 0 ? [] : acknowledgements.filter(({ value }) => repeated.has(ids.get(value)))
-  return Array.from(
-    Map.groupBy(uses, ({ value }) => ids.get(value)!),
-    ([id, operations]) => ({ id: ids.values[id], operations })
-  )
+  const numberOf = ({ value }: ClientOperation): number => ids.add(value)
+  const isRepeated = (operation: ClientOperation): boolean => ids.values.length > numberOf(operation)
+  // Hardly any id is repeated, so only the operations of repeated ids are grouped.
+  const repeated = new Set(acknowledgements.filter(isRepeated).map(numberOf))
+  const uses = repeated.size === 0 ? [] : acknowledgements.filter((operation) => repeated.has(numberOf(operation)))
+  return Array.from(Map.groupBy(uses, numberOf), ([number, operations]) => ({ id: ids.values[number], operations }))
 }
 
 const byId = (left: Duplicate, right: Duplicate) => order(left.id, right.id)
 
 const maxReported = 48
 
-// Of equally frequent ids Jepsen keeps the greatest, and it lists what it keeps by id.
+// Of equally frequent ids, Jepsen keeps the greatest. It lists the kept ids in ascending order.
 const mostFrequent = (duplicates: ReadonlyArray<Duplicate>): ReadonlyArray<Duplicate> =>
   duplicates
     .toSorted((left, right) => left.operations.length - right.operations.length)
     .slice(-maxReported)
     .toSorted(byId)
-
-const rangeOf = (ids: ReadonlyArray<unknown>): readonly [least: unknown, greatest: unknown] => {
-  let least: unknown = ids[0] ?? null
-  let greatest = least
-  for (const id of ids) {
-    least = order(id, least) < 0 ? id : least
-    greatest = order(id, greatest) > 0 ? id : greatest
-  }
-  return [least, greatest]
-}

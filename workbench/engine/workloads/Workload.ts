@@ -23,10 +23,11 @@ export interface Invocation {
 }
 
 /**
- * A value that a client sends to a node. Messages that carry it can be found by it.
+ * A value that a client sends to a node. Evidence uses it to find the messages that carry the write.
  *
  * - `key`: the key that it is written to, if the workload has keys.
- * - `hasOffset`: whether nodes send it as a pair behind its offset, which must not be taken for the value.
+ * - `hasOffset`: whether nodes send the value as a pair `[offset, value]`. The offset must not be mistaken for the
+ *   value.
  */
 export interface Written {
   readonly key?: unknown
@@ -41,7 +42,7 @@ export interface Completion {
   readonly [key: string]: unknown
 }
 
-/** A source of operations, which may be finite. It is asked for the next one whenever a client is free. */
+/** A source of operations, which may be finite. It is asked for an operation whenever a client is free. */
 export interface Generator<out Op extends Invocation = Invocation> {
   /** The next operation for the client `thread` (from 0), or `undefined` if there are no more. */
   readonly next: (thread: number) => Op | undefined
@@ -67,13 +68,13 @@ export interface WorkloadOptions {
   readonly maxTxnLength: number
   readonly maxWritesPerKey: number
   readonly rate: number
-  /** Whether clients also check, at the end, what Maelstrom's clients do not check. */
+  /** Whether clients make final reads that Maelstrom's clients do not make. */
   readonly finalReads?: boolean
   /** The index of the next entry of the history. With it, a client can record when a step of its operation began. */
   readonly nextIndex?: () => number
 }
 
-/** A client of a workload. A new one is made whenever its process is replaced. */
+/** A client of a workload. A new client is made whenever its process is replaced. */
 export interface WorkloadClient<in Op extends Invocation = Invocation> {
   /** Executes an operation. If it fails, {@link Workload.onError} turns the `CallError` into a completion. */
   readonly invoke: (operation: Op) => Effect.Effect<Completion, CallError>
@@ -100,10 +101,10 @@ export interface Workload<
   Main extends Generator<Op> = Generator<Op>,
   Results extends CheckerResults = CheckerResults
 > {
-  /** Maelstrom's name for it, which is also its key in `Workloads.ts`. */
+  /** Maelstrom's name for the workload, which is also its key in `Workloads.ts`. */
   readonly name: string
 
-  /** What it requires of a cluster, in one sentence for authors of nodes. */
+  /** The workload's requirement for a cluster, in one sentence for authors of nodes. */
   readonly summary?: string
 
   /** The calls that nodes must answer. Tests ensure that each strategy of a challenge has a handler for all of them. */
@@ -128,15 +129,15 @@ export interface Workload<
   readonly microOperations?: ReadonlyArray<string>
 
   /**
-   * The form that the checker expects of a value, if this value does not have it: that of an invocation, or one that a
-   * successful operation returned. Absent if the checker accepts any value.
+   * Returns the form that the checker expects, if the value of an invocation or of a successful operation has another
+   * form. Absent if the checker accepts any value.
    */
   readonly misfit?: (operation: Operation) => string | undefined
 
-  /** The form of a value that its clients need beyond {@link misfit}, if that of an operation does not have it. */
+  /** Returns the form that clients need beyond {@link misfit}, if the value of an operation has another form. */
   readonly malformed?: (operation: Invocation) => string | undefined
 
-  /** Whether a history of an older version of Maelstrom lacks what this operation returned. */
+  /** Whether the result of an operation is missing, as in histories of older versions of Maelstrom. */
   readonly isUnrecorded?: (operation: Operation) => boolean
 
   /** Checks a history. The verdict is that of Maelstrom's checker, and warnings are bugs that it does not report. */
@@ -145,7 +146,7 @@ export interface Workload<
   /** The schema of the checker's results, which encodes them under Maelstrom's keys. */
   readonly results: JepsenKeys.Results<Results>
 
-  /** Milliseconds from the acknowledgement of a value until all nodes show it, if the results have that. */
+  /** Milliseconds from the acknowledgement of a value until all nodes show it, if the results include them. */
   readonly stableLatency?: (results: Partial<Results>) => Quantiles | undefined
 
   /** The values that an invocation sends to the cluster. Absent if values cannot be told apart. */
@@ -185,7 +186,7 @@ export interface Workload<
 
   readonly client: (connection: Connection, options: WorkloadOptions) => WorkloadClient<Op>
 
-  /** The completion of an operation whose call failed. See `Completions.ts` for the usual ones. */
+  /** The completion of an operation whose call failed. See `Completions.ts` for the usual mappings. */
   readonly onError: (operation: Op, error: CallError) => Completion
 }
 

@@ -1,6 +1,6 @@
 /**
- * All workloads by name. Flags, `check` and types are derived from this list. To add a workload, write its file beside
- * this one and add a line here.
+ * All workloads by name. Flags, `check` and types are derived from this list. To add a workload, write its file in this
+ * folder and add a line here.
  */
 import { Schema } from "effect"
 import { type CheckOptions, defaultOptions, type Verdict } from "../checkers/Verdict.ts"
@@ -16,7 +16,7 @@ import * as TxnRwRegister from "./TxnRwRegister.ts"
 import * as UniqueIds from "./UniqueIds.ts"
 import type { AnyWorkload } from "./Workload.ts"
 
-/** Every workload under Maelstrom's name for it. */
+/** Every workload, by its name in Maelstrom. */
 export const workloads = {
   echo: Echo.workload,
   "unique-ids": UniqueIds.workload,
@@ -30,13 +30,11 @@ export const workloads = {
   "txn-rw-register": TxnRwRegister.workload
 } as const satisfies { readonly [name: string]: AnyWorkload }
 
-/** The name of a workload. */
 export type WorkloadName = keyof typeof workloads
 
 /** The names of all workloads, in the order above. */
 export const workloadNames = Object.keys(workloads) as ReadonlyArray<WorkloadName>
 
-/** One of {@link workloadNames}. */
 export const WorkloadName = Schema.Literals(workloadNames)
 
 /** The workload that Maelstrom tests by default. */

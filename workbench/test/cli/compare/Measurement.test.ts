@@ -9,7 +9,8 @@ import * as Measurement from "../../../cli/compare/Measurement.ts"
 import type { TestReport } from "../../../runner/TestReport.ts"
 import * as TestRun from "../../../cli/run/TestRun.ts"
 import { parseFlags } from "../../runner/parseFlags.ts"
-import { resultsOf } from "../../../engine/workloads/SetChecker.ts"
+import { defaultOptions } from "../../../engine/checkers/Verdict.ts"
+import { checker } from "../../../engine/workloads/SetChecker.ts"
 
 const traffic = { sendCount: 0, recvCount: 0, msgCount: 0 }
 
@@ -33,7 +34,7 @@ const report = (figures: {
       validity: true
     },
     workload: {
-      ...resultsOf([], "broadcast"),
+      ...checker("broadcast")([], defaultOptions).results,
       ...(figures.median !== undefined && {
         stableLatencies: { minimum: 0, median: figures.median, p95: 450, p99: 500, maximum: 550 }
       })

@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { defaultOptions } from "../../../engine/checkers/Verdict.ts"
-import { conclude, resultsOf } from "../../../engine/workloads/SetChecker.ts"
-import { follow } from "../../../engine/workloads/SetReads.ts"
+import { checker } from "../../../engine/workloads/SetChecker.ts"
 import { type TinyEntry, tinyHistory } from "../history/tinyHistory.ts"
 
 const add = (value: unknown): ReadonlyArray<TinyEntry> => [
@@ -15,10 +14,8 @@ const read = (...values: ReadonlyArray<unknown>): ReadonlyArray<TinyEntry> => [
 ]
 
 // One second passes between two entries.
-const results = (...entries: ReadonlyArray<TinyEntry>) => {
-  const elements = follow(tinyHistory(...entries), "add", defaultOptions).timelines.map(conclude)
-  return resultsOf(elements, "add")
-}
+const results = (...entries: ReadonlyArray<TinyEntry>) =>
+  checker("add")(tinyHistory(...entries), defaultOptions).results
 
 /** The quantiles where all values are the same. */
 const all = (value: number) => ({ minimum: value, median: value, p95: value, p99: value, maximum: value })
