@@ -1,15 +1,15 @@
 /**
- * Histories: what the clients of a test did and observed, entry by entry. A history is the whole input of a checker.
+ * Histories: the operations of a test's clients and their results, entry by entry. A history is the whole input of a
+ * checker.
  *
- * The form is the one that Jepsen records, with keywords as plain strings, so the same code reads our histories and
- * those of Maelstrom. Queries are memoized, because all checkers ask for the same ones. A history must be complete by
- * then.
+ * The format is Jepsen's, with keywords as plain strings, so the same code reads our histories and Maelstrom's. Queries
+ * are memoized, because all checkers repeat them. So a history must be complete before its first query.
  */
 import { Function, Predicate, Schema } from "effect"
 
 /**
- * What an entry reveals about its operation: it begins (`invoke`), took place (`ok`), did not take place (`fail`), or
- * has an unknown outcome (`info`).
+ * The type of an entry: its operation begins (`invoke`), took place (`ok`), did not take place (`fail`), or has an
+ * unknown outcome (`info`).
  */
 export const OperationType = Schema.Literals(["invoke", "ok", "fail", "info"])
 export type OperationType = typeof OperationType.Type
@@ -73,9 +73,7 @@ export const calls = Function.memoize((history: History): ReadonlyArray<Call> =>
 export const entries = ({ invocation, completion }: Call): ReadonlyArray<ClientOperation> =>
   completion === undefined ? [invocation] : [invocation, completion]
 
-/**
- * Looks up the other entry of the same operation: the completion of an invocation, or the invocation of a completion.
- */
+/** Looks up the completion of an invocation, or the invocation of a completion. */
 export interface Counterparts {
   readonly get: (operation: Operation) => ClientOperation | undefined
 }
@@ -84,16 +82,11 @@ export interface Counterparts {
 export const pairs = Function.memoize((history: History): Counterparts => {
   const pending = new Map<number, ClientOperation>()
   const counterparts = Array.from<ClientOperation | undefined>({ length: history.length })
-  for (const operation of history) {
-    if (!isClientOperation(operation)) {
-      continue
-    }
+  for (const operation of history.filter(isClientOperation)) {
+    const invocation = pending.get(operation.process)
     if (operation.type === "invoke") {
       pending.set(operation.process, operation)
-      continue
-    }
-    const invocation = pending.get(operation.process)
-    if (invocation !== undefined) {
+    } else if (invocation !== undefined) {
       pending.delete(operation.process)
       counterparts[invocation.index] = operation
       counterparts[operation.index] = invocation
@@ -121,8 +114,8 @@ export const completions = Function.memoize((history: History): ReadonlyArray<Cl
  * The number of client threads and of nodes, which determine the node of each process. By default the nodes are called
  * `n0`, `n1`, ….
  *
- * A test has a fixed number of client threads, and each uses one node. A process runs in a thread until an operation
- * has an unknown outcome. The process number of its successor is higher by the number of threads.
+ * A test has a fixed number of client threads, and each thread uses one node. A process runs in a thread until an
+ * operation has an unknown outcome. The process number of its successor is higher by the number of threads.
  */
 export interface ClientBinding {
   readonly concurrency: number

@@ -10,7 +10,7 @@ import * as Edn from "../json/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../json/ExactNumber.ts"
 import { isInteger } from "../json/Integer.ts"
 import { type History, Operation } from "./History.ts"
-import { type Line, Lines, LongLines, type SourceOf, type Take } from "./LineFile.ts"
+import { LongLines, type SourceOf, type Take } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
 
 /**
@@ -18,7 +18,7 @@ import * as LineFile from "./LineFile.ts"
  *
  * - `file`: the path as it was given.
  * - `line`: the wrong line, from 1. Absent if the problem concerns the whole file.
- * - `problem`: what is wrong, for people.
+ * - `problem`: a description of the problem.
  */
 export class HistoryError extends Schema.TaggedError<HistoryError>()("HistoryError", {
   file: Schema.String,
@@ -35,34 +35,62 @@ type Options = { readonly onlyFunction?: string | undefined; readonly isExcerpt?
 /**
  * Reads a history of ours (`.jsonl`, `.jsonl.gz`, `.jsonl.zst`) or of Jepsen (`.edn`).
  *
- * Every entry is checked against the `Operation` schema, and its index against its position, counted from 0 or 1.
- * Entries without an index or a time get their position instead, and those without a function `onlyFunction`. Numbers
- * that JavaScript would confuse are kept exact, see `ExactNumber.ts`. With `isExcerpt`, entries may be left out, and
- * the others are counted anew.
+ * Each line is an entry, or else the whole text is one list of entries, as tools around Elle accept it. Every entry is
+ * checked against the `Operation` schema, and its index against its position, counted from 0 or 1. Entries without an
+ * index or a time get their position instead, and entries without a function get `onlyFunction`. Numbers that
+ * JavaScript would confuse are kept exact, see `ExactNumber.ts`. With `isExcerpt`, entries may be missing, and the
+ * remaining entries are renumbered.
  */
 export const load = Effect.fn("HistoryFile.load")(
   function* (file: string, options: Options = {}): Effect.fn.Return<History, HistoryError, FileSystem.FileSystem> {
-    const lines = new Lines()
-    const reader = new HistoryReader(options)
-    const toUtf8 = utf8Converter()
-    yield* Stream.runForEach(Stream.mapError(LineFile.read(file), problemOf(file)), (bytes) => {
-      for (const text of lines.next(toUtf8(bytes))) {
-        const misfit = reader.read(text)
-        if (misfit !== undefined) {
-          return Effect.fail(new HistoryError({ file, ...misfit }))
+    const { add, history } = builder(options)
+    const longLines = new LongLines(processOfValue)
+    let line = 0
+    /** The text so far, if the file is one list. */
+    let list: { readonly from: number; text: string } | undefined
+    const take: Take<string> = (text, repeated) => {
+      if (list !== undefined) {
+        list.text += `\n${text}`
+      } else if (history.length === 0 && /^\s*[[(]/.test(text)) {
+        list = { from: line, text }
+      } else if (!blankOrComment.test(text)) {
+        const entry = parseText(text, "an entry of a history, as", "EDN of Jepsen", "a JSON object on one line")
+        return Result.isFailure(entry) ? Result.fail(entry.failure.problem) : add(entry.success, repeated)
+      }
+      return nothing
+    }
+    const pieces = Stream.map(Stream.mapError(LineFile.read(file), problemOf(file)), utf8Converter())
+    yield* Stream.runForEach(LineFile.lines(pieces), (lines) => {
+      for (const text of lines) {
+        line++
+        const taken = longLines.read(text, take)
+        if (Result.isFailure(taken)) {
+          return Effect.fail(new HistoryError({ file, line, problem: taken.failure }))
         }
       }
       return Effect.yieldNow
     })
-    const misfit = reader.read(lines.last())
-    const history = misfit === undefined ? reader.end() : Result.fail(misfit)
-    return yield* Effect.fromResult(history).pipe(Effect.mapError((wrong) => new HistoryError({ file, ...wrong })))
+    const entries =
+      list === undefined ? Result.succeed([]) : parseText(list.text, "a list of entries in", "EDN", "JSON")
+    if (Result.isFailure(entries)) {
+      const { line, problem } = entries.failure
+      return yield* new HistoryError({ file, problem, ...(line !== undefined && { line: list!.from + line - 1 }) })
+    }
+    for (const entry of entries.success as ReadonlyArray<unknown>) {
+      const added = add(entry)
+      if (Result.isFailure(added)) {
+        return yield* new HistoryError({ file, problem: `entry ${history.length + 1}: ${added.failure}` })
+      }
+    }
+    return history
   },
   // A line or list can exceed the maximum string length, or be nested too deeply.
   (effect, file, _options?: object) => Effect.catchDefect(effect, (defect) => Effect.fail(problemOf(file)(defect)))
 )
 
-/** Converts the pieces of a file from UTF-16, as PowerShell writes it, if the first piece begins like that. */
+const blankOrComment = /^\s*(?:;|$)/
+
+/** Converts the pieces of a file to UTF-8 if the file is in UTF-16, as PowerShell writes it. */
 const utf8Converter = (): ((piece: Uint8Array) => Uint8Array) => {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   return (piece) => {
@@ -87,7 +115,6 @@ export const save = Effect.fn("HistoryFile.save")(
   (effect, file) => Effect.mapError(Effect.catchDefect(effect, Effect.fail), problemOf(file))
 )
 
-/** An entry as a line. */
 const line = (operation: Operation): string => {
   const prefix = prefixOf(operation)
   return prefix === undefined ? JSON.stringify(operation) : String(new ListText(operation, "value", prefix))
@@ -102,122 +129,61 @@ const messageOf = (cause: unknown): string =>
   Files.wordsOf(cause instanceof PlatformError.PlatformError ? cause.reason.cause : cause) ??
   (cause instanceof Error ? cause.message : String(cause))
 
-/** What is wrong with a text that is not a history. `line` is absent if the problem is in no certain line. */
+/** The problem of a text that cannot be parsed, and its line within that text, if known. */
 type Misfit = Pick<HistoryError, "line" | "problem">
 
-/**
- * Reads a history line by line. Each line is an entry, in JSON or in EDN. Alternatively the whole text is one list of
- * entries, which is what tools around Elle accept.
- */
-class HistoryReader {
-  readonly #options: Options
-  readonly #history: Array<Operation> = []
-  /** The index of the first entry. Elle's examples count from 1. */
-  #first = 0
-  /** The time of the first entry, if times are too large for a number. */
-  #origin: bigint | undefined
-  #line = 0
+/** Collects the entries of a history, and stores the values that they repeat only once. */
+const builder = ({ isExcerpt, onlyFunction }: Options) => {
+  const history: Array<Operation> = []
   /** The value of each process's last invocation. */
-  readonly #asked = new Map<Operation["process"], unknown>()
+  const asked = new Map<Operation["process"], unknown>()
   /** The last read of each key. */
-  readonly #questions = new Map<unknown, unknown>()
-  /** The last list that each process read. */
-  readonly #lists = new GrowingLists<Operation["process"]>()
-  readonly #longLines = new LongLines(processOfValue)
-  /** The lines of a list. */
-  #list: { readonly from: number; text: string } | undefined
+  const questions = new Map<unknown, unknown>()
+  const lists = new GrowingLists<Operation["process"]>()
+  /** The index of the first entry. Elle's examples count from 1. */
+  let first: number | undefined
+  let origin: bigint | undefined
 
-  constructor(options: Options) {
-    this.#options = options
-  }
+  /** Unix nanoseconds have more than 53 bits, so they are counted from the first entry. */
+  const withRelativeTime = (entry: unknown): unknown =>
+    Predicate.hasProperty(entry, "time") && isExactNumber(entry.time) && isInteger(entry.time)
+      ? { ...entry, time: Number(BigInt(entry.time.rawJSON) - (origin ??= BigInt(entry.time.rawJSON))) }
+      : entry
 
-  /** Reads a line, and returns what is wrong with it, if anything. */
-  read(line: Line): Misfit | undefined {
-    this.#line++
-    const taken = this.#longLines.read(line, this.#take)
-    return Result.isFailure(taken) ? { line: this.#line, problem: taken.failure } : undefined
-  }
-
-  readonly #take: Take<string> = (text, repeated) => {
-    if (this.#list !== undefined) {
-      this.#list.text += `\n${text}`
-    } else if (/^\s*;/.test(text)) {
-      // A comment in EDN.
-      return nothing
-    } else if (this.#history.length === 0 && /^\s*[[(]/.test(text)) {
-      this.#list = { from: this.#line, text }
-    } else if (text.trim() !== "") {
-      const entry = parseText(text, "an entry of a history, as", "EDN of Jepsen", "a JSON object on one line")
-      return Result.isFailure(entry) ? Result.fail(entry.failure.problem) : this.#add(entry.success, repeated)
-    }
-    return nothing
-  }
-
-  /** Returns the history after the last line. */
-  end(): Result.Result<History, Misfit> {
-    if (this.#list !== undefined) {
-      const { from, text } = this.#list
-      const list = parseText(text, "a list of entries in", "EDN", "JSON")
-      if (Result.isFailure(list)) {
-        const { line, problem } = list.failure
-        return Result.fail({ problem, ...(line !== undefined && { line: from + line - 1 }) })
-      }
-      for (const entry of list.success as ReadonlyArray<unknown>) {
-        const added = this.#add(entry)
-        if (Result.isFailure(added)) {
-          return Result.fail({ problem: `entry ${this.#history.length + 1}: ${added.failure}` })
-        }
-      }
-    }
-    return Result.succeed(this.#history)
-  }
-
-  /**
-   * Adds an entry, or returns why it is not valid. If `repeated` is given, its elements precede those in the entry's
-   * value.
-   */
-  #add(entry: unknown, repeated?: Prefix): ReturnType<Take<string>> {
-    const place = this.#history.length
-    if (place === 0) {
-      this.#first = Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
-    }
-    const operation = completed(this.#withRelativeTime(entry), place, this.#first, this.#options.onlyFunction)
+  /** Adds an entry, or returns why it is invalid. The elements of `repeated` precede those in the entry's value. */
+  const add = (entry: unknown, repeated?: Prefix): ReturnType<Take<string>> => {
+    const place = history.length
+    first ??= Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
+    const operation = completed(withRelativeTime(entry), place, first, onlyFunction)
     if (!isOperation(operation)) {
-      return Result.fail(`expected an entry of a history: ${problemWith(operation)}`)
+      const problem = Result.getOrThrow(Result.flip(Schema.decodeUnknownResult(Operation)(operation)))
+      return Result.fail(`expected an entry of a history: ${problem.message}`)
     }
-    if (operation.index !== place + this.#first && this.#options.isExcerpt !== true) {
+    if (operation.index !== place + first && isExcerpt !== true) {
       const cause = place === 0 ? ": the beginning of the history is missing" : ""
-      return Result.fail(`index ${operation.index} where ${place + this.#first} is next${cause}`)
+      return Result.fail(`index ${operation.index} where ${place + first} is next${cause}`)
     }
     if (operation.type === "invoke") {
-      shareQuestions(operation.value, this.#questions)
-      this.#asked.set(operation.process, operation.value)
+      shareQuestions(operation.value, questions)
+      asked.set(operation.process, operation.value)
     } else {
-      shareParts(operation.value, this.#asked.get(operation.process))
+      shareParts(operation.value, asked.get(operation.process))
     }
     const next = operation.index === place ? operation : { ...operation, index: place }
     const list = Array.isArray(next.value) ? next.value : undefined
-    const prefix = list && (repeated === undefined ? this.#lists.take(next.process, list) : repeated.with(list))
+    const prefix = list && (repeated === undefined ? lists.take(next.process, list) : repeated.with(list))
     if (repeated !== undefined && prefix === undefined) {
       return Result.fail("a list that does not go on as it began")
     }
-    this.#history.push(prefix === undefined ? next : withPrefix(next, prefix))
+    history.push(prefix === undefined ? next : withPrefix(next, prefix))
     return prefix === undefined ? nothing : Result.succeed(prefix)
   }
-
-  /** Unix nanoseconds have more than 53 bits, so they are counted from the first entry. */
-  #withRelativeTime(entry: unknown): unknown {
-    if (!Predicate.hasProperty(entry, "time") || !isExactNumber(entry.time) || !isInteger(entry.time)) {
-      return entry
-    }
-    const time = BigInt(entry.time.rawJSON)
-    return { ...entry, time: Number(time - (this.#origin ??= time)) }
-  }
+  return { history, add }
 }
 
 const nothing = Result.succeed(undefined)
 
-/** The process whose list a line has as its value. */
+/** The process of a line whose value is a list. */
 const processOfValue: SourceOf = (before, after) =>
   /^\{[^[{]*"value":\[$/.test(before) ? /"process":(\d+)/.exec(before + after)?.[1] : undefined
 
@@ -237,17 +203,13 @@ const shareParts = (reply: unknown, request: unknown): void => {
  * for each key.
  */
 const shareQuestions = (request: unknown, known: Map<unknown, unknown>): void => {
-  if (Array.isArray(request)) {
-    for (let index = 0; index < request.length; index++) {
-      const part: unknown = request[index]
-      if (Array.isArray(part) && part.length === 3 && part[2] === null) {
-        const same = known.get(part[1])
-        if (isSameList(same, part)) {
-          request[index] = same
-        } else {
-          known.set(part[1], part)
-        }
-      }
+  const parts: Array<unknown> = Array.isArray(request) ? request : []
+  for (let index = 0; index < parts.length; index++) {
+    const part = parts[index]
+    if (Array.isArray(part) && part.length === 3 && part[2] === null) {
+      const same = known.get(part[1])
+      parts[index] = isSameList(same, part) ? same : part
+      known.set(part[1], parts[index])
     }
   }
 }
@@ -272,7 +234,7 @@ const parseText = (text: string, what: string, inEdn: string, inJson: string): R
 
 const excerpt = (text: string): string => truncate(text.replaceAll(/\p{C}/gu, "?"), shown)
 
-/** Finds the first word that JSON does not have, or a comma too many or too few. The line is counted from 1. */
+/** Finds the first word that is not JSON, or a surplus or missing comma. The line is counted from 1. */
 const flawIn = (text: string, expected: string): Misfit => {
   let at = 0
   for (const [word] of text.matchAll(jsonWords)) {
@@ -291,11 +253,8 @@ const flawIn = (text: string, expected: string): Misfit => {
 
 const jsonWords = /\s+|"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*|true|false|null|[[{:]|[\]}](?!\s*[[{"])|,(?!\s*[\]}])/gy
 
-/** The number of characters to show before a wrong word. */
-const shownBefore = 20
-
-/** The number of characters to show of an invalid entry. */
-const shown = 80
+/** The number of characters to show of an invalid entry, and of the text before a wrong word. */
+const [shown, shownBefore] = [80, 20]
 
 /**
  * Adds the fields that old and handwritten histories leave out. Elle's examples have no functions, since all operations
@@ -319,17 +278,11 @@ const completed = (entry: unknown, place: number, first: number, onlyFunction: s
   return { ...defaults, ...entry, ...Record.map(Record.filter({ index, process, time }, isExactNumber), integer) }
 }
 
-/** The integer that a number like `3.0` stands for. */
+/** Converts a number like `3.0` to an integer. */
 const integer = (value: unknown): unknown =>
   isExactNumber(value) && Number.isSafeInteger(Number(value.rawJSON)) ? Number(value.rawJSON) : value
 
 const isOperation = Schema.is(Operation)
-
-const problemWith = (entry: unknown): string =>
-  Result.match(Schema.decodeUnknownResult(Operation)(entry), {
-    onFailure: ({ message }) => message,
-    onSuccess: () => ""
-  })
 
 /**
  * Whether a text begins with an entry in EDN rather than JSON: its keys are keywords, or a record name precedes it. The
@@ -357,7 +310,7 @@ const inOurForm = (entry: unknown): unknown =>
  * An entry as a line for people, with the columns of Jepsen's `history.txt`: process, type, f, value and error.
  * Example: `0       :ok     :read   [1 2]`.
  *
- * If it `isShort`, a list that is stored only once for the whole run is replaced by its length: `(1234 values)`.
+ * With `isShort`, a list that is stored only once for the whole run is replaced by its length: `(1234 values)`.
  */
 export const textLine = (operation: Operation, isShort: boolean): string => {
   const { error, f, process, type } = operation

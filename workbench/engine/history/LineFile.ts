@@ -1,8 +1,8 @@
 /**
  * Reads and writes files of lines in pieces, since the whole text can exceed the maximum string length.
  *
- * Most bytes of long histories are lists that repeat and extend earlier ones. These are parsed without
- * looking at their elements again.
+ * Most bytes of long histories are lists that repeat and extend earlier ones. The repeated elements are not parsed
+ * again.
  */
 import { Effect, FileSystem, identity, Result, Stream } from "effect"
 import { createReadStream } from "node:fs"
@@ -41,8 +41,8 @@ export const hasZstd = "createZstdCompress" in Zlib
 const fastest = { params: { [Zlib.constants.ZSTD_c_compressionLevel]: 1 } }
 
 /**
- * The decompressed content of a file, in pieces. If the file does not exist, its compressed form is read, which
- * `RunFolder.ts` may have written instead.
+ * The decompressed content of a file, in pieces. If the file does not exist, its compressed form is read, see
+ * `RunFolder.ts`.
  */
 export const read = (file: string): Stream.Stream<Uint8Array, Error, FileSystem.FileSystem> =>
   Effect.gen(function* () {
@@ -81,44 +81,34 @@ const pieceBytes = 2 ** 18
 const newline = 0x0a
 
 /** A line as text, or the bytes of a long line, see {@link LongLines}. */
-export type Line = string | Buffer
+type Line = string | Buffer
 
-/** Assembles lines from pieces. */
-export class Lines {
-  /** The bytes since the last newline. */
-  #begun: Array<Uint8Array> = []
+/** For each piece, the lines that end in it. The rest after the last newline is a line too. */
+export const lines = <E, R>(pieces: Stream.Stream<Uint8Array, E, R>): Stream.Stream<ReadonlyArray<Line>, E, R> =>
+  Stream.suspend(() => {
+    /** The bytes since the last newline. */
+    let begun: Array<Uint8Array> = []
+    return Stream.map(Stream.concat(pieces, Stream.succeed<Uint8Array>(Uint8Array.of(newline))), (piece) => {
+      const end = piece.lastIndexOf(newline)
+      const whole = end === -1 ? [] : split(Buffer.concat([...begun, piece.subarray(0, end)]))
+      begun = end === -1 ? [...begun, piece] : [piece.subarray(end + 1)]
+      return whole
+    })
+  })
 
-  /** The lines that end in the next piece. */
-  next(piece: Uint8Array): ReadonlyArray<Line> {
-    const end = piece.lastIndexOf(newline)
-    if (end === -1) {
-      this.#begun.push(piece)
-      return []
-    }
-    const bytes = Buffer.concat([...this.#begun, piece.subarray(0, end)])
-    this.#begun = [piece.subarray(end + 1)]
-    return this.#split(bytes)
+/** Most lines are short, so many are decoded at a time. */
+const split = (bytes: Buffer): ReadonlyArray<Line> => {
+  const lines: Array<Line> = []
+  let start = 0
+  while (bytes.length - start > long) {
+    const last = bytes.lastIndexOf(newline, start + long)
+    const next = last < start ? bytes.indexOf(newline, start) : last
+    const end = next === -1 ? bytes.length : next
+    const part = bytes.subarray(start, end)
+    lines.push(...(last < start ? [part] : textOf(part).split("\n")))
+    start = end + 1
   }
-
-  /** The rest after the last newline. */
-  last(): Line {
-    return this.#split(Buffer.concat(this.#begun))[0]!
-  }
-
-  /** Most lines are short, so many are decoded at a time. */
-  #split(bytes: Buffer): ReadonlyArray<Line> {
-    const lines: Array<Line> = []
-    let start = 0
-    while (bytes.length - start > long) {
-      const last = bytes.lastIndexOf(newline, start + long)
-      const next = last < start ? bytes.indexOf(newline, start) : last
-      const end = next === -1 ? bytes.length : next
-      const part = bytes.subarray(start, end)
-      lines.push(...(last < start ? [part] : textOf(part).split("\n")))
-      start = end + 1
-    }
-    return start > bytes.length ? lines : [...lines, ...textOf(bytes.subarray(start)).split("\n")]
-  }
+  return start > bytes.length ? lines : [...lines, ...textOf(bytes.subarray(start)).split("\n")]
 }
 
 /** The minimum number of bytes in a long line. */
@@ -137,7 +127,7 @@ export type Take<E> = (text: string, repeated?: Prefix) => Result.Result<Prefix 
 export type SourceOf = (before: string, after: string) => string | undefined
 
 /**
- * Reads long lines of JSON that mostly consist of a list. If the list begins like the last one from the same source,
+ * Reads long lines of JSON that mostly consist of a list. If the list begins like the last list from the same source,
  * the common part is compared as bytes, and only the rest is parsed.
  */
 export class LongLines {
@@ -199,7 +189,7 @@ const decoder = new TextDecoder()
 
 const textOf = (bytes: Uint8Array): string => decoder.decode(bytes)
 
-/** The rest of a list after a text of some elements. Undefined if the list begins differently. */
+/** The rest of a list after the text of its first elements. Undefined if the list begins differently. */
 const behind = (list: Buffer, text: Buffer): Buffer | undefined => {
   const next = list.toString("latin1", text.length, text.length + 1)
   if ((next !== "," && next !== "]") || list.compare(text, 0, text.length, 0, text.length) !== 0) {

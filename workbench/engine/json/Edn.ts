@@ -28,7 +28,10 @@ export const print = (value: unknown): string => {
   return `{${entries.map(([key, field]) => `${print(key)} ${print(field)}`).join(", ")}}`
 }
 
-/** Adds an element to those of a list. Histories are full of short lists, for which `join` takes 1.5 times as long. */
+/**
+ * Appends an element to the text of a list. Histories are full of short lists, for which `join` takes 1.5 times as
+ * long.
+ */
 const append = (text: string, element: unknown, index: number): string =>
   index === 0 ? print(element) : `${text} ${print(element)}`
 
@@ -43,10 +46,10 @@ export const text = (value: unknown): string =>
  * become strings, and tagged values such as `#jepsen.history.Op{…}` lose their tag. Ratios become numbers, and integers
  * of any size keep their value. Infinity and NaN are kept, although JSON does not have them.
  */
-export const parse = (text: string): unknown => new Reader(text, plainNumber).only()
+export const parse = (text: string): unknown => read(text, plainNumber)
 
 /** Like {@link parse}, but also distinguishes `3` from `3.0`, see `ExactNumber.ts`. */
-export const parseExact = (text: string): unknown => new Reader(text, exactNumber).only()
+export const parseExact = (text: string): unknown => read(text, exactNumber)
 
 /** The next token, after spaces, commas and comments. */
 const ahead = new RegExp(
@@ -65,105 +68,76 @@ const ahead = new RegExp(
   "y"
 )
 
-class Reader {
-  readonly #text: string
-  readonly #number: (digits: string) => unknown
-  #place = 0
-
-  constructor(text: string, number: (digits: string) => unknown) {
-    this.#text = text
-    this.#number = number
-  }
-
-  /** The single value of the text. */
-  only(): unknown {
-    const value = this.#value(this.#next())
-    return this.#next() === undefined ? value : this.#fail()
+const read = (text: string, numberOf: (digits: string) => unknown): unknown => {
+  let place = 0
+  const fail = (): never => {
+    throw new SyntaxError(`no EDN before character ${place + 1}`)
   }
 
   /** The next token, or undefined at the end. */
-  #next(): string | undefined {
-    ahead.lastIndex = this.#place
-    const token = ahead.exec(this.#text)?.[1]
-    this.#place = ahead.lastIndex
+  const next = (): string | undefined => {
+    ahead.lastIndex = place
+    const token = ahead.exec(text)?.[1]
+    place = ahead.lastIndex
     if (token === "#_") {
-      this.#value(this.#next())
-      return this.#next()
+      value(next())
+      return next()
     }
-    return token === undefined && this.#place < this.#text.length ? this.#fail() : token
+    return token === undefined && place < text.length ? fail() : token
   }
 
-  #value(token: string | undefined): unknown {
+  /** Reads the items of a collection up to its closing bracket. */
+  const items = <A>(end: string, item: (token: string | undefined) => A): Array<A> => {
+    const all: Array<A> = []
+    for (let token = next(); token !== end; token = next()) {
+      all.push(item(token))
+    }
+    return all
+  }
+
+  const value = (token: string | undefined): unknown => {
     if (token === undefined || token === ")" || token === "]" || token === "}") {
-      return this.#fail()
+      return fail()
     }
     switch (token[0]) {
       case '"':
         return unescaped(token.slice(1, -1))
       case "(":
       case "[":
-        return this.#sequence(token === "(" ? ")" : "]")
+        return items(token === "(" ? ")" : "]", value)
       case "{":
-        return this.#map()
+        return Object.fromEntries(items("}", (key) => [keyText(value(key)), value(next())]))
       case "#":
-        return this.#dispatched(token)
+        return token === "#{" ? items("}", value) : token.startsWith('#"') ? token.slice(2, -1) : tagged(token)
       case "\\":
-        return characters[token.slice(1)] ?? (token.length === 2 ? token[1] : this.#unicode(token))
+        return characters[token.slice(1)] ?? (token.length === 2 ? token[1] : (unicode(token) ?? fail()))
       case ":":
         return token.slice(1)
       default:
-        return numeric.test(token) ? this.#number(token) : this.#symbol(token)
+        return numeric.test(token) ? numberOf(token) : symbol(token)
     }
   }
 
-  #dispatched(token: string): unknown {
-    if (token === "#{") {
-      return this.#sequence("}")
-    }
-    if (token.startsWith('#"')) {
-      return token.slice(2, -1)
-    }
-    if (token.startsWith("##")) {
-      return constants.has(token) ? constants.get(token) : this.#fail()
-    }
-    const value = this.#value(this.#next())
-    return token === "#inst" ? new Date(String(value)).toISOString() : value
+  const tagged = (tag: string): unknown => {
+    const inner = tag.startsWith("##") ? (constants.get(tag) ?? fail()) : value(next())
+    return tag === "#inst" ? new Date(String(inner)).toISOString() : inner
   }
 
-  #sequence(end: string): Array<unknown> {
-    const values: Array<unknown> = []
-    for (let token = this.#next(); token !== end; token = this.#next()) {
-      values.push(this.#value(token))
-    }
-    return values
-  }
-
-  #map(): unknown {
-    const entries: Array<readonly [string, unknown]> = []
-    for (let token = this.#next(); token !== "}"; token = this.#next()) {
-      entries.push([keyText(this.#value(token)), this.#value(this.#next())])
-    }
-    return Object.fromEntries(entries)
-  }
-
-  #symbol(token: string): unknown {
-    if (constants.has(token)) {
-      return constants.get(token)
-    }
-    const [, numerator, denominator] = /^([+-]?\d+)\/(\d+)$/.exec(token) ?? []
-    return numerator === undefined ? token : Number(numerator) / Number(denominator)
-  }
-
-  #unicode(token: string): string {
-    return token.length === 6 && token[1] === "u"
-      ? String.fromCharCode(Number.parseInt(token.slice(2), 16))
-      : this.#fail()
-  }
-
-  #fail(): never {
-    throw new SyntaxError(`no EDN before character ${this.#place + 1}`)
-  }
+  const only = value(next())
+  return next() === undefined ? only : fail()
 }
+
+const symbol = (token: string): unknown => {
+  if (constants.has(token)) {
+    return constants.get(token)
+  }
+  const [, numerator, denominator] = /^([+-]?\d+)\/(\d+)$/.exec(token) ?? []
+  return numerator === undefined ? token : Number(numerator) / Number(denominator)
+}
+
+const unicode = (token: string) => (/^\\u.{4}$/.test(token) ? characterOf(token.slice(2), 16) : undefined)
+
+const characterOf = (code: string, radix: number): string => String.fromCharCode(Number.parseInt(code, radix))
 
 const numeric = /^[+-]?\d+(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)$/
 
@@ -197,13 +171,10 @@ const unescaped = (text: string): string => (text.includes("\\") ? text.replaceA
 const escape = /\\(?:u([0-9a-fA-F]{4})|([0-7]{1,3})|([^]))/g
 
 const unescape = (whole: string, hexadecimal?: string, octal?: string, letter?: string): string => {
-  if (hexadecimal !== undefined) {
-    return String.fromCharCode(Number.parseInt(hexadecimal, 16))
+  if (letter === undefined) {
+    return hexadecimal === undefined ? characterOf(octal!, 8) : characterOf(hexadecimal, 16)
   }
-  if (octal !== undefined) {
-    return String.fromCharCode(Number.parseInt(octal, 8))
-  }
-  const character = { t: "\t", r: "\r", n: "\n", b: "\b", f: "\f", "\\": "\\", '"': '"' }[letter!]
+  const character = { t: "\t", r: "\r", n: "\n", b: "\b", f: "\f", "\\": "\\", '"': '"' }[letter]
   if (character === undefined) {
     throw new SyntaxError(`${whole} stands for no character`)
   }

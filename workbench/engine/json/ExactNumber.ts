@@ -4,7 +4,7 @@
  * To JSON and most languages `3` and `3.0` are different values, and integers can have more than 53 bits. Nodes may use
  * either as identifiers, and a checker must not confuse them. Numbers that JavaScript would confuse are kept as raw
  * JSON (https://github.com/tc39/proposal-json-parse-with-source), which `JSON.stringify` writes back unchanged. All
- * others are plain numbers.
+ * other numbers are plain.
  *
  * Nodes parse messages with `parseJson` of `protocol/Json.ts`, which keeps only long integers: to a node `3.0` is 3.
  */
@@ -17,7 +17,6 @@ import type { RawNumber } from "../../../src/protocol/Json.ts"
  */
 export type ExactNumber = RawNumber
 
-/** Whether a value is a number that only its JSON text holds exactly. */
 export const isExactNumber = (value: unknown): value is ExactNumber => JSON.isRawJSON(value)
 
 /** `JSON.parse` with exact numbers. Throws a `SyntaxError` like `JSON.parse`. */

@@ -14,17 +14,14 @@ export const Json = Schema.declare<number | ExactNumber>((json): json is number 
 })
 export type Json = typeof Json.Type
 
-/** Whether a JSON value is an integer. */
 export const isInteger = (json: unknown): json is Json =>
   isExactNumber(json) ? /^-?\d+$/.test(json.rawJSON) : Number.isSafeInteger(json)
 
-/** The integer that stands in JSON. */
 export const fromJson = (json: Json): Integer => (isExactNumber(json) ? fromBigInt(BigInt(json.rawJSON)) : json)
 
-/** An integer that is a bigint whatever its size. */
+/** Converts a bigint to a number if that is exact. */
 const fromBigInt = (integer: bigint): Integer => (Number.isSafeInteger(Number(integer)) ? Number(integer) : integer)
 
-/** The integer as JSON has it. */
 export const toJson = (integer: Integer): Json =>
   typeof integer === "bigint" ? JSON.rawJSON(String(integer)) : integer
 
@@ -38,5 +35,4 @@ export const plus = (integer: Integer, difference: number): Integer => {
 
 export const max = (left: Integer, right: Integer): Integer => (left < right ? right : left)
 
-/** From the least to the greatest. */
 export const order: Order.Order<Integer> = Order.make((left, right) => (left < right ? -1 : left > right ? 1 : 0))

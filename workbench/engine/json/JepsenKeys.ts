@@ -2,13 +2,12 @@
  * Encodes results under the keys of Jepsen and Maelstrom, and decodes theirs.
  *
  * In this program results have keys in camel case. In `results.json` they have the names that Jepsen's users know:
- * `okCount` becomes `ok-count`, and `validity` becomes `valid?`. Only this file knows the rule. The few exceptions are
- * declared with their fields.
+ * `okCount` becomes `ok-count`, and `validity` becomes `valid?`. Only this file implements the rule. The few exceptions
+ * are declared with their fields.
  */
 import { Predicate, Schema, SchemaTransformation } from "effect"
 import { type Operation, OperationType } from "../history/History.ts"
 
-/** An object as it is in JSON. */
 export interface JsonObject {
   readonly [key: string]: unknown
 }
@@ -17,7 +16,7 @@ export interface JsonObject {
 export interface Results<A> extends Schema.Codec<A, JsonObject> {}
 
 /** Exceptions to the rule, see {@link struct}. */
-export interface Options<Fields> {
+interface Options<Fields> {
   /** The keys that do not follow the rule. */
   readonly keys?: { readonly [Field in keyof Fields]?: string }
   /** A field whose entries are encoded beside the other fields, since their keys are data. */
@@ -52,14 +51,11 @@ export const struct = <const Fields extends Schema.Struct.Fields>(
             )
           ),
         decode: (encoded) => {
-          const entries = Object.entries(encoded)
-          const known = entries.map(([key, value]) => [fieldNames.get(key) ?? key, value])
-          return spread === undefined
-            ? Object.fromEntries(known)
-            : {
-                ...Object.fromEntries(known.filter((_, index) => fieldNames.has(entries[index]![0]))),
-                [spread]: Object.fromEntries(entries.filter(([key]) => !fieldNames.has(key)))
-              }
+          const isOwn = ([key]: readonly [string, unknown]) => spread === undefined || fieldNames.has(key)
+          const own = Object.entries(encoded).filter(isOwn)
+          const rest = Object.fromEntries(Object.entries(encoded).filter((entry) => !isOwn(entry)))
+          const renamed = Object.fromEntries(own.map(([key, value]) => [fieldNames.get(key) ?? key, value]))
+          return spread === undefined ? renamed : { ...renamed, [spread]: rest }
         }
       })
     )
@@ -67,7 +63,6 @@ export const struct = <const Fields extends Schema.Struct.Fields>(
   return codec as unknown as Results<Schema.Struct.Type<Fields>>
 }
 
-/** Jepsen's name of a field. */
 const jepsenKey = (field: string): string =>
   field === "validity" ? "valid?" : field.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
@@ -77,7 +72,7 @@ export const jepsenOperation = (operation: PrintedOperation | Operation): JsonOb
   return { ...fields, ...(final === undefined ? {} : { "final?": final }) }
 }
 
-/** An operation in results. Maelstrom's have further keys, such as an exception with its stack trace. */
+/** An operation in results. Maelstrom's operations have further keys, such as an exception with its stack trace. */
 const Printed = Schema.StructWithRest(
   Schema.Struct({
     index: Schema.Int,

@@ -5,7 +5,7 @@
 import { Effect, Result, Schema, Stream } from "effect"
 import { AnyBody } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { type Line, Lines, LongLines, type SourceOf, type Take } from "../history/LineFile.ts"
+import { LongLines, type SourceOf, type Take } from "../history/LineFile.ts"
 import * as LineFile from "../history/LineFile.ts"
 import { fromText } from "../json/ExactNumber.ts"
 import { bodyTexts, type Journal, type JournalEntry, SentMessage } from "./Journal.ts"
@@ -22,7 +22,6 @@ const Entry = Schema.Struct({
 export const load = Effect.fn("JournalFile.load")(function* (file: string) {
   const journal: Array<JournalEntry> = []
   const texts = bodyTexts()
-  const lines = new Lines()
   const longLines = new LongLines(nodeOfAnswer)
   const take: Take<unknown> = (text, first) =>
     Result.flatMap(decode(text), ({ event, message, time }) => {
@@ -39,9 +38,9 @@ export const load = Effect.fn("JournalFile.load")(function* (file: string) {
       })
       return Result.succeed(repeated?.elements)
     })
-  const add = (line: Line) => Result.isSuccess(longLines.read(line, take))
-  yield* Stream.runForEachWhile(LineFile.read(file), (bytes) => Effect.sync(() => lines.next(bytes).every(add)))
-  add(lines.last())
+  yield* Stream.runForEachWhile(LineFile.lines(LineFile.read(file)), (lines) =>
+    Effect.sync(() => lines.every((line) => Result.isSuccess(longLines.read(line, take))))
+  )
   return journal as Journal
 })
 
