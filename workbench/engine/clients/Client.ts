@@ -14,7 +14,7 @@ import type { Network } from "../network/Network.ts"
 import { type Timeline, toNanos } from "../simulation/Timeline.ts"
 import { decode } from "./Replies.ts"
 
-/** A client on the network, tied to one node: a workload makes its requests with it. */
+/** A client on the network, tied to one node. A workload sends its requests through it. */
 export interface Connection {
   /** The client's name on the network: `c1`, `c2`, … */
   readonly id: NodeId
@@ -23,7 +23,7 @@ export interface Connection {
 
   /**
    * Calls the client's node and waits for the reply. Without a reply it fails with `Timeout`, after 5 s by default.
-   * Replies must have the RPC's keys and no others, as Maelstrom demands; `Replies.ts` accepts what Maelstrom accepts.
+   * Replies must have the RPC's keys and no others, as Maelstrom demands; see `Replies.ts`.
    */
   call<R extends AnyRpc>(rpc: R, request: Request<R>): Effect.Effect<Reply<R>, CallError>
 }
@@ -38,9 +38,7 @@ export class MalformedReply extends Schema.TaggedError<MalformedReply>()("Malfor
   override readonly message = this.text
 }
 
-/**
- * Marks, among a `Timeout`'s details, an error of code 0 that the node sent. Without it the client itself timed out.
- */
+/** A key in a `Timeout`'s details: the node sent an error with code 0. Otherwise the client itself timed out. */
 export const answered = "answered"
 
 export type Connect = ReturnType<typeof make>
@@ -73,7 +71,7 @@ export const make = (network: Network, timeline: Timeline) => {
     const timedOut = ({ type }: AnyRpc) =>
       Effect.fail(new Timeout({ text: `no reply to ${type} from ${node} within ${Duration.format(wait)}` }))
 
-    // One timer serves all calls. It is set for the oldest, which is due first; nearly all calls end long before.
+    // One timer serves all calls. It is set for the oldest call, which is due first; nearly all calls end long before.
     const watch = () => {
       const [oldest] = pending.values()
       isWatched = oldest !== undefined
@@ -93,7 +91,7 @@ export const make = (network: Network, timeline: Timeline) => {
     }
 
     append(disconnects, node, () => {
-      // Clients may go on with another call at once.
+      // A copy, because clients may begin another call at once.
       const unanswered = [...pending.keys()]
       for (const msgId of unanswered) {
         end(msgId, ({ type }) => Effect.fail(new Crash({ text: `${node} crashed before it replied to ${type}` })))
@@ -127,7 +125,7 @@ export const make = (network: Network, timeline: Timeline) => {
   return Object.assign(connect, {
     /**
      * Ends all calls of a node with an unknown outcome, as when its process ends and its pipes close. Maelstrom's
-     * clients wait until the timeout instead, and do not notice what a node does soon after its restart.
+     * clients wait until the timeout instead, and so miss a node's behaviour soon after its restart.
      */
     disconnect: (node: NodeId): void => disconnects.get(node)?.forEach((disconnect) => disconnect()),
     /** The calls that are waiting for a reply, oldest first. */
@@ -139,7 +137,7 @@ export const make = (network: Network, timeline: Timeline) => {
  * A call without a reply so far.
  *
  * The clients of a test do not use the `PendingCalls` of nodes. They never repeat a request, accept malformed errors as
- * Maelstrom does, and need one timer for all calls instead of one each.
+ * Maelstrom does, and need one timer for all calls instead of one timer for each call.
  */
 interface PendingCall {
   readonly rpc: AnyRpc

@@ -1,8 +1,8 @@
 /**
- * Replies of nodes to clients: the schemas that they must fit, what is wrong with a reply that does not, and replies
- * that match no request.
+ * Replies of nodes to clients: the schemas that they must fit, errors for malformed replies, and replies that match no
+ * request.
  *
- * Clients accept exactly what Maelstrom's accept, after the schemas of `maelstrom.workload.*` and
+ * Clients accept exactly the replies that Maelstrom's clients accept, after the schemas of `maelstrom.workload.*` and
  * `maelstrom.client/defrpc`. Our own nodes promise more, in `src/protocol`. For each call:
  *
  * - The type is the request's with `_ok`. There may be a `msg_id`, which must be an integer. No other key may be
@@ -31,13 +31,15 @@ export const accepting = <
   fields: Fields
 ) => ({ ...rpc, reply: Schema.Struct({ ...fields, msg_id: Schema.optionalKey(integer) }) })
 
-/** Names what a field must be, for errors about a field that is wrong or missing. */
+/** Names the expected type of a field, for errors about a field that is wrong or missing. */
 export const must = <S extends Schema.Top>(schema: S, expected: string) =>
   schema.annotate({ expected }).annotateKey({ messageMissingKey: expected })
 
 export const anything = must(Schema.Any, "any JSON")
 
-/** A value that a guard accepts. `Schema.declare` would do, but a schema that contains one is not compiled. */
+/**
+ * A value that a guard accepts. `Schema.declare` would do, but a schema that contains a declaration is not compiled.
+ */
 export const guarded = <A>(guard: (json: unknown) => json is A, expected: string) =>
   must(Schema.Any.pipe(Schema.refine(guard)), expected)
 
@@ -57,8 +59,8 @@ export const byKey = <A, I>(value: Schema.Codec<A, I>) => must(Schema.Record(Sch
 export const Init = { ...InitCall, reply: Schema.Record(Schema.String, anything) }
 
 /**
- * The payload of a node's reply to a call, or one line that says what is wrong with it: for each wrong field, what was
- * expected and what the reply has. Keys that the call does not name are wrong.
+ * The payload of a node's reply to a call, or one line with the expected and the actual value of each wrong field. Keys
+ * that the call does not name are wrong.
  */
 export const decode = <R extends AnyRpc>(rpc: R, node: NodeId, body: Body): Result.Result<Reply<R>, string> => {
   const { in_reply_to: _inReplyTo, type, ...payload } = body
@@ -117,20 +119,13 @@ const at = (value: unknown, path: Path): unknown =>
     return Predicate.hasProperty(inner, key) ? inner[key] : undefined
   }, value)
 
-/**
- * A message to a client that answers none of its requests. `text` says why, as a sentence without its full stop. The
- * time is that of the journal.
- */
-export interface UnmatchedReply {
-  readonly timeNanos: number
-  readonly node: NodeId
-  readonly text: string
-}
+/** A message to a client that answers none of its requests. `text` is the reason, and the time is the journal's. */
+type UnmatchedReply = { readonly timeNanos: number; readonly node: NodeId; readonly text: string }
 
 /**
  * Finds all unmatched replies, in the order in which they were sent. They are the usual reason for a client that times
- * out, though Maelstrom's clients ignore them silently. A reply after the client's timeout, or a second one to the same
- * request, does match.
+ * out, though Maelstrom's clients ignore them silently. A reply after the client's timeout, or a second reply to the
+ * same request, does match.
  */
 export const unmatchedReplies = (journal: Journal): ReadonlyArray<UnmatchedReply> => {
   const found: Array<UnmatchedReply> = []

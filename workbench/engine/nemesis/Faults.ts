@@ -3,11 +3,10 @@
  * an explored order.
  *
  * Each action adds two entries to the history, first the request and then its effect. Both are named after the fault,
- * such as `start-partition` and `stop-partition`. `FaultsInForce` explains anomalies by the second.
+ * such as `start-partition` and `stop-partition`. `FaultsInForce` explains anomalies by the second entry.
  */
 import { Effect, Struct } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { getOrInsert } from "../collections/MultiMap.ts"
 import type { DiskFault } from "../disk/SimulatedDisk.ts"
 import type { Entry } from "../history/Recorder.ts"
 import type { Fate } from "../network/Fate.ts"
@@ -38,40 +37,16 @@ export interface Strike {
 /** The actions that were carried out, as interventions that repeat them. */
 export type Done = ReadonlyArray<Intervention>
 
+export type Faults<E> = ReturnType<typeof make<E>>
+
 /**
- * The faults of one cluster. Every fault has a name, under which it is recorded and ended.
- *
- * `asked` is the request as the history records it. `choose` returns the nodes or links, and is called after that.
+ * The faults of one cluster. Every fault has a name, under which it is recorded and ended. `record` adds an entry to
+ * the history, and `asked` is the value of the entry for the request.
  */
-export interface Faults<E> {
-  readonly strike: (name: string, asked: unknown, choose: () => Strike) => Effect.Effect<Done, E>
-  /** Ends what {@link strike} did to nodes under this name. */
-  readonly release: (name: string, what: NodeAction) => Effect.Effect<Done, E>
-
-  /** Cuts links. Those that are cut under other names stay cut. */
-  readonly cut: (name: string, asked: unknown, choose: () => Grudge) => Effect.Effect<Done, E>
-  readonly heal: (name: string) => Effect.Effect<Done, E>
-
-  /**
-   * Sets the probability with which the network loses or duplicates messages. `asked` is null if this ends the fault.
-   */
-  readonly setProbability: (
-    name: "loss" | "duplicate",
-    asked: number | null,
-    probability: number
-  ) => Effect.Effect<Done, E>
-
-  /** The name of the fault due to which a node is paused or not running. Other faults do not pause or crash it. */
-  readonly absence: (id: NodeId) => string | undefined
-  /** Whether a node has crashed for good. */
-  readonly isGone: (id: NodeId) => boolean
-}
-
-/** `record` adds an entry to the history. */
 export const make = <E>(
   { absent = new Map(), network, nodes, restartNode }: Cluster<E>,
   record: (entry: Entry) => { readonly time: number }
-): Faults<E> => {
+) => {
   /** For each part of a node, the name of its latest fault. */
   const holders = { process: absent, disk: new Map<NodeId, string>(), clock: new Map<NodeId, string>() }
   const gone = new Set<NodeId>()
@@ -79,7 +54,7 @@ export const make = <E>(
 
   /**
    * Records a request, performs it, and records its effect. A request of null ends the fault. Returns the interventions
-   * that repeat it: a fault begins when it has taken effect, and ends when that is asked.
+   * that repeat it: a fault begins when it has taken effect, and ends when its end is requested.
    */
   const act = Effect.fnUntraced(function* (name: string, asked: unknown, perform: () => Performed<E>) {
     const entry = { type: "info", process: "nemesis", f: `${asked === null ? "stop" : "start"}-${name}` } as const
@@ -106,7 +81,7 @@ export const make = <E>(
   }
 
   return {
-    strike: (name, asked, choose) =>
+    strike: (name: string, asked: unknown, choose: () => Strike) =>
       act(name, asked, () => {
         const { clocks, nodes: ids, what } = choose()
         const { effect, part } = ofNodes[what]
@@ -126,7 +101,8 @@ export const make = <E>(
         }
       }),
 
-    release: (name, what) =>
+    /** Ends the fault of this name on all nodes that it struck. */
+    release: (name: string, what: NodeAction) =>
       act(name, null, () => {
         const { effect, part } = ofNodes[what]
         const released = nodes.filter(({ id }) => holders[part].get(id) === name)
@@ -140,7 +116,8 @@ export const make = <E>(
         }
       }),
 
-    cut: (name, asked, choose) =>
+    /** Cuts the links that `choose` returns. Links that are cut under other names stay cut. */
+    cut: (name: string, asked: unknown, choose: () => Grudge) =>
       act(name, asked, () => {
         const grudge = choose()
         cuts.set(name, grudge)
@@ -152,7 +129,7 @@ export const make = <E>(
         }
       }),
 
-    heal: (name) =>
+    heal: (name: string) =>
       act(name, null, () => {
         cuts.delete(name)
         // This also heals the cuts of other names, so they are applied again.
@@ -161,21 +138,24 @@ export const make = <E>(
         return { effect: "network-healed", repeating: (seconds) => [{ what: "heal", seconds, nodes: [] }] }
       }),
 
-    setProbability: (name, asked, probability) =>
+    /** Sets the probability of lost or duplicate messages. `asked` is null if this ends the fault. */
+    setProbability: (name: "loss" | "duplicate", asked: number | null, probability: number) =>
       act(name, asked, () => {
         network.faults = { ...network.faults, [name]: probability }
         return { effect: probability, repeating: () => [] }
       }),
 
-    absence: (id) => holders.process.get(id),
-    isGone: (id) => gone.has(id)
+    /** The name of the fault due to which a node is paused or not running. Other faults do not pause or crash it. */
+    absence: (id: NodeId): string | undefined => holders.process.get(id),
+    /** Whether a node has crashed for good. */
+    isGone: (id: NodeId): boolean => gone.has(id)
   }
 }
 
 const setFault = (fault?: DiskFault) => (node: RunningNode) => Effect.sync(() => node.disk?.setFault(fault))
 const setClock = (node: RunningNode, clock: ClockSetting) => node.setClock?.(clock) ?? Effect.void
 
-/** What an action does, the effect that the history shows, and the interventions that repeat it. */
+/** The work of an action, the effect that the history shows, and the interventions that repeat it. */
 interface Performed<E> {
   readonly work?: Effect.Effect<void, E>
   readonly effect: unknown
@@ -186,8 +166,8 @@ const interventionOf = (what: NodeAction, seconds: number, id: NodeId, clock: Cl
   what === "skew" ? { what, seconds, nodes: [id], ...clock } : { what, seconds, nodes: [id] }
 
 /**
- * Carries out faults at chosen times. Run it beside the main phase, and then `heal`. It draws no random numbers, so up
- * to the first intervention the test is the same, to the byte, as without any.
+ * Carries out faults at chosen times. Start `run` beside the main phase, and then `heal`. Interventions draw no random
+ * numbers, so they change nothing that happens before the first of them.
  */
 export const makeInterventions = <E>(
   interventions: ReadonlyArray<Intervention>,
@@ -197,9 +177,9 @@ export const makeInterventions = <E>(
   /** The actions that end the current faults, by name. */
   const ends = new Map<string, NodeAction>()
   /** For each node, the nodes whose messages do not reach it. */
-  const cut = new Map<NodeId, Set<NodeId>>()
+  const cut = new Map<NodeId, ReadonlyArray<NodeId>>()
 
-  /** Ends the current cut, and begins a new one with the changed links. Without nodes, all links are healed. */
+  /** Ends the current cut, and begins a new cut with the changed links. Without nodes, all links are healed. */
   const performOnLinks = Effect.fnUntraced(function* ({ nodes: [one, other], what }: Omit<Action, "seconds">) {
     if (cut.size > 0) {
       yield* faults.heal("cut")
@@ -215,20 +195,17 @@ export const makeInterventions = <E>(
       setLink(one, id, what !== "heal")
     }
     if (cut.size > 0) {
-      const grudge = () => Object.fromEntries(Array.from(cut, ([dest, sources]) => [dest, [...sources]]))
-      yield* faults.cut("cut", other === undefined ? one : `${one} ${other}`, grudge)
+      yield* faults.cut("cut", other === undefined ? one : `${one} ${other}`, () => Object.fromEntries(cut))
     }
   })
 
   const setLink = (src: NodeId, dest: NodeId, isCut: boolean): void => {
-    const sources = getOrInsert(cut, dest, () => new Set())
-    if (isCut) {
-      sources.add(src)
-    } else {
-      sources.delete(src)
-    }
-    if (sources.size === 0) {
+    const before = cut.get(dest) ?? []
+    const sources = isCut ? [...new Set([...before, src])] : before.filter((other) => other !== src)
+    if (sources.length === 0) {
       cut.delete(dest)
+    } else {
+      cut.set(dest, sources)
     }
   }
 
@@ -257,14 +234,9 @@ export const makeInterventions = <E>(
     if (isStruck && action.undo !== "never") {
       ends.set(name, action.undo)
     }
-    yield* faults.strike(name, node.id, () => ({
-      what,
-      nodes: isStruck ? [node.id] : [],
-      ...(isStruck &&
-        "driftPpm" in intervention && {
-          clocks: { [node.id]: Struct.pick(intervention, ["aheadMillis", "driftPpm"]) }
-        })
-    }))
+    const clock = isStruck && "driftPpm" in intervention && Struct.pick(intervention, ["aheadMillis", "driftPpm"])
+    const strike = { what, nodes: isStruck ? [node.id] : [], ...(clock && { clocks: { [node.id]: clock } }) }
+    yield* faults.strike(name, node.id, () => strike)
   })
 
   const perform = (intervention: Action | Skew): Effect.Effect<void, E> =>
@@ -273,7 +245,7 @@ export const makeInterventions = <E>(
       : performOnNode(intervention)
 
   return {
-    /** Carries them out at their times, counted from now. */
+    /** Carries out the interventions at their times, counted from now. */
     run: Effect.gen(function* () {
       const beganNanos = yield* nowNanos
       const timed = interventions.filter((each) => "seconds" in each)

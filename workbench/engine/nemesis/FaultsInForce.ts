@@ -1,8 +1,8 @@
 /**
- * Tells from a history which faults were in force, when, and for which nodes.
+ * Derives from a history which faults were in force, when, and for which nodes.
  *
- * The value of a fault's entry says what was done and to which nodes, such as `["paused", ["n1"]]`. So this works for
- * stored histories and those of Maelstrom too, and new kinds of faults need no change here.
+ * The value of a fault's entry names the effect and the nodes, such as `["paused", ["n1"]]`. So this also works for
+ * stored histories and for Maelstrom's, and new kinds of faults need no change here.
  */
 import { Predicate, Schema } from "effect"
 import { append } from "../collections/MultiMap.ts"
@@ -15,7 +15,7 @@ import type { Grudge } from "./Targets.ts"
  * A fault and its duration.
  *
  * - `name`: its kind, without `start-`.
- * - `description`: what was wrong, as far as it concerns certain nodes.
+ * - `description`: the fault in words, as far as it concerns certain nodes.
  * - `nodes`: the nodes that it struck. Empty if it concerned the whole network.
  * - `from`, `to`: in nanoseconds of the history's time. `to` is missing if the fault never ended.
  */
@@ -32,38 +32,32 @@ export interface Span {
   readonly from: number
   readonly to: number
   readonly nodes: ReadonlySet<string>
-  /** Selects faults, given what they did to nodes, such as `isolated` or `paused`. */
+  /** Selects faults, given their effect on nodes, such as `isolated` or `paused`. */
   readonly mayMatter?: (fault: FaultInForce, effect: unknown) => boolean
 }
 
 /**
- * Returns a function that finds the faults in force during a period, in order of their beginning. `constant` are those
- * of the network during the whole test.
+ * Returns a function that finds the faults in force during a period, in order of their beginning. `constant` are the
+ * network's faults during the whole test.
  */
 export const make = (history: History, constant?: Faults): ((span: Span) => ReadonlyArray<FaultInForce>) => {
-  const all = [...always(constant), ...periods(history)]
+  const all = periods(history, constant)
   return ({ from, mayMatter = () => true, nodes, to }) =>
-    all
-      .filter((fault) => fault.from <= to && (fault.to ?? Number.POSITIVE_INFINITY) >= from)
-      .flatMap((period) => {
-        const fault = inWords(period, nodes)
-        return mayMatter(fault, effectOf(period)) ? fault : []
-      })
+    during(all, from, to).flatMap((period) => {
+      const fault = inWords(period, nodes)
+      return mayMatter(fault, effectOf(period)) ? fault : []
+    })
 }
 
 /**
  * Returns a function that finds the fault due to which a message between two servers was lost. Undefined if no fault
  * explains it. Without the network's own record of the loss, the times of the faults decide.
  */
-export const culprits = (
-  history: History,
-  constant?: Faults
-): ((src: string, dest: string, sent: number, loss?: Loss) => FaultInForce | undefined) => {
-  const all = [...always(constant), ...periods(history)]
-  return (src, dest, sent, loss) => {
+export const culprits = (history: History, constant?: Faults) => {
+  const all = periods(history, constant)
+  return (src: string, dest: string, sent: number, loss?: Loss): FaultInForce | undefined => {
     const [earliest, latest] = loss === undefined ? [sent, sent + longestWay] : [loss.nanos - 1, loss.nanos + 1]
-    const cause = all
-      .filter(({ from, to }) => from <= latest && (to ?? Number.POSITIVE_INFINITY) >= earliest)
+    const cause = during(all, earliest, latest)
       .filter((fault) => loss === undefined || (effectOf(fault) === "isolated") === (loss.by === "cut"))
       .toSorted((left, right) => left.from - right.from)
       .findLast((fault) => stops(fault, src, dest, sent))
@@ -87,10 +81,8 @@ const stops = ({ from, name, struck }: Period, src: string, dest: string, sent: 
 /** The times at which each node crashed, in nanoseconds of the history's time. */
 export const crashes = (history: History): ReadonlyMap<string, ReadonlyArray<number>> => {
   const times = new Map<string, Array<number>>()
-  for (const { from, nodes, struck } of periods(history)) {
-    for (const node of Array.isArray(struck) && struck[0] === "crashed" ? nodes : []) {
-      append(times, node, from)
-    }
+  for (const { from, nodes } of periods(history).filter((period) => effectOf(period) === "crashed")) {
+    nodes.forEach((node) => append(times, node, from))
   }
   return times
 }
@@ -105,14 +97,14 @@ interface Period extends Omit<FaultInForce, "description"> {
   readonly struck: unknown
 }
 
-/** The loss of the whole test. Other constant faults lose nothing. */
-const always = ({ loss }: Faults = { loss: 0, duplicate: 0, reorder: 0 }): ReadonlyArray<Period> =>
-  loss === 0 ? [] : [{ name: "loss", struck: loss, nodes: [], from: 0 }]
-
 const effectOf = ({ struck }: Period): unknown => (Array.isArray(struck) ? struck[0] : undefined)
 
-const periods = (history: History): ReadonlyArray<Period> => {
-  const found: Array<Period> = []
+const during = (all: ReadonlyArray<Period>, earliest: number, latest: number): ReadonlyArray<Period> =>
+  all.filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= latest && to >= earliest)
+
+const periods = (history: History, constant?: Faults): ReadonlyArray<Period> => {
+  // Of the constant faults, only loss can explain an anomaly.
+  const found: Array<Period> = constant?.loss ? [{ name: "loss", struck: constant.loss, nodes: [], from: 0 }] : []
   const asked = new Map<string, Operation>()
   const current = new Map<string, number>()
   for (const entry of history) {
@@ -187,21 +179,19 @@ const ofNetwork: { readonly [name: string]: string } = {
 /** Describes a partition, if possible only those links that concern `nodes`. */
 const cutOff = (grudge: Grudge, nodes: ReadonlySet<string>): string => {
   const links = Object.entries(grudge).flatMap(([dest, sources]) => sources.map((src): Link => [dest, src]))
-  const shown =
-    [
-      links.filter(([dest, src]) => nodes.has(dest) && nodes.has(src)),
-      links.filter(([dest, src]) => nodes.has(dest) || nodes.has(src))
-    ].find((some) => some.length > 0) ?? links
+  const inside = links.filter((link) => link.every((node) => nodes.has(node)))
+  const touching = links.filter((link) => link.some((node) => nodes.has(node)))
+  const shown = [inside, touching].find((some) => some.length > 0) ?? links
   const cut = new Set(shown.map((link) => link.join(" ")))
   const isMutual = ([dest, src]: Link) => cut.has(`${src} ${dest}`)
   const [oneWay, mutual] = [shown.filter((link) => !isMutual(link)), shown.filter(isMutual)]
   return [...sentences(mutual, "cut off from", true), ...sentences(oneWay, "deaf to", false)].join("; ")
 }
 
-/** A node, and one from which it receives nothing. */
+/** A node, and another node from which it receives nothing. */
 type Link = readonly [dest: string, src: string]
 
-/** Describes links, and groups nodes that are cut off from the same others. Each mutual link is described once. */
+/** Describes links, and groups nodes that are cut off from the same nodes. Each mutual link is described once. */
 const sentences = (links: ReadonlyArray<Link>, how: string, mutual: boolean): ReadonlyArray<string> => {
   const others = Map.groupBy(links, ([dest]) => dest)
   const alike = Map.groupBy(others.keys(), (dest) => list(others.get(dest)!.map(([, src]) => src)))
@@ -211,11 +201,7 @@ const sentences = (links: ReadonlyArray<Link>, how: string, mutual: boolean): Re
     .flatMap((dests) => {
       const sources = others.get(dests[0]!)!.map(([, src]) => src)
       const left = sources.filter((src) => !mutual || dests.some((dest) => !said.has(`${src} ${dest}`)))
-      for (const dest of dests) {
-        for (const src of left) {
-          said.add(`${dest} ${src}`)
-        }
-      }
+      dests.forEach((dest) => left.forEach((src) => said.add(`${dest} ${src}`)))
       return left.length === 0 ? [] : [`${list(dests)} ${dests.length === 1 ? "was" : "were"} ${how} ${list(left)}`]
     })
 }

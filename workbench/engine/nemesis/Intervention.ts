@@ -10,11 +10,12 @@ const ofLinks = ["cut", "drop", "heal"] as const
 const oneMessage = { src: NodeId, dest: NodeId, nth: Schema.Int }
 
 /**
- * Everything that can be done to a node, with its effect in the history, which explanations put behind "n1 was".
+ * All actions on a node. The `effect` is recorded in the history, and explanations put it after "n1 was".
  *
- * - `part`: the part of the node that it affects. If two faults strike the same part, only the later one can be ended.
+ * - `part`: the part of the node that it affects. If two faults strike the same part, only the later fault can be
+ *   ended.
  * - `fault`: the name of the fault that it begins or ends.
- * - `undo`: the action that ends the fault, for an action that begins one.
+ * - `undo`: the action that ends the fault, if this action begins a fault.
  */
 export const ofNodes = {
   crash: { part: "process", fault: "crash", undo: "restart", effect: "crashed" },
@@ -61,8 +62,8 @@ const Skew = Schema.Struct({
 export interface Skew extends Schema.Schema.Type<typeof Skew> {}
 
 /**
- * The fate of one message: the `nth` message from `src` to `dest`, from 1. So it stays the same one if messages on
- * other links change.
+ * The fate of one message: the `nth` message from `src` to `dest`, from 1. So it names the same message even if
+ * messages on other links change.
  *
  * - `lose`: it does not arrive.
  * - `delay`: it takes `millis`.
@@ -76,14 +77,14 @@ export type OfMessage = typeof OfMessage.Type
 
 export const isOfMessage = (intervention: Intervention): intervention is OfMessage => !("seconds" in intervention)
 
-/** Whether an intervention begins a fault. Others end one. */
+/** Whether an intervention begins a fault. All other interventions end a fault. */
 export const isStrike = ({ what }: Intervention): boolean =>
   what in ofNodes ? "undo" in ofNodes[what as NodeAction] : what !== "heal"
 
 const Parts = Schema.Union([Action, Skew, OfMessage])
 type Parts = typeof Parts.Type
 
-/** What the parser accepts, for error messages. */
+/** The expected form of interventions, for error messages. */
 export const expected =
   "interventions such as 2.5 cut n0 n1, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, lose n0 n1 4"
 
@@ -121,7 +122,7 @@ const parseAction = ([time = "", what, ...names]: ReadonlyArray<string>): Option
 
 const isNumber = (text: string): boolean => /^\d{1,9}(\.\d+)?$/.test(text)
 
-/** How many nodes the actions on links may name. All others name one. */
+/** How many nodes the actions on links may name. All other actions name one node. */
 const counts: { readonly [what: string]: ReadonlyArray<number> } = { cut: [1, 2], drop: [2], heal: [0, 1, 2] }
 
 const isAction = Schema.is(Action.fields.what)
@@ -136,7 +137,7 @@ const print = (intervention: typeof Parts.Encoded): string => {
   return [what, src, dest, nth, ...("millis" in intervention ? [intervention.millis] : [])].join(" ")
 }
 
-/** Its encoded form is its text. */
+/** An intervention, encoded as its text. */
 export const Intervention = Schema.String.pipe(
   Schema.decodeTo(Parts, {
     decode: SchemaGetter.transformEffect((text: string, options) =>

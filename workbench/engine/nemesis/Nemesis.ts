@@ -28,13 +28,13 @@ import {
 } from "./Targets.ts"
 
 /**
- * - `partition`: cuts links in one of Jepsen's ways.
- * - `partition-one-way`: cuts links in one direction. Together with `partition` it is one more way.
+ * - `partition`: cuts links like one of Jepsen's partitions.
+ * - `partition-one-way`: cuts links in one direction. Together with `partition`, it is one more kind of partition.
  * - `loss`, `duplicate`: every second message between servers is lost, or arrives twice.
  * - `pause`: stops some nodes, by default a minority. They continue later as if nothing had happened.
  * - `crash`: ends some nodes, by default one, and restarts them with empty memory. Maelstrom calls it `kill`.
  * - `crash-for-good`: ends some nodes, by default a minority, once and for good.
- * - `clock`: sets the clocks of some nodes, by default a minority, wrong and lets them drift.
+ * - `clock`: skews the clocks of some nodes, by default a minority, and lets them drift.
  * - `disk`: the disks of some nodes, by default a minority, fail or do not answer.
  */
 export const kinds = [
@@ -64,7 +64,7 @@ export const targetsOf = {
 } as const satisfies { readonly [K in Kind]: ReadonlyArray<Target> }
 
 export interface Settings {
-  /** A deploy asks one node to end, and starts it again. Only tests of applications have it. */
+  /** A deploy asks one node to end, and starts it again. Only tests of applications use deploys. */
   readonly kinds: ReadonlyArray<Kind | "deploy">
   /** The mean time between two actions of a fault. */
   readonly interval: Duration.Duration
@@ -72,11 +72,11 @@ export interface Settings {
   readonly timeLimit?: Duration.Duration
   readonly network: Network
   readonly nodes: ReadonlyArray<RunningNode>
-  /** What partitions cut off besides nodes, such as a database. */
+  /** Other hosts that partitions cut off, such as a database. */
   readonly others?: ReadonlyArray<NodeId>
   /** Which nodes faults strike, and how partitions cut. By default, the usual target of each fault. */
   readonly targets?: ReadonlyArray<Target> | null
-  /** Skips targets that mean no node or link in a cluster of this size, if others are left. */
+  /** Skips targets that strike no node or link in a cluster of this size, if other targets are left. */
   readonly alwaysStrikes?: boolean
   /** How far clocks are set forward or back at most. */
   readonly clockSkew?: Duration.Duration
@@ -88,7 +88,7 @@ export interface Settings {
 export interface Options<E> extends Settings {
   /** Restarts a crashed node and initialises it. */
   readonly restartNode: (id: NodeId) => Effect.Effect<void, E>
-  /** Nodes that are away due to other faults. The nemesis adds its own. */
+  /** Nodes that are paused or down due to other faults. The nemesis adds the nodes that it strikes. */
   readonly absent?: Map<NodeId, string>
   readonly record: (entry: Entry) => unknown
 }
@@ -103,8 +103,8 @@ export interface Nemesis<E> {
   readonly run: Effect.Effect<void, E>
 
   /**
-   * Ends all faults that can end, and records that for each of them, whether it is on or not. Run it after {@link run}.
-   * Maelstrom does this only if the workload has a final phase.
+   * Ends all faults that can end, and records the end of each fault, whether it is in force or not. Run it after {@link
+   * run}. Maelstrom does this only if the workload has a final phase.
    */
   readonly heal: Effect.Effect<void, E>
 
@@ -112,7 +112,7 @@ export interface Nemesis<E> {
   isGone(id: NodeId): boolean
 }
 
-/** `done` is everything that it has done to nodes and links so far, as interventions that repeat it. */
+/** `done` lists the nemesis's actions on nodes and links so far, as interventions that repeat them. */
 export interface RepeatableNemesis<E> extends Nemesis<E> {
   readonly done: Faults.Done
 }
@@ -127,7 +127,7 @@ export const make = <E>({ record, ...options }: Options<E>): Nemesis<E> =>
     })
   )
 
-/** A nemesis that shares the faults of a cluster with others. No fault begins yet. */
+/** A nemesis that shares the faults of a cluster with interventions. No fault begins yet. */
 export const withFaults = <E>(options: Settings, faults: Faults.Faults<E>): RepeatableNemesis<E> => {
   const { random } = options
   const intervalSeconds = Duration.toSeconds(options.interval)
@@ -232,7 +232,7 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
   let diskCrashes = 0
   /**
    * Every second crash of nodes that use their disk strikes during a sync, which would hardly ever occur by chance. The
-   * others strike at any moment, and so find nodes that sync too seldom. Even a short run has both kinds.
+   * other crashes strike at any moment, and so find nodes that sync too seldom. Even a short run has both kinds.
    */
   const midSync = (struck: ReadonlyArray<NodeId>) => {
     const disk = nodes.find(({ disk, id }) => struck.includes(id) && disk?.isUsed())?.disk
@@ -291,7 +291,7 @@ const longestWait = "1 second"
 /** In parts per million: a hundred times the drift of a bad oscillator, to have an effect within seconds. */
 const maximumDriftPpm = 5_000
 
-/** An unknown kind of fault, or an unknown target. The text lists the known ones. */
+/** An unknown kind of fault, or an unknown target. The text lists the known names. */
 export class UnknownName extends Schema.TaggedError<UnknownName>()("UnknownName", { text: Schema.String }) {
   override readonly message = this.text
 }
@@ -313,9 +313,6 @@ const parseList = <const Name extends string>(
   const isKnown = Schema.is(Schema.Literals(known))
   const names = text.trim() === "" ? [] : text.split(",").map((name) => canonical(name.trim()))
   const unknown = names.find((name) => !isKnown(name))
-  return unknown === undefined
-    ? Result.succeed([...new Set(names.filter(isKnown))])
-    : Result.fail(
-        new UnknownName({ text: `expected ${what} of ${known.join(", ")}, separated by commas, got "${unknown}"` })
-      )
+  const problem = `expected ${what} of ${known.join(", ")}, separated by commas, got "${unknown}"`
+  return names.every(isKnown) ? Result.succeed([...new Set(names)]) : Result.fail(new UnknownName({ text: problem }))
 }

@@ -1,8 +1,8 @@
 /**
- * What faults strike: how many nodes, and the links that a partition cuts.
+ * The targets of faults: the number of nodes, and the links that a partition cuts.
  *
  * After `jepsen.nemesis` and its `combined` package, with the same names. `primaries` is missing, since no workload
- * here has them.
+ * here has primaries.
  */
 import type { Random } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -26,7 +26,7 @@ export const nodeTargets = ["one", "minority-third", "minority", "majority", "al
  */
 export type NodeTarget = (typeof nodeTargets)[number]
 
-/** Whether a target means any node in a cluster of this size. */
+/** Whether a target strikes any node in a cluster of this size. */
 export const strikes = (target: NodeTarget, count: number): boolean =>
   target !== "minority-third" || minorityThird(count) > 0
 
@@ -37,9 +37,7 @@ const minorityThird = (count: number): number => Math.floor((count - 1) / 3)
 const majority = (count: number): number => Math.floor(count / 2) + 1
 
 /** Draws how many nodes to strike in a cluster of a size. */
-export const drawSize: {
-  readonly [target in NodeTarget]: (count: number, random: Random.Random) => number
-} = {
+export const drawSize: Record<NodeTarget, (count: number, random: Random.Random) => number> = {
   one: () => 1,
   "minority-third": minorityThird,
   minority: (count, random) => 1 + Draw.integerBelow(random, Math.max(1, Math.ceil(count / 2) - 1)),
@@ -54,7 +52,7 @@ export const partitionKinds = ["one", "minority-third", "majority", "majorities-
  * - `one`: isolates a single node.
  * - `minority-third`: isolates less than a third of the nodes. In clusters of up to three nodes that is none.
  * - `majority`: splits the cluster into halves. If the number is odd, the smaller half has one node less.
- * - `majorities-ring`: every node receives from a majority, and no two from the same one.
+ * - `majorities-ring`: every node receives from a majority, and no two nodes from the same majority.
  * - `one-way`: halves as in `majority`, but only one direction is cut. Jepsen has no such partition.
  */
 export type PartitionKind = (typeof partitionKinds)[number] | "one-way"
@@ -75,9 +73,9 @@ export const drawPartition = (kind: PartitionKind, nodes: ReadonlyArray<NodeId>,
     case "majorities-ring":
       return nodes.length <= 5 ? ring(nodes, random) : overlappingMajorities(nodes, random)
     case "one-way": {
-      const deaf = half(nodes, random)
-      const others = nodes.filter((node) => !deaf.includes(node))
-      return random.nextDoubleUnsafe() < 0.5 ? drop(nodes, deaf, others) : drop(nodes, others, deaf)
+      const some = half(nodes, random)
+      const isDeaf = random.nextDoubleUnsafe() < 0.5
+      return grudgeOf(nodes, (dest, src) => some.includes(dest) === isDeaf && some.includes(src) !== isDeaf)
     }
   }
 }
@@ -93,7 +91,7 @@ export const partitionInto = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Gru
 export const cutsLinks = (kind: PartitionKind, count: number): boolean =>
   kind === "majorities-ring" ? majority(count) < count : kind === "minority-third" ? strikes(kind, count) : count > 1
 
-/** Makes the network drop these messages, in addition to those that it drops already. */
+/** Cuts these links. Links that are already cut stay cut. */
 export const applyGrudge = (network: Network, grudge: Grudge): void => {
   for (const [dest, sources] of Object.entries(grudge)) {
     for (const src of sources) {
@@ -103,9 +101,7 @@ export const applyGrudge = (network: Network, grudge: Grudge): void => {
 }
 
 /** Each cut link once: `mutual` if it is cut in both directions, otherwise the first node does not reach the second. */
-export const linksOf = (
-  grudge: Grudge
-): ReadonlyArray<{ readonly mutual: boolean; readonly nodes: readonly [NodeId, NodeId] }> =>
+export const linksOf = (grudge: Grudge) =>
   Object.entries(grudge).flatMap(([name, sources]) => {
     const dest = NodeId.make(name)
     return sources.flatMap((src) => {
@@ -124,10 +120,7 @@ const grudgeOf = (nodes: ReadonlyArray<NodeId>, isDropped: (dest: NodeId, src: N
 const split = (nodes: ReadonlyArray<NodeId>, component: ReadonlyArray<NodeId>) =>
   grudgeOf(nodes, (dest, src) => component.includes(dest) !== component.includes(src))
 
-const drop = (nodes: ReadonlyArray<NodeId>, dests: ReadonlyArray<NodeId>, srcs: ReadonlyArray<NodeId>) =>
-  grudgeOf(nodes, (dest, src) => dests.includes(dest) && srcs.includes(src))
-
-/** Arranges the nodes in a ring. Each one receives from the majority around it. */
+/** Arranges the nodes in a ring. Each node receives from the majority around it. */
 const ring = (nodes: ReadonlyArray<NodeId>, random: Random.Random) => {
   const order = Draw.shuffle(random, nodes)
   const size = majority(nodes.length)

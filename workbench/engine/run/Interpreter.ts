@@ -41,8 +41,6 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
   }))
   type Thread = (typeof threads)[number]
 
-  const open = (thread: Thread): WorkloadClient => (thread.client ??= workload.client(connect(thread.node), options))
-
   /** Records the invocation, and returns the rest of the operation. */
   const begin = (thread: Thread, invocation: Invocation, generator: Generator): Effect.Effect<void> => {
     const entry = { ...invocation, process: thread.process }
@@ -60,21 +58,19 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
       record(completion)
     }
     record({ type: "invoke" })
-    return Effect.matchCause(open(thread).invoke(invocation), {
+    const client = (thread.client ??= workload.client(connect(thread.node), options))
+    return Effect.matchCause(client.invoke(invocation), {
       onSuccess: end,
-      onFailure: (cause) =>
-        end(
-          Option.match(Cause.findErrorOption(cause), {
-            onSome: (error) => workload.onError(invocation, error),
-            onNone: () => crashed(Cause.squash(cause))
-          })
-        )
+      onFailure: (cause) => {
+        const error = Cause.findErrorOption(cause)
+        end(Option.isSome(error) ? workload.onError(invocation, error.value) : crashed(Cause.squash(cause)))
+      }
     })
   }
 
   let turn = 0
 
-  /** The client whose turn it is, or else the next free one, among the clients that the generator chooses. */
+  /** The client whose turn it is, or else the next free client, among the clients that the generator chooses. */
   const nextFree = ({ chooseClients }: Generator): Thread | undefined => {
     const free = chooseClients && threads.filter(({ isBusy }) => !isBusy).map(({ index }) => index)
     const chosen = free?.length ? chooseClients!(free).map((index) => threads[index]!) : threads
@@ -123,7 +119,7 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
             return freed.open
           })
         )
-        nextNanos += Seeds.delay(random, (next) => (next.nextDoubleUnsafe() * 2 * nanosPerSecond) / options.rate, 1)
+        nextNanos += Seeds.delay(random, (next) => (next.nextDoubleUnsafe() * 2 * 1e9) / options.rate, 1)
         if (nextNanos >= endNanos) {
           yield* sleepUntil(endNanos)
           break
@@ -149,7 +145,7 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
             operations,
             Effect.fnUntraced(function* (operation, place) {
               const dueNanos = beganNanos + operation.time
-              // A crash ends several operations at once. As in `runMain`, all of them end before a client goes on.
+              // A crash ends several operations at once. As in `runMain`, all of them end before a client continues.
               yield* place > 0 && (yield* nowNanos) >= dueNanos ? Effect.yieldNow : sleepUntil(dueNanos)
               yield* begin(threads[client]!, Script.invocation(operation), generator)
             }),
@@ -161,8 +157,9 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
     }),
 
     /**
-     * Runs one generator for each client. An operation begins as soon as the previous one has ended, until `atMost` is
-     * over. The nodes are asked in random order, as in Jepsen. That matters, since the last read of a set decides.
+     * Runs one generator for each client. An operation begins as soon as the previous operation has ended, until
+     * `atMost` is over. The nodes are asked in random order, as in Jepsen. That matters, since the last read of a set
+     * decides.
      */
     runFinal: (generator: (thread: number) => Generator, atMost: Duration.Duration): Effect.Effect<void> =>
       Effect.forEach(
@@ -189,8 +186,6 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
       )
   }
 }
-
-const nanosPerSecond = 1_000_000_000
 
 const crashed = (defect: unknown): Completion => ({
   type: "info",

@@ -10,7 +10,9 @@ import * as TestOptions from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 import type { TestResult } from "./TestResult.ts"
 
-/** Options that differ from Maelstrom's defaults. By default there is one client for each node. */
+/**
+ * The workload, and the options that differ from Maelstrom's defaults. By default there is one client for each node.
+ */
 export interface Settings extends TestOptions.Settings {
   /** The name of a workload of Maelstrom, or a workload of your own. */
   readonly workload: WorkloadName | AnyWorkload

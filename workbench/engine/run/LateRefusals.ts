@@ -1,5 +1,5 @@
 /**
- * Refusals that arrive when their clients have given up. Clients that wait longer would know that the operations
+ * Refusals that arrive after their clients have timed out. Clients that wait longer would know that the operations
  * failed, so the history also has to be right if none of them took place.
  */
 import type { Body } from "../../../src/protocol/Message.ts"
@@ -13,7 +13,7 @@ import type { AnyWorkload } from "../workloads/Workload.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
-/** The first anomaly of a valid history that shows if clients had waited for every refusal. */
+/** The first anomaly that a valid history would have if clients had waited for every refusal. */
 export const anomalies = (
   { check, setup }: Pick<AnyWorkload, "check" | "setup">,
   record: TestRecord,
@@ -64,7 +64,7 @@ const find = (
 const isDefinite = (body: Body): boolean =>
   body.type === "error" && fromBody({ type: "error", text: "", code: Number(body["code"]) }).definite
 
-/** The history with some operations failed. */
+/** The history in which the given operations failed. */
 const failed = (history: History, calls: ReadonlyArray<Call>): History => {
   const completions = new Set(calls.map(({ completion }) => completion))
   return history.map((operation) => (completions.has(operation as never) ? { ...operation, type: "fail" } : operation))

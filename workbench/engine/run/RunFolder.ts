@@ -5,7 +5,7 @@
  * `messages.jsonl` and `node-logs/<node>.log`. `<directory>/<workload>/latest` and `<directory>/latest` link to the
  * last run.
  *
- * If reads return all values, the files grow with the square of the operations. Very long ones are stored as
+ * If reads return all values, the files grow with the square of the operations. Very long files are stored as
  * `history.jsonl.zst` and `messages.jsonl.zst`, and `history.txt` has only the lengths of lists.
  */
 import { Clock, DateTime, Effect, FileSystem, Function, Path } from "effect"
@@ -17,7 +17,7 @@ import type { History } from "../history/History.ts"
 import { lineOf } from "../network/Journal.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
-/** Creates the folder of a new run. No other run gets the same one. */
+/** Creates the folder of a new run. No other run gets the same folder. */
 export const makeFolder = Effect.fn("RunFolder.makeFolder")(function* (
   directory: string,
   workload: string,
@@ -49,10 +49,8 @@ const maxRepeated = 400_000_000
 export const nodeLogs = (folder: string): Effect.Effect<string, never, Path.Path> =>
   Effect.map(Path.Path, (path) => path.join(folder, "node-logs"))
 
-export const removeFolder = Effect.fn("RunFolder.removeFolder")(function* (folder: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  yield* fileSystem.remove(folder, { recursive: true })
-})
+export const removeFolder = (folder: string) =>
+  Effect.flatMap(FileSystem.FileSystem, (fileSystem) => fileSystem.remove(folder, { recursive: true }))
 
 /** Writes all files, with `results` as `results.json`, and makes this the latest run. */
 export const write = Effect.fn("RunFolder.write")(function* (folder: string, record: TestRecord, results: unknown) {
@@ -85,7 +83,7 @@ export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
   }
 })
 
-// Renames a new link, because another run may do the same.
+// Creates a new link and renames it, because another run may replace the link at the same time.
 const replaceLink = Effect.fnUntraced(function* (link: string, target: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path

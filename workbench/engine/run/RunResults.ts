@@ -1,6 +1,4 @@
-/**
- * The results of a run, by our checkers or by Maelstrom's, its key figures, and the limits that they must stay below.
- */
+/** The results of a run by our checkers or Maelstrom's, its key figures, and the limits on these figures. */
 import { Option, Record, Schema } from "effect"
 import type { StoredFormat } from "../../../src/services/StoredFormat.ts"
 import { Results } from "../checkers/Composite.ts"
@@ -15,8 +13,7 @@ export const format: StoredFormat = { name: "run", version: 2, since: "0.3.0" }
 /** The results of each checker, by name. */
 export type RunResults = ResultsOf<WorkloadResults>
 
-/** The same for a workload with other results. */
-export type ResultsOf<Workload> = ReturnType<typeof Results<Workload>>["Type"]
+type ResultsOf<Workload> = ReturnType<typeof Results<Workload>>["Type"]
 
 /** The schema for the results of a workload. It encodes them under Maelstrom's keys. */
 export const resultsOf = (workload: WorkloadName): JepsenKeys.Results<RunResults> =>
@@ -37,7 +34,7 @@ export interface Figures {
 
 export const figures = (name: WorkloadName, results: RunResults): Figures => figuresOf(workloads[name], results)
 
-/** The key figures of a run whose workload may be unknown here. */
+/** The key figures of a run of any workload, including custom workloads. */
 export const figuresOf = (
   { stableLatency }: Pick<AnyWorkload, "stableLatency">,
   { availability, net, perf, workload }: ResultsOf<any>
@@ -49,9 +46,7 @@ export const figuresOf = (
     serverCharactersPerOperation: servers?.charsPerOp,
     stableLatencyMillis: workload && stableLatency?.(workload),
     operationLatencyMillis: Object.fromEntries(
-      Object.entries(byFunction).flatMap(([f, { outcomes }]) =>
-        outcomes["ok"] === undefined ? [] : [[f, outcomes["ok"]]]
-      )
+      Object.entries(byFunction).flatMap(([f, { outcomes }]) => (outcomes["ok"] ? [[f, outcomes["ok"]]] : []))
     ),
     okFraction: availability !== undefined && "okFraction" in availability ? availability.okFraction : undefined
   }

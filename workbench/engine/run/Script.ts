@@ -1,4 +1,4 @@
-/** The operations of a test as data, so that it can be repeated without some of them. */
+/** The operations of a test as data, so the test can be repeated with fewer operations. */
 import { Duration, Option, Schema } from "effect"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import type { History } from "../history/History.ts"
@@ -32,7 +32,7 @@ export const parse = (text: string): Option.Option<ReadonlyArray<ScriptedOperati
 export const print = (script: ReadonlyArray<ScriptedOperation>): string =>
   `[${script.map((operation) => JSON.stringify(operation)).join(",\n")}]`
 
-/** What {@link parse} accepts, for error messages, and which entry of a text is not like that. */
+/** For error messages: the form that {@link parse} expects, and the first entry of a text with another form. */
 export const expected = (text: string): string => {
   const entries = Option.getOrElse(Option.filter(jsonOf(text), Array.isArray), () => [])
   const wrong = entries.findIndex((entry) => !isOperation(entry))
@@ -44,7 +44,7 @@ export const expected = (text: string): string => {
 
 const isOperation = Schema.is(ScriptedOperation)
 
-/** The operations of the main phase. Those of the final phase follow from them. */
+/** The operations of the main phase. They determine the operations of the final phase. */
 export const ofHistory = (
   history: History,
   { concurrency, timeLimit }: { readonly concurrency: number; readonly timeLimit: Duration.Duration }

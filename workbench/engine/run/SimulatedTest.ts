@@ -19,11 +19,11 @@ import * as TestProgram from "./TestProgram.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import * as World from "./World.ts"
 
-/** What a test has besides its options. */
+/** Ways to observe and steer a test, besides its options. */
 export interface Controls<E = never> {
   /** Updated every few thousand events. */
   readonly progress?: SubscriptionRef.SubscriptionRef<TestProgram.Progress> | undefined
-  /** Called as often, and ends the test if it fails. */
+  /** Called as often as `progress` is updated, and ends the test if it fails. */
   readonly guard?: (now: TestProgram.Progress) => Effect.Effect<void, E>
   /** How far each node's wall clock is ahead of the others, in milliseconds. */
   readonly skewMillis?: ((node: string) => number) | undefined
@@ -31,7 +31,7 @@ export interface Controls<E = never> {
   readonly order?: DeliveryOrder.DeliveryOrder | undefined
   /** Runs another future of the test. */
   readonly future?: Seeds.Future | undefined
-  /** Is filled with what guests hold and log. */
+  /** Collects the state and the logs of guests. */
   readonly watch?: Watch.Watch
 }
 
@@ -98,7 +98,8 @@ const startupMillis = 40
  * A message between processes takes 0.2 to 0.7 ms under Maelstrom even with `--latency 0`, as measured on its recorded
  * runs. Programs get the same delays. Otherwise no two of their requests would overlap, and races would stay hidden.
  *
- * After 100 messages without a quiet moment they take no time, so {@link floodGuard} still finds an endless exchange.
+ * After 100 messages without a quiet moment, further messages take no time, so {@link floodGuard} still finds an
+ * endless exchange.
  */
 const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number) => {
   let busyUntilNanos = 0
@@ -111,7 +112,7 @@ const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number)
   }
 }
 
-/** Nodes that sent messages without end before the test began. */
+/** The error for nodes that sent messages without end before the test began. */
 const notReady = (journal: Journal, messages: number): NodeFailed => {
   const { body, dest, src } = journal.findLast(({ message }) => !isClient(message.src))!.message
   const text = `was still sending after ${messages} messages, before it was asked anything, the last one to ${dest}: `
@@ -124,25 +125,25 @@ const neverQuiet = (history: History, messages: number): Anomaly => {
   return found({ kind: "endless-messages", count: messages }, open && entries(open))
 }
 
-/** Nodes sent messages without end. */
 class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
 
 /**
- * Stops a test in which nodes send messages without end. Without latency, simulated time may never get beyond the first
- * of them. With latencies there may be more of them at each hop.
+ * Stops a test in which nodes send messages without end. Without latency, simulated time may never advance. With
+ * latencies, the messages may multiply at each hop.
  *
- * The limit is far above what correct nodes send within a second, even if each keeps sending all values to all others.
+ * The limit is far above the traffic of correct nodes in a second, even if each node keeps sending all values to all
+ * others.
  */
 const floodGuard = (nodeCount: number) => {
   const pairs = nodeCount ** 2
-  const most = Math.max(1_000_000, 1000 * pairs)
+  const maximum = Math.max(1_000_000, 1000 * pairs)
   let second = TestProgram.notStarted
   return (now: TestProgram.Progress): Effect.Effect<void, Flood> => {
     if (now.seconds >= second.seconds + 1) {
       second = now
     }
     const messages = now.messages - second.messages
-    return messages <= Math.max(50_000, Math.min(100 * pairs * (1 + now.operations), most))
+    return messages <= Math.max(50_000, Math.min(100 * pairs * (1 + now.operations), maximum))
       ? Effect.void
       : Effect.fail(new Flood({ messages }))
   }

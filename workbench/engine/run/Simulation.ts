@@ -25,13 +25,13 @@ export { make, type Setting, type World } from "./World.ts"
 
 /** A node and its client. */
 export interface SimulatedNode extends RunningNode {
-  /** Calls this node. It is always the same client. Fails like {@link Connection.call}. */
+  /** Calls this node, always from the same client. Fails like {@link Connection.call}. */
   readonly call: Connection["call"]
 
   /** Connects another client, whose calls time out after `wait`, 5 seconds by default. */
   connect(wait?: Duration.Input): Connection
 
-  /** Restarts it after a crash, with empty memory, and initialises it. */
+  /** Restarts the node after a crash, with empty memory, and initialises it. */
   readonly restart: Effect.Effect<void, NodeFailed>
 }
 
@@ -45,7 +45,7 @@ export interface SimulatedCluster<Size extends number = number> {
   /** Restores all links. */
   readonly heal: Effect.Effect<void>
 
-  /** Sets the probabilities of lost, duplicate and reordered messages between servers. Missing ones are 0. */
+  /** Sets the probabilities of lost, duplicate and reordered messages between servers. Missing probabilities are 0. */
   faults(faults: Partial<Faults>): Effect.Effect<void>
 
   /** Sets the mean latency between servers. */
@@ -58,7 +58,7 @@ export interface Options<Size extends number = number> {
   readonly size: Size
   /** The mean latency between servers, 10 ms by default. Messages of clients take no time. */
   readonly latency?: Duration.Input
-  /** The distribution of latencies. All are the same by default. */
+  /** The distribution of latencies. By default, latencies are constant. */
   readonly latencyDistribution?: Distribution
   /**
    * How nodes receive messages. By default, independently of each other. With `maelstrom`, a request waits behind
@@ -74,7 +74,7 @@ export interface Options<Size extends number = number> {
 }
 
 /**
- * What nodes run: a layer, or a program in any language, such as `{ program: "./node.wasm" }`.
+ * The behaviour of nodes: a layer, or a program in any language, such as `{ program: "./node.wasm" }`.
  *
  * A program is WebAssembly for WASI, or a module in JavaScript or TypeScript. For the latter Node needs the flags
  * `--experimental-vm-modules` and `--experimental-import-meta-resolve`.
@@ -93,9 +93,9 @@ export const load = (nodes: Nodes): Effect.Effect<InProcess.Behaviour, NodeFaile
 const isProgramFile = (nodes: Nodes): nodes is ProgramFile => Predicate.hasProperty(nodes, "program")
 
 /**
- * Runs a program with a cluster of these nodes and Maelstrom's services. Inside of it `Effect.sleep`, timeouts and the
- * clock use simulated time, so a minute passes as soon as nothing else happens. Fails as the program does, or with
- * `NodeFailed` if a node ends on its own.
+ * Runs a program with a cluster of these nodes and Maelstrom's services. Inside the program, `Effect.sleep`, timeouts
+ * and the clock use simulated time, so a minute passes as soon as nothing else happens. Fails as the program does, or
+ * with `NodeFailed` if a node ends on its own.
  *
  * ```ts
  * Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], partition }) =>

@@ -21,7 +21,7 @@ const UndefinedFromNull = Schema.NullOr(Schema.Int).pipe(
   })
 )
 
-/** A key that older runs lack, and its value for them. */
+/** A key that older runs lack, and its value for those runs. */
 const laterKey = <S extends Schema.Constraint>(before: S["Encoded"]) =>
   Schema.withDecodingDefaultKey<S>(Effect.succeed(before))
 
@@ -55,7 +55,7 @@ export const TestOptions = Schema.Struct({
   nemesisInterval: Schema.DurationFromMillis,
   /** Which nodes faults strike, and how partitions cut. `null` for the usual targets. */
   nemesisTargets: Schema.NullOr(Schema.Array(Schema.Literals(targets))).pipe(laterKey(null)),
-  /** Skips targets that mean no node or link in a cluster of this size, as `--strict` does. */
+  /** Skips targets that strike no node or link in a cluster of this size, as `--strict` does. */
   nemesisAlwaysStrikes: Schema.Boolean.pipe(laterKey(false)),
   /** The largest offset of a clock. */
   clockSkew: Schema.DurationFromMillis.pipe(laterKey(1000)),

@@ -20,8 +20,7 @@ import type { Journal, JournalEntry } from "../network/Journal.ts"
 import { isClient, type Network } from "../network/Network.ts"
 import { topologies } from "../network/Topologies.ts"
 import * as Cluster from "../nodes/Cluster.ts"
-import { lastLines, withJitter } from "../nodes/NodeHost.ts"
-import type { NodeFailed, NodeHost, RunningNode } from "../nodes/NodeHost.ts"
+import { lastLines, type NodeFailed, type NodeHost, type RunningNode, withJitter } from "../nodes/NodeHost.ts"
 import * as Services from "../services/Services.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import type { Timeline } from "../simulation/Timeline.ts"
@@ -30,7 +29,7 @@ import * as Interpreter from "./Interpreter.ts"
 import { Size } from "./RunResults.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
 
-/** Everything that a test leaves behind. */
+/** The record of a test: its operations, messages, logs and faults. */
 export interface TestRecord {
   readonly history: History
   readonly journal: Journal
@@ -41,9 +40,9 @@ export interface TestRecord {
   readonly storedLogs?: TestRecord["logs"]
   /** Odd output of nodes, as the end of a sentence about the node. */
   readonly complaints?: { readonly [node: string]: string }
-  /** Everything that the nemesis did to nodes and links, as interventions that repeat it. */
+  /** The nemesis's actions on nodes and links, as interventions that repeat them. */
   readonly drawnFaults?: ReadonlyArray<Intervention>
-  /** What the crashes of each node did to its disk, if that is simulated. */
+  /** The effect of each crash on a node's disk, if the disk is simulated. */
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
   /** The ids of the writes that a simulated store acknowledged without applying them to its newest state. */
   readonly unapplied?: ReadonlySet<number>
@@ -57,7 +56,7 @@ export const Progress = Schema.Struct({
   seconds: Schema.Finite,
   operations: Schema.Int,
   messages: Schema.Int,
-  /** While a failed run is shrunk: the smallest run so far, and how many were tried. */
+  /** While a failed run is shrunk: the smallest run so far, and the number of runs tried. */
   smallest: Schema.optionalKey(Schema.Struct({ ...Size.fields, tried: Schema.Int }))
 })
 export interface Progress extends Schema.Schema.Type<typeof Progress> {}
@@ -91,23 +90,13 @@ export const runInRealTime = Effect.fnUntraced(function* (program: TestParts, { 
 })
 
 /** Prepares a test that can be run once. Nothing begins yet. */
-export const make = ({
-  host,
-  network,
-  options,
-  order,
-  random = (name) => Seeds.random(options.seed, name),
-  timeline,
-  workload
-}: TestParts) => {
+export const make = (parts: TestParts) => {
+  const { host, network, options, order, timeline, workload } = parts
+  const { random = (name) => Seeds.random(options.seed, name) } = parts
   const ids = nodesOf(options)
   const connect = Client.make(network, timeline)
   const nodeHost = withJitter(host, options.jitter, (node) => random(`jitter/${node}`))
-  const settings = {
-    ...options,
-    nodeIds: ids,
-    topology: topologies[options.topology](ids)
-  }
+  const settings = { ...options, nodeIds: ids, topology: topologies[options.topology](ids) }
   const disconnect = (id: NodeId) => Effect.sync(() => connect.disconnect(id))
   const restarted = new Set<NodeId>()
   let unapplied: ReadonlySet<number> = new Set()
@@ -214,12 +203,12 @@ export const make = ({
       recoveryMillis = (timeline.nowNanos() - healedNanos) / 1e6
       const runFinal = (generator: typeof final) =>
         interpreter.runFinal(
-          // Clients of nodes that are gone have nothing to ask.
+          // Clients of nodes that crashed for good send no final requests.
           (thread) => (faults.isGone(ids[thread % ids.length]!) ? nothing : generator(thread)),
           workload.finalTimeLimit ?? Duration.infinity
         )
       yield* runFinal(final)
-      // A copy, because functions of a history remember their results.
+      // A copy, because queries of a history are memoized.
       if (workload.isUnsettled?.([...history]) === true) {
         yield* runFinal(finalGenerator()!)
       }
@@ -230,7 +219,7 @@ export const make = ({
   return {
     /**
      * Starts services and nodes, runs the workload with its faults, heals them, waits, runs the final operations, and
-     * stops everything. Fails like {@link Cluster.run}, unless the test has crashed the node before: that is a result.
+     * stops everything. Fails like {@link Cluster.run}, except that a node's failure after a crash is an anomaly.
      */
     run: Effect.suspend((): Effect.Effect<TestRecord, NodeFailed> => {
       unapplied = Services.attach(network, random, options)
@@ -259,7 +248,7 @@ export const make = ({
           }
     ),
 
-    /** What there is to judge if the test is stopped now. None before the nodes are ready. */
+    /** The record so far, for a test that is stopped now. None before the nodes are ready. */
     soFar: Effect.suspend(() => soFar)
   }
 }
@@ -352,7 +341,10 @@ export const isWaiting = (journal: Journal): boolean => {
   return [...asked.values()].some((request) => !answered.has(request))
 }
 
-/** Whether a node that talks to others has sent nothing since the last write of a client. It may do so later. */
+/**
+ * Whether a node that talks to others has sent nothing since the last write of a client. The node may send the write
+ * later.
+ */
 const isHoldingBack = (
   { history, journal, originNanos }: Messages,
   workload: AnyWorkload,

@@ -13,7 +13,7 @@ import { checkLimits, figuresOf, type LimitResult, type Limits } from "./RunResu
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
-/** `Results` are those of the workload's checker. */
+/** The verdict of a test. `Results` are the results of the workload's checker. */
 export interface TestResult<out Results = WorkloadResults> {
   /** Whether the run passes: the verdict, the limits, and with `strict` the warnings too. */
   readonly valid: boolean
@@ -81,7 +81,7 @@ export const judgeBy = <Results extends CheckerResults>(
 }
 
 /**
- * Whether a reply can only be late because of the node, or of the faults in the history. Where the order of messages is
+ * Whether a reply can only be late because of the node, or of the faults in the history. If the order of messages is
  * chosen, or messages and nodes are slow, a reply can take seconds.
  */
 const isPunctual = (options: TestOptions): boolean =>

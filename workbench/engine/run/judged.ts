@@ -1,4 +1,4 @@
-/** The one way from what a test has left behind to its verdict with proofs. */
+/** Turns the record of a test into its verdict with proofs. */
 import * as Evidence from "../evidence/Evidence.ts"
 import { found } from "../findings/Finding.ts"
 import { isClientOperation, nodeName } from "../history/History.ts"
