@@ -171,7 +171,7 @@ const mismatch = (dest: NodeId, body: Body, lastId: number | undefined): string 
     return `without in_reply_to${expected}`
   }
   if (!Integer.isInteger(inReplyTo)) {
-    const kind = typeof inReplyTo === "string" ? "a string" : "which is no integer"
+    const kind = typeof inReplyTo === "string" ? "a string" : "which is not an integer"
     return `with in_reply_to ${JSON.stringify(inReplyTo)}, ${kind}${expected}`
   }
   const id = Integer.fromJson(inReplyTo)

@@ -161,7 +161,7 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
     }
     if (operation.index !== place + first && isExcerpt !== true) {
       const cause = place === 0 ? ": the beginning of the history is missing" : ""
-      return Result.fail(`index ${operation.index} where ${place + first} is next${cause}`)
+      return Result.fail(`index is ${operation.index}, expected ${place + first}${cause}`)
     }
     if (operation.type === "invoke") {
       shareQuestions(operation.value, questions)

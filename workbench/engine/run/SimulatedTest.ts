@@ -115,7 +115,7 @@ const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number)
 /** The error for nodes that sent messages without end before the test began. */
 const notReady = (journal: Journal, messages: number): NodeFailed => {
   const { body, dest, src } = journal.findLast(({ message }) => !isClient(message.src))!.message
-  const text = `was still sending after ${messages} messages, before it was asked anything, the last one to ${dest}: `
+  const text = `was still sending after ${messages} messages, before any request. Its last message went to ${dest}: `
   return new NodeFailed({ node: src, text: `${text}${excerpt(JSON.stringify(body))}`, log: [] })
 }
 

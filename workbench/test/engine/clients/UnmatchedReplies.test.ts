@@ -35,9 +35,9 @@ describe("UnmatchedReplies", () => {
   const expected = ', expected "in_reply_to":2, the msg_id of its request'
   it.each([
     [undefined, `n0 sent c1 an echo_ok without in_reply_to${expected}`],
-    ["null", `n0 sent c1 an echo_ok with in_reply_to null, which is no integer${expected}`],
+    ["null", `n0 sent c1 an echo_ok with in_reply_to null, which is not an integer${expected}`],
     ['"2"', `n0 sent c1 an echo_ok with in_reply_to "2", a string${expected}`],
-    ["2.0", `n0 sent c1 an echo_ok with in_reply_to 2.0, which is no integer${expected}`],
+    ["2.0", `n0 sent c1 an echo_ok with in_reply_to 2.0, which is not an integer${expected}`],
     ["3", `n0 sent c1 an echo_ok to a request that c1 did not make, "in_reply_to":3${expected}`],
     ["0", `n0 sent c1 an echo_ok to a request that c1 did not make, "in_reply_to":0${expected}`],
     ["-1", `n0 sent c1 an echo_ok to a request that c1 did not make, "in_reply_to":-1${expected}`],

@@ -339,7 +339,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     },
     { wrong: "lacks a key", line: `{"index":1,"time":9,"type":"ok","process":0,"value":1}`, problem: `"f"` },
     { wrong: "has an unknown type", line: second.replace(`"ok"`, `"done"`), problem: `"type"` },
-    { wrong: "is out of place", line: second.replace(`"index":1`, `"index":3`), problem: "index 3 where 1 is next" }
+    { wrong: "is out of place", line: second.replace(`"index":1`, `"index":3`), problem: "index is 3, expected 1" }
   ])("names file and line of an entry that $wrong", ({ line, problem }) =>
     Effect.gen(function* () {
       const file = yield* written("history.jsonl", `${first}\n${line}\n`)

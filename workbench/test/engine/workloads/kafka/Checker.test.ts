@@ -730,7 +730,7 @@ describe("Kafka", () => {
     it("offsets that are not integers", () => {
       const verdict = check(assign(0, "k"), send(1, "k", 0, 1), poll(0, { k: [["0", 1]] }))
       assertWarnings(verdict, ["malformed-value"])
-      assert.strictEqual(verdict.warnings[0]!.message, 'In a poll by process 0, "0" is no offset of key "k".')
+      assert.strictEqual(verdict.warnings[0]!.message, 'In a poll by process 0, "0" is not an offset of key "k".')
     })
 
     it("a step back between large offsets that round to the same double, with an empty poll in between", () => {
