@@ -59,7 +59,7 @@ export interface Chosen {
 
 /**
  * The challenge of this id with the given strategy; or {@link several}, each with its default. Fails with `CannotRun`
- * if there is none, or if several were named and any of `ofOne` is given, which are for a single challenge.
+ * if no challenge has the id, or if several are named with a flag of `ofOne`, which requires a single challenge.
  */
 export const choose = Effect.fnUntraced(function* (
   id: string | undefined,

@@ -7,7 +7,7 @@ import { type WorkloadName, workloadNames } from "../engine/workloads/Workloads.
 export const workload = (description: string): Flag.Flag<WorkloadName> =>
   Flag.Literals("workload", workloadNames).pipe(Flag.withAlias("w"), Flag.withDescription(description))
 
-/** `--strategy`. Any text, as the valid names depend on the challenge. */
+/** `--strategy`. It accepts any text, because the valid names depend on the challenge. */
 export const strategy = (description: string) =>
   Flag.String("strategy").pipe(
     Flag.withDescription(`${description}; \`glomers list\` shows the choices`),
@@ -66,8 +66,8 @@ export const describeBound = ({ min, max, whole }: Bound): string =>
   `a ${whole ? "whole " : ""}number from ${min} to ${max}`
 
 /**
- * Parses flags separately, from their texts by name. None of those used here reads a file or prompts, so the terminal
- * of effect/cli is not needed.
+ * Parses flags separately, from their texts by name. None of these flags reads a file or prompts, so the terminal of
+ * effect/cli is not needed.
  */
 export const parse = <P extends Command.Command.Config>(
   parameters: P,

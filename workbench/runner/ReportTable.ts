@@ -8,7 +8,6 @@ import { strategyOf, subject, type TestPlan } from "./TestPlan.ts"
 import { failureRate, idle, RunFailed, sizeInWords, smallestFolder, type TestReport, verdict } from "./TestReport.ts"
 import * as Text from "./Text.ts"
 
-/** A table with one row for each run. */
 export const table = (outcomes: ReadonlyArray<TestReport | RunFailed>): string => Text.table(header, outcomes.map(row))
 
 const header = ["challenge", "strategy", "verdict", "msgs/op", "median ms", "max ms", "available", "wall s", "seed"]
@@ -26,7 +25,6 @@ const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   String(outcome.seed ?? "-")
 ]
 
-/** A short title for a run. */
 export const title = (run: Pick<TestReport, "challenge" | "seed" | "strategy" | "workload">): string => {
   const { seed, strategy } = run
   return [subject(run), ...(strategy === null ? [] : [strategy]), ...(seed === null ? [] : [`seed ${seed}`])].join(", ")
@@ -47,7 +45,7 @@ export interface Figure {
   readonly text: string
 }
 
-/** The key figures of a run, without those that its workload does not have. */
+/** The key figures of a run, except the figures that its workload lacks. */
 export const figures = (report: Pick<TestReport, "limits" | "results" | "workload">): ReadonlyArray<Figure> =>
   keyFigures(RunResults.figures(report.workload, report.results), report.limits)
 
@@ -119,8 +117,7 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
     : [
         `${title(report)}: ${verdict(report)}`,
         ...sections,
-        ...(report.smallest === undefined ? toShrink(report, program) : []),
-        ...toPinpoint(report, program),
+        ...nextCommand(report, program),
         ...(!valid && report.nodes?.kind === "layer" && report.options?.fibers === "random" ? [toLines] : []),
         ...(stored === undefined ? [] : [`  Files of this run: ${stored}`])
       ].join("\n")
@@ -177,23 +174,19 @@ const smallest = ({ smallest: run, stored }: TestReport, program: ReadonlyArray<
 }
 
 /**
- * The command that finds when a run in simulated time went wrong. A program that fails at a single operation without
- * faults was wrong from the start.
+ * The command that tells more about a stored run with anomalies. Shrinking processes takes long enough to be left to
+ * the user. A simulated program that fails at a single operation without faults was wrong from the start.
  */
-const toPinpoint = ({ anomalies, nodes, smallest, stored, valid }: TestReport, program: ReadonlyArray<string>) =>
-  valid ||
-  stored === undefined ||
-  anomalies.length === 0 ||
-  (smallest?.operations === 1 && smallest.faults === 0) ||
-  (nodes?.kind !== "layer" && nodes?.kind !== "guest")
-    ? []
-    : [`  When it went wrong: ${Text.quoted([...program, "pinpoint", stored])}`]
-
-/** The command that searches for the smallest run of processes, which takes long enough to be left to the user. */
-const toShrink = (
-  { anomalies, nodes, options, stored, valid }: TestReport,
-  program: ReadonlyArray<string>
-): ReadonlyArray<string> =>
-  valid || stored === undefined || anomalies.length === 0 || nodes?.kind !== "process" || options?.operations
-    ? []
-    : [`  To find the smallest run that fails so: ${Text.quoted([...program, "shrink", stored])}`]
+const nextCommand = (report: TestReport, program: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { anomalies, nodes, options, smallest, stored, valid } = report
+  if (valid || stored === undefined || anomalies.length === 0) {
+    return []
+  }
+  if (nodes?.kind === "process" && smallest === undefined && options?.operations === undefined) {
+    return [`  To find the smallest run that fails so: ${Text.quoted([...program, "shrink", stored])}`]
+  }
+  const isSimulated = nodes?.kind === "layer" || nodes?.kind === "guest"
+  return isSimulated && !(smallest?.operations === 1 && smallest.faults === 0)
+    ? [`  When it went wrong: ${Text.quoted([...program, "pinpoint", stored])}`]
+    : []
+}

@@ -23,7 +23,6 @@ import type { Seeds } from "./SeedSet.ts"
 const Distribution = Schema.Record(Schema.String, Schema.Int)
 interface Distribution extends Schema.Schema.Type<typeof Distribution> {}
 
-/** Rounds a value to three digits. */
 export const keyOf = (value: number): string => String(Number(value.toPrecision(3)))
 
 /** The number of runs with each value, in ascending order of values. */
@@ -47,7 +46,7 @@ export const quantiles = (distribution: Distribution): Quantiles => {
  * A problem that was found in some runs.
  *
  * - `runs`: the number of runs with the problem.
- * - `faults`: for each kind of fault, the number of these runs in which it was in force at the time or before; `none`
+ * - `faults`: for each kind of fault, the number of these runs in which the fault was in force then or earlier; `none`
  *   for runs without faults.
  * - `seeds`: the lowest seeds of these runs.
  */
@@ -110,9 +109,7 @@ export const add = (left: Tally, right: Tally): Tally => ({
 })
 
 /** The problems of an invalid run, each with the faults that may have caused it. */
-const findings = (
-  outcome: Outcome
-): ReadonlyArray<{ readonly name: string; readonly faults: ReadonlyArray<string> }> => {
+const findings = (outcome: Outcome): ReadonlyArray<{ name: string; faults: ReadonlyArray<string> }> => {
   if (!isJudged(outcome)) {
     return [{ name: "could not run", faults: ["none"] }]
   }

@@ -5,7 +5,7 @@
  * the parser, `--help` and completions, and how they convert to an option of the run and back. {@link excluded} says
  * which flags cannot be combined with which feature.
  *
- * What else a new flag needs is in CONTRIBUTING.md.
+ * CONTRIBUTING.md lists the other steps for a new flag.
  */
 import { Config, Duration, Function, Option, Predicate, Record, Result, Struct } from "effect"
 import { type Command, Flag } from "effect/cli"
@@ -34,11 +34,11 @@ export const nameOf = (key: string): string => key.replaceAll(/[A-Z]/g, (letter)
 
 /** A row of the table: a flag, and the option of a run that it sets. */
 interface Row<A> {
-  /** Makes the flag, whose name is that of the row. */
+  /** Makes the flag with the name of the row. */
   readonly flag: (name: string) => Flag.Flag<A>
-  /** The option; by default that of the same name. */
+  /** The option; by default the option with the name of the row. */
   readonly option?: keyof TestOptions
-  /** Converts the value of the flag into that of the option, if they differ. */
+  /** Converts the value of the flag into the value of the option, if they differ. */
   readonly set?: (value: A, options: TestOptions) => unknown
   /** Converts an option back into the text of the flag; undefined if the flag must be omitted. */
   readonly print?: (option: any, options: TestOptions) => string | undefined

@@ -9,7 +9,7 @@ import { TestOptions } from "../engine/run/TestOptions.ts"
 import { WorkloadName } from "../engine/workloads/Workloads.ts"
 
 /**
- * Nodes of our own, in this process.
+ * Our own nodes, in this process.
  *
  * - `strategy`: how they solve the plan's challenge.
  * - `abortRate`: the share of writing transactions that they abort.
@@ -49,7 +49,6 @@ export const ClusterNodes = Schema.Struct({
 })
 export interface ClusterNodes extends Schema.Schema.Type<typeof ClusterNodes> {}
 
-/** Nodes that run a program. */
 export type ProgramNodes = GuestNodes | ProcessNodes
 
 /** The nodes under test. */
@@ -79,7 +78,6 @@ export interface TestPlans extends Iterable<TestPlan> {
   readonly length: number
 }
 
-/** The same plan with another seed. */
 export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
   ...plan,
   seed,

@@ -111,7 +111,6 @@ export const toJson = Schema.encodeSync(Stored)
 /** The report as one line of JSON. */
 export const Line = fromText(Stored)
 
-/** Encodes a report as one line of JSON. */
 export const encode = Schema.encodeSync(Line)
 
 /** The plan from which the test can be run again; `undefined` if glomers did not run it. */
@@ -133,14 +132,13 @@ export const problemsOf = <A>(found: {
   readonly warnings: ReadonlyArray<A>
 }): ReadonlyArray<A> => (found.strict === true ? [...found.anomalies, ...found.warnings] : found.anomalies)
 
-/** The first problem of an invalid run that its operations show, so that smaller or other runs may have it too. */
+/** The first problem that the operations of an invalid run show. Smaller runs and replays are compared by it. */
 export const mainProblem = ({ anomalies, results, strict, valid, warnings }: TestReport): Evidence | undefined =>
   valid
     ? undefined
-    : // A run that tested nothing would only shrink to one that tests even less.
+    : // A run that tested nothing would only shrink to a run that tests even less.
       problemsOf({ strict, warnings, anomalies: results.validity === "unknown" ? [] : anomalies })[0]
 
-/** A verdict in a word. */
 export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"
 
 interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
@@ -167,7 +165,7 @@ export const verdict = (report: Judged): VerdictWord => {
   return isUndecided ? "unknown" : "invalid"
 }
 
-/** The warnings that something was not tested. */
+/** The warnings that report an untested property. */
 const untested: ReadonlySet<string> = new Set(["undecided", "no-operations", "unanswered-final-read"])
 
 /**

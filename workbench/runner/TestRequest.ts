@@ -29,37 +29,35 @@ export interface Request extends TestFlags.AllFlags {
 
 /** The plans of a request, one per challenge. Fails with `CannotRun` if the request is invalid. */
 export const plans = Effect.fn("TestRequest.plans")(function* (request: Request) {
-  const { program, search = Option.none(), strategy = Option.none() } = request
-  const isPct = Option.contains(search, "pct")
-  if (program !== undefined && Option.isSome(strategy)) {
-    return yield* cannotRun("--strategy chooses among our own nodes, expected it without --bin")
-  }
-  const ofOwnNodes = TestFlags.excluding("program", request)
-  if (program !== undefined && ofOwnNodes !== undefined) {
-    return yield* cannotRun(
-      `${ofOwnNodes} is for our own nodes, expected it without --bin, or after -- for the program`
-    )
-  }
-  if (program?.kind === "process" && isPct) {
-    return yield* cannotRun(
-      "--search pct decides when messages arrive in simulated time, expected it without a --bin that runs as processes"
-    )
-  }
-  const latencyFlag = TestFlags.excluding("pct", request)
-  if (isPct && latencyFlag !== undefined) {
-    return yield* cannotRun(`--search pct gives messages no latencies, expected it without ${latencyFlag}`)
-  }
-  const subjects = yield* subjectsOf(request)
-  const all = subjects.map((subject) => plan(request, subject))
+  yield* refuse(conflictOf(request))
+  const all = (yield* subjectsOf(request)).map((subject) => plan(request, subject))
   for (const { nodes, options, workload } of all) {
-    const problem =
+    yield* refuse(
       TestFlags.problemOf(request, options, nodes.kind === "process") ?? operationsProblem(options, workload)
-    if (problem !== undefined) {
-      return yield* cannotRun(problem)
-    }
+    )
   }
   return all
 })
+
+const refuse = (problem: string | undefined) => (problem === undefined ? Effect.void : Effect.fail(cannotRun(problem)))
+
+/** Why `--bin` or `--search pct` cannot be combined with another flag; undefined if they can. */
+const conflictOf = (request: Request): string | undefined => {
+  const { program, search = Option.none(), strategy = Option.none() } = request
+  const [ofOwnNodes, ofLatency] = [TestFlags.excluding("program", request), TestFlags.excluding("pct", request)]
+  if (program !== undefined && Option.isSome(strategy)) {
+    return "--strategy chooses among our own nodes, expected it without --bin"
+  }
+  if (program !== undefined && ofOwnNodes !== undefined) {
+    return `${ofOwnNodes} is for our own nodes, expected it without --bin, or after -- for the program`
+  }
+  if (!Option.contains(search, "pct")) {
+    return undefined
+  }
+  return program?.kind === "process"
+    ? "--search pct decides when messages arrive in simulated time, expected it without a --bin that runs as processes"
+    : ofLatency && `--search pct gives messages no latencies, expected it without ${ofLatency}`
+}
 
 /** The problem with the first operation that no client could invoke. */
 const operationsProblem = ({ concurrency, operations = [] }: TestOptions, workload: WorkloadName) => {
@@ -81,7 +79,7 @@ const operationsProblem = ({ concurrency, operations = [] }: TestOptions, worklo
   return undefined
 }
 
-/** What a plan tests, without its options. `strategy` is that of our own nodes. */
+/** What a plan tests, without its options. `strategy` is undefined for a program. */
 interface Subject {
   readonly challenge: Challenge | undefined
   readonly strategy: Strategy | undefined
@@ -108,10 +106,8 @@ const subjectsOf = Effect.fnUntraced(function* (request: Request): Effect.fn.Ret
     "--workload": workload,
     "--abort-rate": settings.abortRate
   })
-  const [{ challenge }, ...others] = chosen as [ChallengeLookup.Chosen]
-  if (program === undefined && others.length === 0) {
-    const problem = settings.abortRate === undefined ? undefined : TestFlags.abortRateProblem(challenge)
-    yield* problem === undefined ? Effect.void : cannotRun(problem)
+  if (program === undefined && settings.abortRate !== undefined) {
+    yield* refuse(TestFlags.abortRateProblem(chosen[0]!.challenge))
   }
   return chosen.map(({ challenge, strategy }) => ({
     challenge,

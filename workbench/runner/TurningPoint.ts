@@ -17,7 +17,7 @@ import { type Found, type Options, pinpoint, Share, Verdict } from "./pinpoint.t
 /**
  * How a run failed. Times are in nanoseconds of the history.
  *
- * - `name`, `about`: its first anomaly, and the values that this is about, if any.
+ * - `name`, `about`: its first anomaly, and the values concerned, if any.
  * - `writtenNanos`: when a client began to write the first of these values.
  * - `readNanos`: when the node that lacks a value returned it for the last time.
  */
@@ -44,7 +44,7 @@ type Cause = typeof Cause.Type
  * Times are in nanoseconds of the history.
  *
  * - `causes`: the most likely one first. Absent in files that were stored without them.
- * - `text`: the result, and the first cause if there is one. It is only shown.
+ * - `text`: the result, and the first cause if there is one. No code parses it.
  * - `events`: a line for each fault and message of the stretch.
  */
 export const TurningPoint = Schema.Struct({
@@ -66,7 +66,7 @@ const Stored = fromText(StoredFormat.versioned({ name: "pinpoint", version: 2, s
 export const encode = Schema.encodeSync(Stored)
 export const decode = Schema.decodeOption(Stored)
 
-/** The run that was searched. */
+/** The run in which the search took place. */
 export type Run = Pick<TestRecord, "history" | "journal" | "originNanos"> &
   ClientBinding &
   Pick<TestOptions, "changePoints" | "interventions" | "operations" | "schedule">

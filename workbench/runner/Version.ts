@@ -9,12 +9,11 @@ declare global {
   var GLOMERS_SOURCES: string | undefined
 }
 
-/** The package's version. */
 export const version: string = manifest.version
 
 /**
- * The commit that this was built from, followed by `-dirty` if files had been changed. Undefined if it is unknown: in a
- * build without git, or if this runs from sources.
+ * The commit of this build, followed by `-dirty` if files had been changed. Undefined if it is unknown: in a
+ * build without git, or if the program runs from sources.
  */
 const commit: string | undefined = typeof GLOMERS_COMMIT === "string" ? GLOMERS_COMMIT : undefined
 
@@ -25,7 +24,6 @@ export interface Build extends Schema.Schema.Type<typeof Build> {}
 /** This build. */
 export const build: Build = { version, ...(commit !== undefined && { commit }) }
 
-/** A build in words. */
 export const name = ({ commit, version }: Build): string =>
   commit === undefined ? version : `${version} (${commit.slice(0, 12)}${commit.endsWith("-dirty") ? ", changed" : ""})`
 

@@ -1,9 +1,9 @@
 /**
  * Finds the moment from which a failed run could no longer end well.
  *
- * A run in simulated time can continue from any moment with other random numbers. Where the share of such futures that
- * fail like the run rises, it went wrong. This is a bisection with noisy answers, because a single future may end
- * either way: the next ones begin where the rise is as likely to be earlier as later, given all that were tried.
+ * A run in simulated time can continue from any moment with other random numbers. Such a continuation is a future. The
+ * run went wrong where the share of futures that fail like it rises. This is a bisection with noisy answers, because a
+ * single future may end either way: the next batch begins where the rise is as likely to be earlier as later.
  */
 import { Array, Effect, Schema } from "effect"
 import type { Future } from "../engine/simulation/Seeds.ts"
@@ -70,7 +70,7 @@ export const pinpoint = Effect.fn("pinpoint")(function* <E, R>(
   }
 })
 
-/** The times in order, with regular ones between them: something may have been decided while no message was sent. */
+/** The times in order, with regular times between them, because a run may go wrong while no message is sent. */
 const momentsOf = (times: Iterable<number>): ReadonlyArray<number> => {
   const events = [...times].toSorted((left, right) => left - right)
   const [first, last] = [events[0]!, events.at(-1)!]
@@ -142,7 +142,7 @@ const step = (
 
 const share = ({ fails, of }: Share): number => fails / of
 
-/** How likely this outcome is, in its order, if any share is as likely as another. */
+/** The probability of this sequence of outcomes, if all shares are equally likely. */
 const chance = ({ fails, of }: Share): number => {
   let product = 1 / (of + 1)
   for (let k = 1; k <= fails; k++) {
