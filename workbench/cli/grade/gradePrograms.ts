@@ -36,9 +36,8 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
   const programs = [...new Set(input.programs)]
   const names = distinctParts(programs, (yield* Path.Path).sep)
   const { run, size: threads } = yield* ThreadPool.makeFor(programs.length)
-  const others = yield* (yield* FileSystem.FileSystem)
-    .makeTempDirectoryScoped()
-    .pipe(Effect.mapError(CannotRun.because))
+  const fileSystem = yield* FileSystem.FileSystem
+  const others = yield* Effect.mapError(fileSystem.makeTempDirectoryScoped(), CannotRun.because)
 
   const gradeOf = Effect.fnUntraced(function* (program: string, name: string) {
     const [plan] = yield* TestRequest.plans({
@@ -58,14 +57,12 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
     const failed = outcomes.find((outcome) => !Outcome.isValid(outcome))
     const challenge = find(plan!.challenge ?? "")
     const isTemplate = challenge !== undefined && (yield* isUntouched(program, challenge))
+    const stored = failed !== undefined && Outcome.isJudged(failed) ? failed.stored : undefined
     return {
       valid: outcomes.filter(Outcome.isValid).length,
       unknown: outcomes.filter(Outcome.isUnknown).length,
       problem: failed === undefined ? null : isTemplate ? "untouched template" : problemOf(failed),
-      report:
-        failed !== undefined && Outcome.isJudged(failed) && failed.stored !== undefined
-          ? `${failed.stored}/${PageData.fileName}`
-          : null
+      report: stored === undefined ? null : `${stored}/${PageData.fileName}`
     }
   })
 

@@ -21,8 +21,7 @@ export const shrinkRun = Effect.fn("shrinkRun")(function* (input: Input<typeof p
     const args = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
     const flag = [...Arguments.values(args.slice(1)).keys()].find((name) => name !== "--out" && name !== "--json")
     if (flag !== undefined || others.length > 0) {
-      const text = `${run} is a stored run, which takes no further arguments, got: ${flag ?? others[0]}`
-      return yield* cannotRun(text)
+      return yield* cannotRun(`${run} is a stored run, which takes no further arguments, got: ${flag ?? others[0]}`)
     }
     yield* replayRun({ ...input, run }, { shrink: true })
   } else {

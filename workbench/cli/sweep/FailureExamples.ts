@@ -70,7 +70,6 @@ export const make = Effect.fn("FailureExamples.make")(function* (
   })
 
   return {
-    /** Adds failing seeds. */
     add: (failing: ReadonlyArray<Failing>) => Effect.forEach(failing, show, { discard: true }),
     /** The stored runs, by finding. */
     shown: () => Object.fromEntries([...shown].filter(([, run]) => run !== "")),

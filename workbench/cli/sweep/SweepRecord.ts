@@ -47,7 +47,6 @@ const Line = fromText(StoredFormat.versioned(format, SweepRecord))
 export const encode = Schema.encodeSync(Line)
 
 const folderName = "sweeps"
-
 const fileName = "sweep.json"
 const failingName = "failing.jsonl"
 

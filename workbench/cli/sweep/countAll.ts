@@ -74,9 +74,7 @@ export const countAll = Effect.fn("countAll")(function* <E, R>(
     const millis = (yield* Clock.currentTimeMillis) - beganMillis
     record = { ...counted.record, millis, shown: watcher.shown() }
     const hasGrown = record.sizes !== before.sizes
-    if (hasGrown) {
-      ranges = SeedSet.ranges(record.sizes, record.seeds)
-    }
+    ranges = hasGrown ? SeedSet.ranges(record.sizes, record.seeds) : ranges
     // New sizes are written before any range of that size is given out.
     if (hasGrown || SweepRecord.isComplete(record) || millis - savedMillis >= savingMillis) {
       yield* SweepRecord.save(folder, record)
