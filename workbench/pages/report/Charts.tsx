@@ -1,22 +1,23 @@
-/**
- * Charts of a run: latencies, operations and messages over time, the operations of each client, and the run beside
- * published results.
- */
+/** Charts of a run: latencies, operations and messages over time, failing replays, and published results. */
 import { useEffect, useMemo, useRef } from "preact/hooks"
 import uPlot from "uplot"
+import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { PageData, Plane } from "./PageData.ts"
 import * as Series from "./Series.ts"
-import { colours } from "./State.ts"
+import { colours, scrollToDiagram, viewport } from "./State.ts"
 
-/** Charts over the time of the run. Faults are shaded. */
-export const Charts = ({ data, end }: { readonly data: PageData; readonly end: number }) => {
+/** `end` is the end of the run in microseconds, and the times of `Periods` are in nanoseconds. */
+type Props = { readonly data: PageData; readonly end: number }
+type Periods = ReadonlyArray<{ readonly from: number; readonly to?: number }>
+
+export const Charts = ({ data, end }: Props) => {
   const charts = useMemo(() => Series.all(data, end), [data, end])
   return (
     <section class="card">
       <h2>Over time</h2>
       <div class="charts">
         {charts.map((chart) => (
-          <Chart key={chart.title} chart={chart} faults={data.faults} />
+          <Chart key={chart.title} chart={chart} shaded={data.faults} />
         ))}
         <Clients data={data} end={end} />
       </div>
@@ -24,13 +25,13 @@ export const Charts = ({ data, end }: { readonly data: PageData; readonly end: n
   )
 }
 
-export const Chart = ({ chart, faults }: { readonly chart: Series.Chart; readonly faults: PageData["faults"] }) => {
+export const Chart = ({ chart, shaded = [] }: { readonly chart: Series.Chart; readonly shaded?: Periods }) => {
   const place = useRef<HTMLDivElement>(null)
   const theme = colours.value
   useEffect(() => {
     const size = () => ({ width: place.current!.clientWidth, height: 190 })
-    const grid = { stroke: theme.line, width: 1 }
-    const axis = { stroke: theme.muted, font: Series.font, grid, ticks: { show: false } }
+    const grid = { stroke: theme.rule, width: 1 }
+    const axis = { stroke: theme.soft, font: Series.font, grid, ticks: { show: false } }
     const plot = new uPlot(
       {
         ...size(),
@@ -48,7 +49,7 @@ export const Chart = ({ chart, faults }: { readonly chart: Series.Chart; readonl
             ...(isScattered && { paths: () => null })
           }))
         ],
-        hooks: { drawClear: [(plot) => shade(plot, faults, theme.band)] }
+        hooks: { drawClear: [(plot) => shade(plot, shaded, theme.band)] }
       },
       uPlot.join(chart.lines.map(({ points }) => [points.map(([at]) => at), points.map(([, value]) => value)])),
       place.current!
@@ -63,20 +64,20 @@ export const Chart = ({ chart, faults }: { readonly chart: Series.Chart; readonl
   return <div ref={place} role="img" aria-label={chart.description} />
 }
 
-const shade = (plot: uPlot, faults: PageData["faults"], colour: string) => {
+const shade = (plot: uPlot, periods: Periods, colour: string) => {
   const { height, left, top, width } = plot.bbox
   plot.ctx.save()
   plot.ctx.fillStyle = colour
-  for (const { from, to } of faults) {
+  for (const { from, to } of periods) {
     const begin = Math.max(plot.valToPos(from / 1e9, "x", true), left)
-    const end = Math.min(to === undefined ? left + width : plot.valToPos(to / 1e9, "x", true), left + width)
+    const end = Math.min(to === undefined ? Infinity : plot.valToPos(to / 1e9, "x", true), left + width)
     plot.ctx.fillRect(begin, top, Math.max(end - begin, 0), height)
   }
   plot.ctx.restore()
 }
 
 /** Every operation as a bar from its beginning to its end, with one lane for each client. */
-const Clients = ({ data, end }: { readonly data: PageData; readonly end: number }) => {
+const Clients = ({ data, end }: Props) => {
   const { began, client, outcome, took } = data.operations
   const lanes = client.reduce((most, each) => Math.max(most, each), 0) + 1
   const width = (from: number, to = end) => Math.max((to - from) / end, 0.001)
@@ -99,13 +100,7 @@ const Clients = ({ data, end }: { readonly data: PageData; readonly end: number 
         aria-label={`${lanes} clients: ${count("ok")} operations succeeded, ${count("fail")} failed, of ${count("info")} nobody knows.`}
       >
         {data.faults.map(({ from, to }) => (
-          <rect
-            key={from}
-            class="band"
-            x={from / 1000 / end}
-            width={width(from / 1000, to && to / 1000)}
-            height={lanes}
-          />
+          <rect class="band" x={from / 1000 / end} width={width(from / 1000, to && to / 1000)} height={lanes} />
         ))}
         <path class="ok" d={bars([0.12, 0.76], "ok")} />
         <path class="fail" d={bars([0.6, 0.28], "fail")} />
@@ -116,6 +111,35 @@ const Clients = ({ data, end }: { readonly data: PageData; readonly end: number 
         nobody knows ({count("info")}).
       </p>
     </div>
+  )
+}
+
+/** The moment at which a run went wrong, with the share of failing replays over the time of the run. */
+export const Turn = ({ end, point }: { readonly point: TurningPoint; readonly end: number }) => {
+  const { events, from, shares, text, to, verdict } = point
+  const chart = useMemo(() => Series.failing(shares), [shares])
+  const isFound = verdict === "stretch"
+  const show = () => {
+    const room = Math.max((to - from) / 1000, 2000)
+    viewport.value = { from: Math.max(from / 1000 - room, 0), to: Math.min(to / 1000 + room, end) }
+    scrollToDiagram()
+  }
+  return (
+    <section class="card turn">
+      <h2>When it went wrong</h2>
+      {text.map((sentence) => (
+        <p key={sentence}>{sentence}</p>
+      ))}
+      <div onClick={isFound ? show : undefined}>
+        <Chart chart={chart} shaded={isFound ? [point] : []} />
+      </div>
+      {isFound && (
+        <pre class="scrolls" tabIndex={0}>
+          {events.join("\n")}
+        </pre>
+      )}
+      {isFound && <button onClick={show}>Show this moment</button>}
+    </section>
   )
 }
 

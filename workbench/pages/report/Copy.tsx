@@ -11,8 +11,8 @@ export const Copy = ({ name, text }: { readonly name: string; readonly text: () 
 }
 
 /**
- * Copies a text to the clipboard. Browsers offer the Clipboard API only to pages that are encrypted or from the same
- * machine; others, such as those of `glomers serve` on another machine, have to use the older command.
+ * Browsers offer the Clipboard API only to pages that use HTTPS or are local. Other pages, such as those of `glomers
+ * serve` on another machine, need the older command.
  */
 const copyText = (text: string): Promise<void> => {
   // Undefined on such pages, despite its type.
@@ -28,7 +28,7 @@ const copyText = (text: string): Promise<void> => {
   return document.execCommand("copy") ? Promise.resolve() : Promise.reject(new Error("The browser does not copy"))
 }
 
-/** A command that may be broken between its arguments, and not at the hyphens of a flag. */
+/** A command that wraps between its arguments, but not at the hyphens of a flag. */
 export const CommandLine = ({ text }: { readonly text: string }) => (
   <code>{text.split(/( )/).map((word) => (word.startsWith("-") ? <span class="word">{word}</span> : word))}</code>
 )

@@ -1,14 +1,9 @@
-/** Draws a cycle of transactions, with an arrow to each transaction from the one that has to precede it. */
+/** Draws a cycle of transactions, with an arrow to each transaction from the transaction that must precede it. */
 import type { PictureOf } from "../../engine/checkers/Verdict.ts"
 import type { Operation } from "../../engine/history/History.ts"
 
-type Picture = PictureOf<"dependencies">
-type Step = Picture["steps"][number]
-
-interface Props {
-  readonly picture: Picture
-  readonly operations: ReadonlyArray<Operation>
-}
+type Step = PictureOf<"dependencies">["steps"][number]
+type Props = { readonly picture: PictureOf<"dependencies">; readonly operations: ReadonlyArray<Operation> }
 
 /** The meaning of the relations, for readers who do not know Adya's names. */
 const meanings: { readonly [relation in Step["relation"]]: string } = {
@@ -21,23 +16,10 @@ const meanings: { readonly [relation in Step["relation"]]: string } = {
 
 export const Dependencies = ({ operations, picture: { steps } }: Props) => {
   const entries = [...new Set(steps.flatMap(({ from, to }) => [from, to]))]
-  const boxes = entries.map((entry, index): Box => {
+  const boxes = entries.map((entry, index) => {
+    const keys = steps.flatMap(({ from, key, to }) => (from === entry || to === entry ? [key] : []))
     const operation = operations.find((each) => each.index === entry)
-    const keys = new Set(steps.flatMap(({ from, key, to }) => (from === entry || to === entry ? [key] : [])))
-    const lines = linesOf(operation, keys)
-    // Two transactions are side by side, to be read from left to right; more than two are in a circle, clockwise.
-    const angle = Math.PI + (2 * Math.PI * (index + (entries.length > 2 ? 0.5 : 0))) / entries.length
-    const about = `entry ${entry}${operation === undefined ? "" : `, process ${operation.process}`}`
-    const longest = Math.max(...lines.map(({ text }) => text.length), about.length + 3)
-    return {
-      name: `T${index + 1}`,
-      about,
-      lines,
-      x: Math.cos(angle) * (entries.length > 2 ? 250 + 14 * entries.length : 240),
-      y: Math.sin(angle) * (entries.length > 2 ? 70 + 32 * entries.length : 0),
-      width: longest * character + 24,
-      height: 28 + lines.length * lineHeight
-    }
+    return { name: `T${index + 1}`, ...placeOf(index, entries.length), ...contentOf(entry, operation, keys) }
   })
   const boxOf = (entry: number) => boxes[entries.indexOf(entry)]!
   const reach = (of: (box: Box) => number) => Math.max(...boxes.map(of))
@@ -60,7 +42,7 @@ export const Dependencies = ({ operations, picture: { steps } }: Props) => {
           <Arrow key={`${step.from} ${step.to}`} from={boxOf(step.from)} to={boxOf(step.to)} step={step} />
         ))}
         {boxes.map((box) => (
-          <Card key={box.name} box={box} />
+          <Card key={box.name} {...box} />
         ))}
       </svg>
       <figcaption>
@@ -74,39 +56,36 @@ export const Dependencies = ({ operations, picture: { steps } }: Props) => {
   )
 }
 
-interface Line {
-  readonly text: string
-  readonly isRelevant: boolean
-}
+type Box = { readonly name: string } & ReturnType<typeof placeOf> & ReturnType<typeof contentOf>
 
-interface Box {
-  readonly name: string
-  readonly about: string
-  readonly lines: ReadonlyArray<Line>
-  readonly x: number
-  readonly y: number
-  readonly width: number
-  readonly height: number
+/** Two transactions are side by side, from left to right. More than two form a clockwise circle. */
+const placeOf = (index: number, count: number) => {
+  const angle = Math.PI + (2 * Math.PI * (index + (count > 2 ? 0.5 : 0))) / count
+  const [across, down] = count > 2 ? [250 + 14 * count, 70 + 32 * count] : [240, 0]
+  return { x: Math.cos(angle) * across, y: Math.sin(angle) * down }
 }
 
 /** The width of a character and the height of a line in a box, in pixels. */
 const character = 7.3
 const lineHeight = 17
 
-/** The maximum number of reads and writes that are shown of a transaction. */
+/** The maximum number of reads and writes in a box. */
 const maxLines = 8
 
-/** The reads and writes of a transaction; those of the given keys are marked as relevant. */
-const linesOf = (operation: Operation | undefined, keys: ReadonlySet<string | undefined>): ReadonlyArray<Line> => {
+/** The text and size of a transaction's box. Reads and writes of the given keys are marked as relevant. */
+const contentOf = (entry: number, operation: Operation | undefined, keys: ReadonlyArray<string | undefined>) => {
   const value: ReadonlyArray<unknown> = Array.isArray(operation?.value) ? operation.value : []
-  const lines = value.map((part): Line => {
+  const shown = value.slice(0, maxLines).map((part) => {
     const [f, key, what] = Array.isArray(part) ? (part as ReadonlyArray<unknown>) : []
     const whole = `${String(f)} ${String(key)} ${f === "r" ? "=" : "←"} ${JSON.stringify(what)}`
     const text = whole.length > 30 ? `${whole.slice(0, 12)}…${whole.slice(-17)}` : whole
-    return { text, isRelevant: keys.has(String(key)) }
+    return { text, isRelevant: keys.includes(String(key)) }
   })
-  const left = lines.length - maxLines
-  return left > 0 ? [...lines.slice(0, maxLines), { text: `and ${left} more`, isRelevant: false }] : lines
+  const left = value.length - maxLines
+  const lines = left > 0 ? [...shown, { text: `and ${left} more`, isRelevant: false }] : shown
+  const about = `entry ${entry}${operation === undefined ? "" : `, process ${operation.process}`}`
+  const longest = Math.max(...lines.map(({ text }) => text.length), about.length + 3)
+  return { about, lines, width: longest * character + 24, height: 28 + lines.length * lineHeight }
 }
 
 const label = ({ key, next, relation, version }: Step): string =>
@@ -114,7 +93,7 @@ const label = ({ key, next, relation, version }: Step): string =>
     ? relation
     : `${relation}, key ${key}${next === undefined ? ` = ${version}` : `: ${version} → ${next}`}`
 
-const Card = ({ box: { about, height, lines, name, width, x, y } }: { readonly box: Box }) => (
+const Card = ({ about, height, lines, name, width, x, y }: Box) => (
   <g transform={`translate(${x - width / 2} ${y - height / 2})`}>
     <rect class="box" width={width} height={height} rx="8" />
     <text x="12" y="19">
@@ -154,7 +133,7 @@ const Arrow = ({ from, step, to }: { readonly from: Box; readonly step: Step; re
   )
 }
 
-/** The point where a line from the middle of a box leaves it, plus a small distance. */
+/** The point where a line from the middle of a box leaves the box, plus a small margin. */
 const border = ({ height, width, x, y }: Box, to: { readonly x: number; readonly y: number }) => {
   const [dx, dy] = [to.x - x, to.y - y]
   const part = Math.min((width / 2 + 3) / Math.abs(dx || 1e-9), (height / 2 + 3) / Math.abs(dy || 1e-9), 1)

@@ -1,26 +1,27 @@
-/**
- * The space-time diagram of a run. Drag to move, zoom with keys or with Ctrl and the wheel, point at a message to read
- * it, click to keep it, or step from message to message.
- */
-import { untracked, useComputed, useSignal, useSignalEffect } from "@preact/signals"
+/** The space-time diagram of a run, in which the reader can move, zoom, search, and follow messages. */
+import { signal, untracked, useComputed, useSignal, useSignalEffect } from "@preact/signals"
 import { useEffect, useMemo, useRef } from "preact/hooks"
 import { truncate } from "../../../src/protocol/Text.ts"
 import { draw } from "./draw.ts"
-import { bodyLength, type PageData } from "./PageData.ts"
+import { bodyLength, type PageData, patternOf } from "./PageData.ts"
 import * as Scene from "./Scene.ts"
 import { perSecond } from "./Series.ts"
-import { chosen, colours, highlighted, pattern, search, viewport } from "./State.ts"
+import { colours, highlighted, viewport } from "./State.ts"
+
+/** The index of the message that the reader has clicked. */
+const chosen = signal<number | undefined>(undefined)
 
 export const Diagram = ({ data, scene }: { readonly data: PageData; readonly scene: Scene.Scene }) => {
   const canvas = useRef<HTMLCanvasElement>(null)
   const width = useSignal(900)
+  const search = useSignal("")
   const hovered = useSignal<Scene.Point & { readonly index: number }>()
   const height = Scene.heightOf(scene)
-  const geometry = useComputed(() => ({ ...viewport.value, width: width.value, height }))
+  const geometry = useComputed(() => ({ ...viewport.value, width: width.value }))
 
   /** The messages that match the search. */
   const found = useComputed(() => {
-    const wanted = pattern.value
+    const wanted = patternOf(search.value)
     return wanted && new Set(data.messages.body.flatMap((body, index) => (wanted.test(body) ? [index] : [])))
   })
   const isMarked = useComputed(() => {
@@ -46,14 +47,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
     canvas.current!.width = width.value * ratio
     canvas.current!.height = height * ratio
     context.scale(ratio, ratio)
-    draw(context, {
-      geometry: geometry.value,
-      scene,
-      faults: data.faults,
-      turn: data.summary.pinpoint?.verdict === "stretch" ? data.summary.pinpoint : undefined,
-      colours: colours.value,
-      isMarked: isMarked.value
-    })
+    draw(context, { geometry: geometry.value, scene, data, colours: colours.value, isMarked: isMarked.value })
   })
 
   const move = (micros: number) => show(scene, viewport.value.from + micros, span())
@@ -62,12 +56,12 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
     show(scene, at - ((at - viewport.value.from) / span()) * zoomed, zoomed)
   }
   const showAll = () => show(scene, 0, scene.end)
-  /** Selects the next or the previous message, among those found or highlighted if there are any. */
+  /** Selects the next or the previous message, among the found or highlighted messages if there are any. */
   const choose = (by: 1 | -1) => {
     const { id, sent } = data.messages
     const { from, to } = viewport.value
     const isWanted = (index: number) => found.value?.has(index) ?? highlighted.value?.has(id[index]!) ?? true
-    const [, firstShown] = Scene.range(scene, from, from)
+    const firstShown = Scene.firstSince(scene, from)
     let next = (chosen.value ?? (by === 1 ? firstShown - 1 : firstShown)) + by
     while (sent[next] !== undefined && !isWanted(next)) {
       next += by
@@ -78,23 +72,17 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
       move(time < from || time > to ? time - (from + to) / 2 : 0)
     }
   }
-  const pointAt = (event: MouseEvent) => {
-    const box = canvas.current!.getBoundingClientRect()
-    const point = { x: event.clientX - box.left, y: event.clientY - box.top }
-    const index = Scene.messageAt(geometry.value, scene, point, isMarked.value ?? (() => false))
-    hovered.value = index === undefined ? undefined : { index, ...point }
+  const pointAt = ({ offsetX: x, offsetY: y }: MouseEvent) => {
+    const index = Scene.messageAt(geometry.value, scene, { x, y }, isMarked.value)
+    hovered.value = index === undefined ? undefined : { index, x, y }
   }
 
-  // A search shows its first message, unless one is in view.
+  // A search moves to its first match, unless a match is in view. The reader may then move on.
   useSignalEffect(() => {
-    const matches = found.value
-    const { sent } = data.messages
+    const times = Array.from(found.value ?? [], (index) => data.messages.sent[index]!)
     const { from, to } = viewport.peek()
-    const isSeen = (index: number) => sent[index]! >= from && sent[index]! <= to
-    const [first] = matches ?? []
-    if (first !== undefined && ![...matches!].some(isSeen)) {
-      // The reader may move on, and is not brought back.
-      untracked(() => move(sent[first]! - (from + to) / 2))
+    if (times.length > 0 && !times.some((time) => time >= from && time <= to)) {
+      untracked(() => move(times[0]! - (from + to) / 2))
     }
   })
 
@@ -123,11 +111,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
             chosen.value = undefined
             search.value = event.currentTarget.value
           }}
-          onKeyDown={({ key, shiftKey }) => {
-            if (key === "Enter") {
-              choose(shiftKey ? -1 : 1)
-            }
-          }}
+          onKeyDown={({ key, shiftKey }) => key === "Enter" && choose(shiftKey ? -1 : 1)}
         />
         <span class="buttons found">
           <button class="small" onClick={() => choose(-1)} aria-label="Previous message" title="Comma">
@@ -164,8 +148,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
             // Any other turn of the wheel scrolls the page.
             if (event.ctrlKey || event.metaKey) {
               event.preventDefault()
-              const box = canvas.current!.getBoundingClientRect()
-              zoom(1.0015 ** event.deltaY, Scene.timeAt(geometry.value, event.clientX - box.left))
+              zoom(1.0015 ** event.deltaY, Scene.timeAt(geometry.value, event.offsetX))
             } else if (isSideways) {
               event.preventDefault()
               move((event.deltaX / width.value) * span())
@@ -177,12 +160,10 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
           }}
           onPointerMove={(event) => {
             const from = drag.current
+            const pixels = event.clientX - (from?.x ?? 0)
             if (from === undefined) {
               pointAt(event)
-              return
-            }
-            const pixels = event.clientX - from.x
-            if (from.moved || Math.abs(pixels) > 3) {
+            } else if (from.moved || Math.abs(pixels) > 3) {
               hovered.value = undefined
               move(Scene.timeAt(geometry.value, 0) - Scene.timeAt(geometry.value, pixels))
               drag.current = { x: event.clientX, moved: true }
@@ -224,7 +205,7 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
 
 const span = (): number => viewport.value.to - viewport.value.from
 
-/** Shows a period of `length` microseconds. A period that is not within the run is moved into it. */
+/** Shows a period of `length` microseconds. A period that extends beyond the run is moved into the run. */
 const show = ({ end }: Scene.Scene, begin: number, length: number): void => {
   const from = Math.max(Math.min(begin, end - length), 0)
   viewport.value = { from, to: from + length }
@@ -235,17 +216,17 @@ const unmark = (): void => {
   highlighted.value = undefined
 }
 
-interface ScrubberProps {
-  readonly scene: Scene.Scene
-  /** The indexes of messages that match the search. */
-  readonly found: ReadonlySet<number> | undefined
-}
-
-/** The width of {@link Scrubber} in units of its own. */
+/** The width of {@link Scrubber} in SVG units. */
 const width = 240
 
-/** The number of messages over the whole run, with marks where the search found some, and the period that is shown. */
-const Scrubber = ({ found, scene }: ScrubberProps) => {
+/** The number of messages over the whole run, with marks at the matches of the search, and the visible period. */
+const Scrubber = ({
+  found,
+  scene
+}: {
+  readonly scene: Scene.Scene
+  readonly found: ReadonlySet<number> | undefined
+}) => {
   const { sent } = scene.messages
   const curve = useMemo(() => {
     const rates = perSecond(sent, scene.end)
@@ -286,7 +267,7 @@ const maxLines = 12
 /** If there is no reply, log lines are shown up to this time after the message, in microseconds. */
 const aftermath = 5000
 
-/** The message that the reader has clicked, with its request or reply, and what the nodes logged in the meantime. */
+/** The message that the reader has clicked, with its request or reply, and the log lines of that period. */
 const Chosen = ({ data, index }: { readonly data: PageData; readonly index: number }) => {
   const messages = exchange(data, index)
   const lines = logged(data, messages)
@@ -303,10 +284,9 @@ const Chosen = ({ data, index }: { readonly data: PageData; readonly index: numb
           <>
             <h3>What nodes logged meanwhile</h3>
             <ul class="logged">
-              {lines.slice(0, maxLines).map((line) => (
-                <li key={line}>
-                  <time>{(data.logs.at[line]! / 1e6).toFixed(3)} s</time> <b>{data.parties[data.logs.node[line]!]}</b>{" "}
-                  <code>{data.logs.text[line]}</code>
+              {lines.slice(0, maxLines).map(({ at, node, text }) => (
+                <li>
+                  <time>{(at / 1e6).toFixed(3)} s</time> <b>{node}</b> <code>{text}</code>
                 </li>
               ))}
               {lines.length > maxLines && <li class="muted">{lines.length - maxLines} more lines</li>}
@@ -320,25 +300,20 @@ const Chosen = ({ data, index }: { readonly data: PageData; readonly index: numb
 }
 
 /** The lines that sender and receiver logged while the messages were in flight. */
-const logged = ({ logs, messages, nodeCount }: PageData, exchanged: ReadonlyArray<number>): ReadonlyArray<number> => {
-  const nodes = new Set(exchanged.flatMap((index) => [messages.src[index]!, messages.dest[index]!]))
+const logged = ({ logs, messages, parties }: PageData, exchanged: ReadonlyArray<number>) => {
+  const nodes = new Set(exchanged.flatMap((index) => [parties[messages.src[index]!], parties[messages.dest[index]!]]))
   const from = Math.min(...exchanged.map((index) => messages.sent[index]!))
   const last = Math.max(...exchanged.map((index) => messages.sent[index]! + Math.max(messages.took[index]!, 0)))
-  // The times of log lines are rounded to milliseconds.
   const to = exchanged.length > 1 ? last : last + aftermath
-  return logs.at.flatMap((at, line) =>
-    at >= from - 1000 && at <= to && logs.node[line]! < nodeCount && nodes.has(logs.node[line]!) ? [line] : []
-  )
+  // The times of log lines are rounded to milliseconds.
+  return logs.filter(({ at, node }) => at >= from - 1000 && at <= to && nodes.has(node))
 }
 
-/** One message: its parties, its times and its body. */
 const Message = ({ data, index }: { readonly data: PageData; readonly index: number }) => {
   const { body, dest, sent, src, took } = data.messages
   return (
     <div class="message">
-      <strong>
-        {data.parties[src[index]!]} → {data.parties[dest[index]!]}
-      </strong>{" "}
+      <strong>{`${data.parties[src[index]!]} → ${data.parties[dest[index]!]}`}</strong>{" "}
       <span class="muted">
         sent at {(sent[index]! / 1e6).toFixed(4)} s,{" "}
         {took[index]! < 0 ? "did not arrive" : `arrived after ${(took[index]! / 1000).toFixed(1)} ms`}

@@ -4,36 +4,41 @@ import type { PageData } from "./PageData.ts"
 
 export interface Figure {
   readonly value: string
-  /** What the value is a part of, or its limit. */
+  /** The whole of which the value is a part, or its limit. */
   readonly of?: string
   readonly meaning: string
 }
 
-export const make = (data: PageData): ReadonlyArray<Figure> => [
-  ...values(data),
-  // A single node has no other to send messages to.
-  ...data.summary.figures.filter(({ name }) => data.nodeCount > 1 || name !== "msgs/op").flatMap(measured),
-  ...messages(data),
-  ...requests(data)
-]
-
-/** How many values nodes had in the end, and how many of them some node lacked. */
-export const spread = ({ finalReads }: PageData): { readonly all: number; readonly missing: number } => {
-  const holders = new Map<string | number, number>()
-  for (const value of finalReads.flatMap(({ values }) => [...new Set(values)])) {
-    holders.set(value, (holders.get(value) ?? 0) + 1)
-  }
-  return { all: holders.size, missing: [...holders.values()].filter((count) => count < finalReads.length).length }
+export const make = (data: PageData): ReadonlyArray<Figure> => {
+  const { messages, nodeCount, operations, summary } = data
+  const { all, missing } = spread(data)
+  const lost = messages.took.filter((took) => took < 0).length
+  // The crash of a log's client is an operation without a request.
+  const requests = operations.outcome.filter((_, index) => operations.f[index] !== "crash")
+  const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
+  const isPerfect = ok.length === requests.length
+  return [
+    all > 0 && missing === 0 && { value: String(all), meaning: "values, and every node has them all" },
+    missing > 0 && part(missing, all, "values are missing on at least one node"),
+    // A single node sends no messages to other nodes.
+    ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
+    lost > 0 && part(lost, messages.took.length, "messages did not arrive"),
+    isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
+    !isPerfect && part(ok.length, requests.length, "requests succeeded"),
+    unanswered !== undefined && { value: String(unanswered.length), meaning: "requests were never answered" }
+  ].filter((figure) => figure !== false)
 }
 
-/** The values that nodes had in the end, if clients asked for all of them. */
-const values = (data: PageData): ReadonlyArray<Figure> => {
-  const { all, missing } = spread(data)
-  return all === 0
-    ? []
-    : missing === 0
-      ? [{ value: String(all), meaning: "values, and every node has them all" }]
-      : [{ value: String(missing), of: `of ${all}`, meaning: "values are missing on at least one node" }]
+const part = (count: number, of: number, meaning: string): Figure => ({ value: String(count), of: `of ${of}`, meaning })
+
+/** The number of values in the final reads, the number that some node lacks, and the values that each node lacks. */
+export const spread = ({ finalReads }: PageData) => {
+  const all = new Set(finalReads.flatMap(({ values }) => values))
+  const nodes = finalReads.map(({ node, values }) => {
+    const known = new Set(values)
+    return { node, lacks: [...all].filter((value) => !known.has(value)).toSorted((a, b) => Number(a) - Number(b)) }
+  })
+  return { all: all.size, missing: new Set(nodes.flatMap(({ lacks }) => lacks)).size, nodes }
 }
 
 const meanings: { readonly [name: string]: string } = {
@@ -42,31 +47,7 @@ const meanings: { readonly [name: string]: string } = {
   "max ms": "until the slowest value was in every answer"
 }
 
-const measured = ({ limit, name, unit, value }: PageData["summary"]["figures"][number]): ReadonlyArray<Figure> => {
+const measured = ({ limit, name, unit, value }: PageData["summary"]["figures"][number]): Figure => {
   const inWords = (figure: number) => (unit === "ms" ? duration(figure) : String(Number(figure.toFixed(2))))
-  const meaning = meanings[name]
-  return meaning === undefined
-    ? []
-    : [{ value: inWords(value), ...(limit !== undefined && { of: `< ${inWords(limit)}` }), meaning }]
-}
-
-const messages = ({ messages: { took } }: PageData): ReadonlyArray<Figure> => {
-  const lost = took.filter((each) => each < 0).length
-  return lost === 0 ? [] : [{ value: String(lost), of: `of ${took.length}`, meaning: "messages did not arrive" }]
-}
-
-const requests = ({ operations }: PageData): ReadonlyArray<Figure> => {
-  // Clients of a log crash, which is an operation without a request.
-  const outcomes = operations.outcome.filter((_, index) => operations.f[index] !== "crash")
-  const all = outcomes.length
-  const count = (wanted: string) => outcomes.filter((each) => each === wanted).length
-  const [ok, unknown] = [count("ok"), count("info")]
-  return all === 0
-    ? []
-    : ok === all
-      ? [{ value: "All", of: String(all), meaning: "requests were answered" }]
-      : [
-          { value: String(ok), of: `of ${all}`, meaning: "requests succeeded" },
-          ...(unknown === 0 ? [] : [{ value: String(unknown), meaning: "requests were never answered" }])
-        ]
+  return { value: inWords(value), ...(limit !== undefined && { of: `< ${inWords(limit)}` }), meaning: meanings[name]! }
 }

@@ -94,7 +94,7 @@ export const Linearization = ({ picture: { before, misfit, operations } }: { rea
 const titleOf = ({ began, ended, what }: Operation): string =>
   `${what}, from entry ${began} ${ended === undefined ? "on: nobody knows whether it took place" : `to ${ended}`}`
 
-/** The positions of the beginning and end of each operation, in their order, with room for the text in between. */
+/** The positions of the beginning and end of each operation, in their order, with room for its text. */
 const layout = (operations: ReadonlyArray<Operation>) => {
   const events = operations
     .flatMap(({ began, ended, what }) => [
@@ -113,7 +113,7 @@ const layout = (operations: ReadonlyArray<Operation>) => {
   return { at, end }
 }
 
-/** The instant at which each operation takes effect: once it has begun and those before it have taken effect. */
+/** The instant at which each operation takes effect: after its start, and after all earlier operations. */
 const instantsOf = (order: ReadonlyArray<Operation>, at: ReadonlyMap<number, number>): ReadonlyArray<number> => {
   let since = 0
   const begun = order.map(({ began }) => (since = Math.max(since, at.get(began)!)))

@@ -1,6 +1,4 @@
-/**
- * Draws the records of a log, and below them one lane for each poll, with the records that it returned and skipped.
- */
+/** Draws the records of a log, and below them a lane for each poll, with the records that it returned and skipped. */
 import type { PictureOf } from "../../engine/checkers/Verdict.ts"
 
 type Picture = PictureOf<"log">

@@ -1,8 +1,4 @@
-/**
- * The data of a report page, and its text. Browsers load this module, and so it imports only types.
- *
- * A run has up to some hundred thousand messages. As columns, compressed, they take a few bytes each.
- */
+/** The data of a report page, and its stored form. Browsers load this module, so it imports only types. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import type { Figure } from "../../runner/ReportTable.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
@@ -12,6 +8,52 @@ import type { Strip } from "../strip/Strip.ts"
 /** The name of the page in a run's folder. */
 export const fileName = "report.html"
 
+/** Everything that the page shows. Times are in microseconds, except those of faults and of the summary. */
+export interface PageData {
+  readonly summary: Summary
+  /** All senders and receivers of messages: nodes first, then services, then clients. */
+  readonly parties: ReadonlyArray<string>
+  readonly nodeCount: number
+  /**
+   * In the order of sending. `src` and `dest` are indexes of `parties`, and `took` is -1 for a lost message.
+   *
+   * `body` is JSON, or empty once the page is full. A long body keeps {@link bodyLength} characters, and one more to
+   * mark the cut. An ellipsis would be the only character beyond Latin-1, and would double the memory of all bodies.
+   */
+  readonly messages: Columns<{ id: number; src: number; dest: number; sent: number; took: number; body: string }>
+  /** The number of bodies that were cut or left out. */
+  readonly shortened: number
+  /** In the order of invocation. `took` is -1 for an operation that never ended. */
+  readonly operations: Columns<{
+    node: number
+    client: number
+    began: number
+    took: number
+    outcome: string
+    f: string
+  }>
+  /** The number of values in each read of a whole set, and the values in each node's final read. */
+  readonly reads: ReadonlyArray<{ readonly at: number; readonly size: number }>
+  readonly finalReads: ReadonlyArray<{ readonly node: string; readonly values: ReadonlyArray<string | number> }>
+  readonly logs: ReadonlyArray<{ readonly node: string; readonly at: number; readonly text: string }>
+  readonly faults: ReadonlyArray<FaultInForce>
+  readonly cuts: ReadonlyArray<Cut>
+  /** The steps that show the first problem, or else the example. */
+  readonly strip?: Strip
+  /** The proof of the smallest run, which the page shows first. */
+  readonly shrunk?: { readonly lead: string; readonly strip: Strip }
+}
+
+/** A run may have some hundred thousand messages. As compressed columns, they take a few bytes each. */
+type Columns<Row> = { readonly [Key in keyof Row]: ReadonlyArray<Row[Key]> }
+
+/** Links that the nemesis or an intervention cut. `to` is absent if they stayed cut. */
+export interface Cut {
+  readonly from: number
+  readonly to?: number
+  readonly links: ReadonlyArray<readonly [dest: string, src: string]>
+}
+
 /** The run in words and figures. */
 export interface Summary {
   readonly title: string
@@ -19,7 +61,7 @@ export interface Summary {
   readonly settings: ReadonlyArray<{ readonly name: string; readonly text: string }>
   readonly verdict: string
   readonly isValid: boolean
-  /** With what a test failed that no checker judged. */
+  /** The error of a test that failed without a verdict from a checker. */
   readonly error?: string
   /** The command that repeats the run; absent for runs whose flags are not stored, such as those of Maelstrom. */
   readonly again?: string
@@ -34,12 +76,11 @@ export interface Summary {
   readonly example?: Evidence
   /** The files beside the page. */
   readonly files: ReadonlyArray<string>
-  /** Published results to compare the run with. */
   readonly plane?: Plane
   readonly smallest?: Smallest
   /** The page of the run that this one was shrunk from. */
   readonly whole?: string
-  /** When the run went wrong, if that was searched for. */
+  /** The result of `glomers pinpoint`. */
   readonly pinpoint?: TurningPoint
 }
 
@@ -53,104 +94,20 @@ export interface Smallest {
   readonly isAlike: boolean
 }
 
-/** Messages between servers per operation, and the median latency in milliseconds. */
-export interface Point {
-  readonly name: string
-  readonly messages: number
-  readonly latency: number
-}
-
-/** This run, its limits if it has any, and published results under the same flags. */
+/** This run, its limits, and published results under the same flags. */
 export interface Plane {
   readonly own: Point
-  readonly limits?: Omit<Point, "name">
+  readonly limits: Omit<Point, "name">
   readonly published: ReadonlyArray<Point>
 }
 
-/**
- * Messages in the order in which they were sent. `src` and `dest` are indexes of `parties`; times are in microseconds.
- */
-export interface Messages {
-  readonly id: ReadonlyArray<number>
-  readonly src: ReadonlyArray<number>
-  readonly dest: ReadonlyArray<number>
-  readonly sent: ReadonlyArray<number>
-  /** The latency of each message; -1 if it was lost. */
-  readonly took: ReadonlyArray<number>
-  /**
-   * The bodies as JSON, as far as there is room. A long body is cut after {@link bodyLength} characters and one more,
-   * which tells that it was cut. An ellipsis would be the only character beyond Latin-1, and double the memory of all.
-   */
-  readonly body: ReadonlyArray<string>
-}
+/** Messages between servers per operation, and the median latency in milliseconds. */
+type Point = { readonly name: string; readonly messages: number; readonly latency: number }
 
-/** Operations in the order in which they began; times are in microseconds. */
-export interface Operations {
-  readonly node: ReadonlyArray<number>
-  /** The number of the client, from 0. */
-  readonly client: ReadonlyArray<number>
-  readonly began: ReadonlyArray<number>
-  /** The duration of each operation; -1 if it never ended. */
-  readonly took: ReadonlyArray<number>
-  readonly outcome: ReadonlyArray<"ok" | "fail" | "info">
-  readonly f: ReadonlyArray<string>
-}
-
-/** The log lines of all nodes, in the order of their clocks; times are in microseconds of the run. */
-export interface Logs {
-  readonly node: ReadonlyArray<number>
-  readonly at: ReadonlyArray<number>
-  readonly text: ReadonlyArray<string>
-}
-
-/** The number of values in each read that returned a list; times are in microseconds. */
-export interface Reads {
-  readonly at: ReadonlyArray<number>
-  readonly size: ReadonlyArray<number>
-}
-
-/** The values in the final read of a node, if it is a list of plain values. */
-export interface FinalRead {
-  readonly node: string
-  readonly values: ReadonlyArray<string | number>
-}
-
-/** Links that were cut, by the nemesis or by hand; times are in microseconds. */
-export interface Cut {
-  readonly from: number
-  /** Absent if they stayed cut. */
-  readonly to?: number
-  readonly links: ReadonlyArray<readonly [dest: string, src: string]>
-}
-
-/** Everything that the page shows. */
-export interface PageData {
-  readonly summary: Summary
-  /** All senders and receivers of messages: nodes first, then services, then clients. */
-  readonly parties: ReadonlyArray<string>
-  readonly nodeCount: number
-  readonly messages: Messages
-  readonly operations: Operations
-  readonly reads: Reads
-  readonly logs: Logs
-  readonly faults: ReadonlyArray<FaultInForce>
-  readonly cuts: ReadonlyArray<Cut>
-  readonly finalReads: ReadonlyArray<FinalRead>
-  /** The steps that show the first problem, or else the example. */
-  readonly strip?: Strip
-  /** The proof of the smallest run, which the page shows first. */
-  readonly shrunk?: { readonly lead: string; readonly strip: Strip }
-  /** The number of bodies that were cut or left out. */
-  readonly shortened: number
-}
-
-/**
- * Writes the data as JSON, followed by the bodies of messages, one on each line: they are most of it, and JSON already.
- */
+/** Writes the data as JSON, then one line for each message body. Bodies are most of the data, and already JSON. */
 export const writePage = (data: PageData): string =>
   [JSON.stringify({ ...data, messages: { ...data.messages, body: [] } }), ...data.messages.body].join("\n")
 
-/** Reads the data that {@link writePage} has written. */
 export const readPage = (text: string): PageData => {
   const [first, ...body] = text.split("\n")
   const data = JSON.parse(first!) as PageData
@@ -160,7 +117,7 @@ export const readPage = (text: string): PageData => {
 /** The compressed data in the HTML of a page. */
 export const packedIn = (html: string): string => /<script id="run"[^>]*>([^<]*)/.exec(html)?.[1] ?? ""
 
-/** The maximum number of characters that a page shows of a message's body or of a line that a node logged. */
+/** The maximum number of characters that a page shows of a message's body or of a log line. */
 export const bodyLength = 400
 
 /** The text of an error, from a body that may be cut off. */

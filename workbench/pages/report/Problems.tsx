@@ -6,56 +6,52 @@ import { Copy } from "./Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
 import { Linearization } from "./Linearization.tsx"
 import { Log } from "./Log.tsx"
-import type { PageData } from "./PageData.ts"
+import type { Summary } from "./PageData.ts"
 import { sequenceDiagram, shivizLog } from "./ProofText.ts"
-import { lookAt } from "./State.ts"
+import { lookAt, scrollToDiagram } from "./State.ts"
 
-export const Problems = ({ data, end }: { readonly data: PageData; readonly end: number }) => {
-  const { anomalies, isValid, warnings } = data.summary
+export const Problems = ({ end, summary }: { readonly summary: Summary; readonly end: number }) => {
+  const { anomalies, isValid, warnings } = summary
+  const card = (evidence: Evidence) => <Problem end={end} evidence={evidence} />
   return (
     <>
-      {anomalies.map((evidence) => (
-        <Problem key={`${evidence.message}`} end={end} evidence={evidence} />
-      ))}
+      {anomalies.map(card)}
       {warnings.length > 0 && (
         <details class="warnings" open={!isValid && anomalies.length === 0}>
           <summary>
             Warnings: Maelstrom accepts these, <code>--strict</code> fails on them ({warnings.length})
           </summary>
-          {warnings.map((evidence) => (
-            <Problem key={`${evidence.message}`} end={end} evidence={evidence} />
-          ))}
+          {warnings.map(card)}
         </details>
       )}
     </>
   )
 }
 
-interface Props {
-  readonly end: number
-  readonly evidence: Evidence
-}
-
-const Problem = ({ end, evidence }: Props) => {
-  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name } = evidence
-  const hints = Finding.questions(evidence)
+const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end: number }) => {
+  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name, picture } = evidence
+  const lostTo = causes.map((each) => `the ${each.fault} of ${period(each)}: ${each.count}`)
+  const show = () => {
+    lookAt(evidence, end)
+    scrollToDiagram()
+  }
   return (
     <article class="card problem">
       <h2>
         {name} {count > 1 && <span class="count">×{count}</span>}
       </h2>
       <p>{message}</p>
-      <Picture evidence={evidence} />
+      {picture?.kind === "dependencies" && <Dependencies picture={picture} operations={evidence.operations} />}
+      {picture?.kind === "linearization" && <Linearization picture={picture} />}
+      {picture?.kind === "log" && <Log picture={picture} />}
       {messages.length > 0 && (
         <>
           <h3>{life === undefined ? "The messages about it" : `The life of ${JSON.stringify(life.value)}`}</h3>
           <ol class="life">
             {messages.map(({ lostTo, message: { body, dest, id, src }, received, sent }) => (
               <li key={id} class={received === undefined ? "lost" : ""}>
-                <time>{(sent / 1e9).toFixed(3)} s</time>
-                <span class="way">
-                  {src} → {dest}
-                </span>
+                <time>{seconds(sent)}</time>
+                <span class="way">{`${src} → ${dest}`}</span>
                 <span class="fate">
                   {received === undefined
                     ? `✕ did not arrive${lostTo === undefined ? "" : `: ${lostTo}`}`
@@ -69,28 +65,18 @@ const Problem = ({ end, evidence }: Props) => {
         </>
       )}
       {life !== undefined && <p class="last-word">{fate(life, messages)}</p>}
-      {count > 1 && causes.length > 0 && (
-        <p>
-          First lost to{" "}
-          {causes
-            .map(({ count, fault, from, to }) => `the ${fault} of ${seconds(from)} to ${seconds(to)}: ${count}`)
-            .join("; to ")}
-          .
-        </p>
-      )}
+      {count > 1 && causes.length > 0 && <p>First lost to {lostTo.join("; to ")}.</p>}
       {faults.length > 0 && (
         <details>
           <summary>Faults in force ({faults.length})</summary>
           <ul>
-            {faults.map(({ description, from, to }) => (
-              <li key={`${from} ${description}`}>
-                {seconds(from)} to {seconds(to)}: {description}
-              </li>
+            {faults.map((fault) => (
+              <li>{`${period(fault)}: ${fault.description}`}</li>
             ))}
           </ul>
         </details>
       )}
-      {hints.map((hint, index) => (
+      {Finding.questions(evidence).map((hint, index) => (
         <details key={hint} class="hint">
           <summary>{index === 0 ? "A hint" : "A further hint"}</summary>
           <p>{hint}</p>
@@ -98,13 +84,7 @@ const Problem = ({ end, evidence }: Props) => {
       ))}
       {messages.length > 0 && (
         <div class="buttons">
-          <button
-            class="small"
-            onClick={() => {
-              lookAt(evidence, end)
-              document.querySelector(".diagram")?.scrollIntoView({ behavior: "smooth", block: "center" })
-            }}
-          >
+          <button class="small" onClick={show}>
             Show in the diagram
           </button>
           <Copy name="Copy as Mermaid" text={() => sequenceDiagram(evidence)} />
@@ -115,19 +95,7 @@ const Problem = ({ end, evidence }: Props) => {
   )
 }
 
-const seconds = (nanos: number | undefined): string =>
-  nanos === undefined ? "the end" : `${(nanos / 1e9).toFixed(3)} s`
+const seconds = (nanos: number): string => `${(nanos / 1e9).toFixed(3)} s`
 
-/** The drawing of a proof, if there is one for its kind. */
-const Picture = ({ evidence: { operations, picture } }: { readonly evidence: Evidence }) => {
-  switch (picture?.kind) {
-    case "dependencies":
-      return <Dependencies picture={picture} operations={operations} />
-    case "linearization":
-      return <Linearization picture={picture} />
-    case "log":
-      return <Log picture={picture} />
-    default:
-      return null
-  }
-}
+const period = ({ from, to }: { readonly from: number; readonly to?: number }): string =>
+  `${seconds(from)} to ${to === undefined ? "the end" : seconds(to)}`

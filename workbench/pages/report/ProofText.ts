@@ -6,7 +6,6 @@ import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import type { Transfer } from "../../engine/evidence/Transfers.ts"
 import { shortText } from "./PageData.ts"
 
-/** The messages as a sequence diagram of Mermaid. */
 export const sequenceDiagram = ({ life, message, messages }: Evidence): string => {
   const parties = new Set(messages.flatMap(({ message: { dest, src } }) => [src, dest]))
   return [
@@ -24,17 +23,16 @@ export const sequenceDiagram = ({ life, message, messages }: Evidence): string =
 const escaped = (text: string): string => text.replaceAll(/[;#]/g, " ")
 
 /**
- * The messages as a log of ShiViz, in the form that its default parser expects: a host with its vector clock on one
- * line, and the event on the next. Every send and every receive is an event of its host. A message that was received at
- * the instant of a send comes before it: in a test without latency, a reply is sent when its request arrives.
+ * A log for ShiViz's default parser: a host with its vector clock on one line, and a send or a receive on the next. A
+ * receive comes before a send at the same instant, because without latency a reply is sent when its request arrives.
  */
 export const shivizLog = ({ messages }: Evidence): string => {
   const clocks = new Map<string, Clock>()
   const sent = new Map<Transfer, Clock>()
   const lines: Array<string> = []
-  const tick = (host: string, text: string, heard: Clock = new Map()): Clock => {
+  const tick = (host: string, text: string, received: Clock = new Map()): Clock => {
     const clock = new Map(clocks.get(host))
-    for (const [other, count] of heard) {
+    for (const [other, count] of received) {
       clock.set(other, Math.max(count, clock.get(other) ?? 0))
     }
     clock.set(host, (clock.get(host) ?? 0) + 1)

@@ -1,70 +1,56 @@
-/** What the page of a run shows of its report. */
-import { Predicate } from "effect"
+/** Summarises the report of a run for its page. */
 import { publishedResults } from "../../runner/PublishedResults.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import type { Faults } from "../../engine/network/Fate.ts"
 import * as ReportTable from "../../runner/ReportTable.ts"
 import * as TestReport from "../../runner/TestReport.ts"
-import { limitsOf } from "../../engine/run/RunResults.ts"
 import * as RunResults from "../../engine/run/RunResults.ts"
 import type { TestRecord } from "../../engine/run/TestProgram.ts"
 import { workloads } from "../../engine/workloads/Workloads.ts"
 import * as Example from "../story/Example.ts"
-import * as Outcome from "../story/Outcome.ts"
 import * as PageData from "./PageData.ts"
 
-/** What the page shows of a report. `surroundings`: the command that repeats the run, and the files beside the page. */
+/** `surroundings` are the facts that the report lacks, such as the command that repeats the run. */
 export const summary = (
   report: TestReport.TestReport,
-  surroundings: Pick<PageData.Summary, "again" | "files" | "example" | "pinpoint">,
-  plane = planeOf(report)
-): PageData.Summary => ({
-  title: ReportTable.title(report),
-  settings: settings(report),
-  verdict: TestReport.verdict(report),
-  isValid: report.valid,
-  figures: ReportTable.figures(report),
-  ...(report.nodes?.kind === "cluster" && { clocks: ofObserver }),
-  anomalies: report.anomalies,
-  warnings: report.warnings,
-  ...(report.traffic !== undefined && { traffic: report.traffic }),
-  ...(plane !== undefined && { plane }),
-  ...(report.smallest !== undefined &&
-    surroundings.again !== undefined && { smallest: smallest(report.smallest, surroundings.again) }),
-  ...(surroundings.again?.endsWith(`/${TestReport.smallestFolder}`) && { whole: `../${PageData.fileName}` }),
-  ...surroundings
-})
+  surroundings: Pick<PageData.Summary, "again" | "files" | "example" | "pinpoint">
+): PageData.Summary => {
+  const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
+  const { again } = surroundings
+  const plane = planeOf(report)
+  return {
+    title: ReportTable.title(report),
+    settings: [
+      challenge === null ? { name: "Workload", text: workload } : { name: "Challenge", text: challenge },
+      { name: "Program", text: nodes !== undefined && "bin" in nodes ? nodes.bin : (strategy ?? "") },
+      { name: "Faults", text: options === undefined ? "" : faultNames(options).join(", ") },
+      { name: "Seed", text: String(seed ?? "") }
+    ].filter(({ text }) => text !== ""),
+    verdict: TestReport.verdict(report),
+    isValid: report.valid,
+    figures: ReportTable.figures(report),
+    ...(nodes?.kind === "cluster" && { clocks: ofObserver }),
+    anomalies: report.anomalies,
+    warnings: report.warnings,
+    ...(traffic && { traffic }),
+    ...(plane && { plane }),
+    ...(smallest && again !== undefined && { smallest: smallestOf(smallest, again) }),
+    ...(again?.endsWith(`/${TestReport.smallestFolder}`) && { whole: `../${PageData.fileName}` }),
+    ...surroundings
+  }
+}
 
 /** The messages that show what happened in a run without problems: see `Example`. */
 export const example = (
   report: TestReport.TestReport,
   record: Pick<TestRecord, "history" | "journal" | "originNanos">
 ): Pick<PageData.Summary, "example"> => {
-  const { options, workload } = report
-  if (options === undefined) {
-    return {}
-  }
-  const setting = { ...record, ...options, workload: workloads[workload] }
-  const made = Outcome.problemOf(report) === undefined ? Example.make(setting) : undefined
+  const setting = report.options && { ...record, ...report.options, workload: workloads[report.workload] }
+  const made = setting && Finding.first(report) === undefined ? Example.make(setting) : undefined
   return made === undefined ? {} : { example: made }
 }
 
-/** What was run and how, in the order in which the page shows it. */
-const settings = ({
-  challenge,
-  nodes,
-  options,
-  seed,
-  strategy,
-  workload
-}: TestReport.TestReport): PageData.Summary["settings"] =>
-  [
-    challenge === null ? { name: "Workload", text: workload } : { name: "Challenge", text: challenge },
-    { name: "Program", text: nodes !== undefined && "bin" in nodes ? nodes.bin : (strategy ?? "") },
-    { name: "Faults", text: options === undefined ? "" : faultNames(options).join(", ") },
-    { name: "Seed", text: seed === null ? "" : String(seed) }
-  ].filter(({ text }) => text !== "")
-
-/** The faults that a test injects: those of the nemesis, the network's own, and those at chosen times. */
+/** The faults that a test injects: by the nemesis, by the network, and at chosen times. */
 export const faultNames = ({ faults, interventions = [], nemesis }: InjectedFaults): ReadonlyArray<string> => [
   ...nemesis,
   ...Object.entries(faults ?? {}).flatMap(([name, probability]) =>
@@ -73,7 +59,7 @@ export const faultNames = ({ faults, interventions = [], nemesis }: InjectedFaul
   ...(interventions.length === 0 ? [] : ["by hand"])
 ]
 
-/** The options of a test that inject faults. Those of old runs lack some. */
+/** The options of a test that inject faults. Old runs lack some of them. */
 interface InjectedFaults {
   readonly nemesis: ReadonlyArray<string>
   readonly faults?: Faults
@@ -84,43 +70,29 @@ const ofObserver =
   "All times are by the clock of the tester. A message between nodes has the time at which the tester saw it pass the " +
   "NATS server, as sent and as received."
 
-const smallest = (run: TestReport.SmallestRun, again: string): PageData.Smallest => ({
-  inWords: [TestReport.sizeInWords(run), TestReport.failureRate(run)].filter(Predicate.isNotUndefined).join("; "),
+const smallestOf = (run: TestReport.SmallestRun, again: string): PageData.Smallest => ({
+  inWords: [TestReport.sizeInWords(run), TestReport.failureRate(run)].filter(Boolean).join("; "),
   steps: run.steps,
   isAlike: run.evidence !== undefined,
   page: `${TestReport.smallestFolder}/${PageData.fileName}`,
   again: `${again}/${TestReport.smallestFolder}`
 })
 
-/**
- * The messages and the latency of a run beside published results, as `glomers compare` draws them. Published results
- * were measured under the official flags, and so only a run with limits, which has the same flags, is compared.
- */
-const planeOf = ({
-  challenge,
-  limits: checked,
-  results,
-  strategy,
-  workload
-}: TestReport.TestReport): PageData.Plane | undefined => {
-  const limits = limitsOf(checked)
-  const { serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(workload, results)
+/** Only a run with limits is compared, because it has the official flags under which others were measured. */
+const planeOf = (report: TestReport.TestReport): PageData.Plane | undefined => {
+  const limits = RunResults.limitsOf(report.limits)
+  const { serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(report.workload, report.results)
   if (limits === undefined || serverMessagesPerOperation === undefined || stableLatencyMillis === undefined) {
     return undefined
   }
+  const messages = Number(serverMessagesPerOperation.toFixed(2))
   return {
-    own: {
-      name: strategy ?? "this run",
-      messages: Number(serverMessagesPerOperation.toFixed(2)),
-      latency: stableLatencyMillis.median
-    },
+    own: { name: report.strategy ?? "this run", messages, latency: stableLatencyMillis.median },
     limits: { messages: limits.serverMessagesPerOperation, latency: limits.medianLatencyMillis },
-    published: (publishedResults[challenge ?? ""] ?? []).map(
-      ({ author, design, medianMillis, messagesPerOperation }) => ({
-        name: `${design} (${author})`,
-        messages: messagesPerOperation,
-        latency: medianMillis
-      })
-    )
+    published: (publishedResults[report.challenge ?? ""] ?? []).map((result) => ({
+      name: `${result.design} (${result.author})`,
+      messages: result.messagesPerOperation,
+      latency: result.medianMillis
+    }))
   }
 }

@@ -1,22 +1,16 @@
 /** The data of charts: lines over the time of a run, and histograms over many runs. Colours are named by their role. */
+import type { Share } from "../../runner/pinpoint.ts"
 import type { PageData } from "./PageData.ts"
 
 /** Times in seconds, each with a value. A line is interrupted at null. */
 type Points = ReadonlyArray<readonly [seconds: number, value: number | null]>
 
-export interface Line {
-  readonly name: string
-  readonly role: Role
-  readonly points: Points
-  /** Whether the points are drawn, and no line through them. */
-  readonly isScattered?: boolean
-}
-
 export interface Chart {
   readonly title: string
   /** The chart in a sentence, for screen readers. */
   readonly description: string
-  readonly lines: ReadonlyArray<Line>
+  /** A scattered line is drawn as points only. */
+  readonly lines: ReadonlyArray<{ name: string; role: Role; points: Points; isScattered?: boolean }>
 }
 
 /** The charts of a run that ended at `end` microseconds. */
@@ -25,27 +19,26 @@ export const all = (data: PageData, end: number): ReadonlyArray<Chart> => [
   rates(data.operations, end),
   // Maelstrom's own runs have no messages that can be read here.
   ...(data.messages.id.length > 0 ? [traffic(data, end)] : []),
-  ...(data.reads.at.length > 0 ? [coverage(data)] : [])
+  ...(data.reads.length > 0 ? [coverage(data)] : [])
 ]
 
-/** Points at times in microseconds. Those of the same time are a nanosecond apart, so none hides another. */
-const scattered = (times: ReadonlyArray<number>, valueOf: (index: number) => number | null): Points =>
-  times.map((at, index) => [at / 1e6 + index / 1e9, valueOf(index)])
+/** A point at a time in microseconds. Its index adds as many nanoseconds, so that no point hides another. */
+const pointAt = (at: number, index: number, value: number | null) => [at / 1e6 + index / 1e9, value] as const
 
 /** One point for each operation that ended, with the median and the 99th percentile over time. */
 export const latencies = (operations: PageData["operations"], end: number): Chart => {
   const { began, outcome, took } = operations
-  const millisOf = (isOk: boolean) => (index: number) =>
-    took[index]! >= 0 && (outcome[index] === "ok") === isOk ? took[index]! / 1000 : null
+  const pointsOf = (isOk: boolean) =>
+    took.map((each, i) => pointAt(began[i]!, i, each >= 0 && (outcome[i] === "ok") === isOk ? each / 1000 : null))
   const longest = took.reduce((most, each) => Math.max(most, each / 1000), 0)
   return {
     title: "Latency of operations, ms",
     description: `Latencies of ${took.length} operations; the longest took ${longest.toFixed(0)} ms.`,
     lines: [
-      { name: "ok", role: "client", points: scattered(began, millisOf(true)), isScattered: true },
-      { name: "failed or unknown", role: "lost", points: scattered(began, millisOf(false)), isScattered: true },
-      { name: "median", role: "text", points: quantile(operations, end, 0.5) },
-      { name: "99 %", role: "muted", points: quantile(operations, end, 0.99) }
+      { name: "ok", role: "client", points: pointsOf(true), isScattered: true },
+      { name: "failed or unknown", role: "lost", points: pointsOf(false), isScattered: true },
+      { name: "median", role: "ink", points: quantile(operations, end, 0.5) },
+      { name: "99 %", role: "soft", points: quantile(operations, end, 0.99) }
     ]
   }
 }
@@ -66,19 +59,13 @@ const spans = 20
 
 /** For each period of the run, its middle in seconds and its events per second. */
 export const perSecond = (times: ReadonlyArray<number>, end: number): ReadonlyArray<readonly [number, number]> => {
-  const counts = Array.from({ length: bins }, () => 0)
-  for (const time of times) {
-    const bin = Math.floor((time / end) * bins)
-    if (bin >= 0 && bin < bins) {
-      counts[bin]! += 1
-    }
-  }
-  return counts.map((count, bin) => [((bin + 0.5) / bins) * (end / 1e6), (count * bins) / (end / 1e6)])
+  const byBin = Map.groupBy(times, (time) => Math.floor((time / end) * bins))
+  const seconds = end / 1e6 / bins
+  return Array.from({ length: bins }, (_, bin) => [(bin + 0.5) * seconds, (byBin.get(bin)?.length ?? 0) / seconds])
 }
 
 const bins = 80
 
-/** The rate of operations that succeeded, and of those that did not. */
 export const rates = ({ began, outcome }: PageData["operations"], end: number): Chart => {
   const of = (isOk: boolean) => began.filter((_, index) => (outcome[index] === "ok") === isOk)
   return {
@@ -105,23 +92,25 @@ const traffic = (data: PageData, end: number): Chart => {
     title: "Messages between servers per second",
     description: `${between.length} messages between servers, ${lost.length} did not arrive.`,
     lines: [
-      { name: "sent", role: "server", points: perSecond(between, end) },
+      { name: "sent", role: "ink", points: perSecond(between, end) },
       { name: "did not arrive", role: "lost", points: perSecond(lost, end) }
     ]
   }
 }
 
 /** Two runs, each as a line of the same charts. */
-export const together = (runs: readonly [first: Named, second: Named]): ReadonlyArray<Chart> => {
+export const together = (
+  runs: ReadonlyArray<{ readonly name: string; readonly data: PageData }>
+): ReadonlyArray<Chart> => {
   const end = Math.max(...runs.map(({ data: { operations } }) => operations.began.at(-1) ?? 1)) * 1.01
-  // They may differ only in their flags.
-  const isAlike = runs[0].name === runs[1].name
+  // Runs that differ only in their flags have the same name.
+  const isAlike = runs[0]!.name === runs[1]!.name
   const chart = (title: string, pointsOf: (data: PageData) => Points): Chart => ({
     title,
     description: `${title} of ${runs.map(({ name }) => name).join(" and of ")}.`,
     lines: runs.map(({ data, name }, index) => ({
       name: isAlike ? `${name} (${index === 0 ? "first" : "second"})` : name,
-      role: index === 0 ? "client" : "text",
+      role: index === 0 ? "client" : "ink",
       points: pointsOf(data)
     }))
   })
@@ -133,32 +122,37 @@ export const together = (runs: readonly [first: Named, second: Named]): Readonly
   return charts.filter(({ lines }) => lines.some(({ points }) => points.some(([, value]) => (value ?? 0) > 0)))
 }
 
-interface Named {
-  readonly name: string
-  readonly data: PageData
-}
+/** The share of replays that fail, by the moment at which they left the run. */
+export const failing = (shares: ReadonlyArray<Share>): Chart => ({
+  title: "Futures that fail in the same way, %",
+  description: `The share of futures that fail, at ${shares.length} moments of the run.`,
+  lines: [
+    { name: "fail", role: "lost", points: shares.map(({ atNanos, fails, of }) => [atNanos / 1e9, (100 * fails) / of]) }
+  ]
+})
 
 /** The number of values in reads, beside the number of acknowledged values. */
 const coverage = ({ operations: { began, f, outcome, took }, reads }: PageData): Chart => {
   const added = began
     .flatMap((at, index) => (outcome[index] === "ok" && f[index] !== "read" ? [at + took[index]!] : []))
     .toSorted((left, right) => left - right)
-  const sizes = scattered(reads.at, (index) => reads.size[index]!)
+  const sizes = reads.map(({ at, size }, index) => pointAt(at, index, size))
   return {
     title: "Values in reads",
-    description: `${added.length} values were acknowledged; the last read returned ${reads.size.at(-1) ?? 0}.`,
+    description: `${added.length} values were acknowledged; the last read returned ${reads.at(-1)?.size ?? 0}.`,
     lines: [
-      { name: "acknowledged", role: "muted", points: scattered(added, (index) => index + 1) },
+      { name: "acknowledged", role: "soft", points: added.map((at, index) => pointAt(at, index, index + 1)) },
       { name: "in a read", role: "client", points: sizes, isScattered: true }
     ]
   }
 }
 
-/** The colours of a page by their role, as its style sheet defines them for light and dark. */
+/** The names of the style sheet's variables for colours. */
+export const roles = ["ink", "soft", "rule", "band", "down", "client", "lost", "paper"] as const
+type Role = (typeof roles)[number]
 export type Colours = Readonly<Record<Role, string>>
-type Role = "text" | "muted" | "line" | "band" | "down" | "client" | "server" | "lost" | "surface"
 
-/** The typeface of canvases, which know no variables of a style sheet. */
+/** The typeface of canvases, which cannot use CSS variables. */
 export const font = '13px "Atkinson Hyperlegible Next Variable", system-ui, sans-serif'
 
 /** The distance between two marks of an axis: 1, 2 or 5 times a power of ten, and at least `least`. */
@@ -167,24 +161,16 @@ export const niceStep = (least: number): number => {
   return power * ([1, 2, 5, 10].find((factor) => factor * power >= least) ?? 10)
 }
 
-export interface Histogram {
-  /** The lower bound of each bar. */
-  readonly from: ReadonlyArray<number>
-  /** The width of a bar. */
-  readonly width: number
-  readonly runs: ReadonlyArray<number>
-}
-
 /**
- * A histogram of values, lowest first, each with the number of runs that had it. It has about `bars` bars with round
- * bounds. Values have three digits, so a bar is never narrower than their third digit: others would stay empty.
+ * A histogram of values, lowest first, each with its number of runs. It has about `bars` bars, whose lower bounds
+ * `from` are round. Values have three digits, so a bar is never narrower than the third digit: some would stay empty.
  */
-export const histogram = (counts: ReadonlyArray<readonly [value: number, runs: number]>, bars: number): Histogram => {
+export const histogram = (counts: ReadonlyArray<readonly [value: number, runs: number]>, bars: number) => {
   const [least = 0] = counts[0] ?? []
   const [greatest = 0] = counts.at(-1) ?? []
   const resolution = 10 ** (Math.floor(Math.log10(Math.max(Math.abs(least), Math.abs(greatest), 1e-9))) - 2)
   const width = niceStep(Math.max((greatest - least) / bars, resolution))
-  // Rounding may leave a quotient slightly below the whole number that it should be.
+  // Rounding may leave a quotient slightly below a whole number.
   const partOf = (value: number) => Math.floor(value / width + 1e-6)
   const first = partOf(least)
   const runs = Array.from({ length: partOf(greatest) - first + 1 }, () => 0)

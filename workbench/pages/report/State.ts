@@ -1,23 +1,16 @@
 /** State that the parts of a page share: the messages and the period that the reader looks at, and the colours. */
-import { computed, signal } from "@preact/signals"
+import { signal } from "@preact/signals"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { patternOf } from "./PageData.ts"
-import { type Colours, font } from "./Series.ts"
+import { type Colours, font, roles } from "./Series.ts"
 
 /** The ids of highlighted messages; undefined if none are highlighted. */
 export const highlighted = signal<ReadonlySet<number> | undefined>(undefined)
 
-/** The index of the message that the reader has clicked. */
-export const chosen = signal<number | undefined>(undefined)
-
-/** The search for messages: `=7` finds a value, anything else a text. */
-export const search = signal("")
-
 /** The period that the diagram shows, in microseconds. */
 export const viewport = signal({ from: 0, to: 1 })
 
-/** The search as a regular expression. */
-export const pattern = computed(() => patternOf(search.value))
+export const scrollToDiagram = (): void =>
+  document.querySelector(".diagram")?.scrollIntoView({ behavior: "smooth", block: "center" })
 
 /** Highlights the messages of a proof, and moves the diagram to them. */
 export const lookAt = ({ messages }: Evidence, end: number): void => {
@@ -29,9 +22,8 @@ export const lookAt = ({ messages }: Evidence, end: number): void => {
 }
 
 /**
- * A period that contains the given times, with some room around them. If a wide gap separates them, as between the loss
- * of a value and the read that reveals it much later, the period contains only those before the gap: they are the
- * cause.
+ * A period around the given times. If a wide gap separates them, as between the loss of a value and the read that
+ * reveals it, the period ends before the gap, because the earlier times show the cause.
  */
 const around = (times: ReadonlyArray<number>, end: number) => {
   const sorted = times.toSorted((left, right) => left - right)
@@ -46,23 +38,12 @@ const around = (times: ReadonlyArray<number>, end: number) => {
 /** Reads the theme's colours from a probe element, because a canvas cannot use CSS variables. */
 const readColours = (): Colours => {
   const probe = document.documentElement.appendChild(document.createElement("i"))
-  const colour = (name: string) => {
-    probe.style.color = `var(--${name})`
-    return getComputedStyle(probe).color
-  }
-  const found = {
-    text: colour("ink"),
-    muted: colour("soft"),
-    line: colour("rule"),
-    band: colour("band"),
-    down: colour("down"),
-    client: colour("client"),
-    server: colour("ink"),
-    lost: colour("lost"),
-    surface: colour("paper")
-  }
+  const found = roles.map((role) => {
+    probe.style.color = `var(--${role})`
+    return [role, getComputedStyle(probe).color]
+  })
   probe.remove()
-  return found
+  return Object.fromEntries(found) as Colours
 }
 
 /** The colours of the style sheet, for canvases. They follow the reader's choice of light or dark. */

@@ -1,16 +1,12 @@
-/**
- * The entry of the report page: shows the run that the page contains, or that of the page which has opened it, at the
- * messages of its story.
- */
+/** The entry of the report page. It shows the embedded run, or else the run of the page that opened it. */
 import { render } from "preact"
-import * as Outcome from "../story/Outcome.ts"
+import * as Finding from "../../engine/findings/Finding.ts"
 import { type PageData, readPage } from "./PageData.ts"
 import { Report } from "./Report.tsx"
 import * as Scene from "./Scene.ts"
 import { lookAt, viewport } from "./State.ts"
 import { unpack } from "../shared/unpack.ts"
 
-/** The run of the page that has opened this one. */
 const fromOpener = (): Promise<PageData> =>
   new Promise((resolve) => {
     addEventListener("message", ({ data, source }: MessageEvent<PageData>) => source === opener && resolve(data))
@@ -24,11 +20,11 @@ const { end } = scene
 // A period with few enough messages to tell them apart.
 const { sent } = data.messages
 viewport.value = { from: 0, to: Math.min(Math.max((sent[400] ?? end) * 1.2, 5000), end) }
-const first = Outcome.problemOf(data.summary) ?? data.summary.example
+const first = Finding.first(data.summary) ?? data.summary.example
 if (first !== undefined && first.messages.length > 0) {
   lookAt(first, end)
 }
-// In a frame, the page around it has the same header.
+// In a frame, the outer page has the same header.
 document.querySelector<HTMLElement>(".site")!.hidden = globalThis.self !== globalThis.top
 document.title = `${data.summary.title}: ${data.summary.verdict}`
 render(<Report data={data} scene={scene} />, document.querySelector("main")!)

@@ -4,21 +4,12 @@ import { GridComponent, LegendComponent, MarkAreaComponent, TitleComponent } fro
 import * as ECharts from "echarts/core"
 import { SVGRenderer } from "echarts/renderers"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import type { ClientBinding, History } from "../../engine/history/History.ts"
 import { shortText } from "./PageData.ts"
 import { faultsOf, operationsOf } from "./RunData.ts"
-import * as Series from "./Series.ts"
+import type * as Series from "./Series.ts"
 
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, MarkAreaComponent])
 ECharts.use([TitleComponent, SVGRenderer])
-
-type Run = ClientBinding & { readonly history: History }
-
-/** Latencies over time with their median and 99th percentile. Faults are shaded. */
-export const latency = (title: string, run: Run): string => overTime(title, run, Series.latencies)
-
-/** Operations per second. Faults are shaded. */
-export const rate = (title: string, run: Run): string => overTime(title, run, Series.rates)
 
 /** The messages of a proof as arrows between the parties, from top to bottom. */
 export const messages = (title: string, { message, messages }: Evidence): string => {
@@ -26,7 +17,7 @@ export const messages = (title: string, { message, messages }: Evidence): string
   const column = Math.max(170, 480 / parties.length)
   const x = (party: string) => 130 + parties.indexOf(party) * column
   const [width, height] = [x(parties.at(-1)!) + 180, top + messages.length * rowHeight]
-  const text = (x: number, y: number, content: string, colour = colours.text) =>
+  const text = (x: number, y: number, content: string, colour = colours.ink) =>
     `<text x="${x}" y="${y}" fill="${colour}">${escaped(content)}</text>`
   const arrows = messages.map(({ lostTo, message: { body, dest, src }, received, sent }, row) => {
     const y = top + row * rowHeight
@@ -38,17 +29,17 @@ export const messages = (title: string, { message, messages }: Evidence): string
     const fate = isLost ? `, lost${lostTo === undefined ? "" : `: ${lostTo}`}` : ""
     const label = `${shortText(JSON.stringify(body)).trim()}${fate}`
     return [
-      text(16, y + 4, `${(sent / 1e9).toFixed(3)} s`, colours.muted),
+      text(16, y + 4, `${(sent / 1e9).toFixed(3)} s`, colours.soft),
       `<path d="M${from} ${y}H${end}${tip}" stroke="${colour}" stroke-width="2" fill="none"/>`,
       text(Math.min(from, to) + 10, y - 6, label, isLost ? colour : undefined)
     ].join("")
   })
   const lanes = parties.map(
-    (party) => `${text(x(party) - 8, 72, party)}<path d="M${x(party)} 80V${height}" stroke="${colours.line}"/>`
+    (party) => `${text(x(party) - 8, 72, party)}<path d="M${x(party)} 80V${height}" stroke="${colours.rule}"/>`
   )
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" font-family="sans-serif" font-size="12">
-<rect width="100%" height="100%" fill="${colours.surface}"/>
-${[text(16, 24, title), text(16, 44, `${message}`, colours.muted), ...lanes, ...arrows].join("\n")}
+<rect width="100%" height="100%" fill="${colours.paper}"/>
+${[text(16, 24, title), text(16, 44, `${message}`, colours.soft), ...lanes, ...arrows].join("\n")}
 </svg>
 `
 }
@@ -56,7 +47,7 @@ ${[text(16, 24, title), text(16, 44, `${message}`, colours.muted), ...lanes, ...
 const escaped = (text: string): string =>
   text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;")
 
-/** The place of the first message and the distance between messages, in pixels. */
+/** The position of the first message and the distance between messages, in pixels. */
 const top = 110
 const rowHeight = 34
 
@@ -66,11 +57,8 @@ const byKind = (left: string, right: string): number =>
 
 const kindOf = (name: string): number => (/^c\d/.test(name) ? 0 : /^n\d/.test(name) ? 1 : 2)
 
-const overTime = (
-  title: string,
-  run: Run,
-  seriesOf: (operations: ReturnType<typeof operationsOf>, end: number) => Series.Chart
-): string => {
+/** A chart of operations over time. Faults are shaded. */
+export const overTime = (title: string, run: Parameters<typeof faultsOf>[0], seriesOf: typeof Series.rates): string => {
   const operations = operationsOf(run)
   const end = operations.began.reduce((last, at, index) => Math.max(last, at + Math.max(operations.took[index]!, 0)), 1)
   const chart = seriesOf(operations, end)
@@ -81,7 +69,7 @@ const overTime = (
   const drawing = ECharts.init(null, null, { renderer: "svg", ssr: true, width: 900, height: 420 })
   drawing.setOption({
     animation: false,
-    backgroundColor: colours.surface,
+    backgroundColor: colours.paper,
     title: { text: title, subtext: chart.title, left: "center" },
     legend: { bottom: 8, itemGap: 28, data: chart.lines.map(({ name }) => name) },
     grid: { top: 70, left: 60, right: 24, bottom: 62 },
@@ -112,13 +100,12 @@ const thinned = <A>(points: ReadonlyArray<A>): ReadonlyArray<A> => {
 
 /** The colours of a page in light mode, which suit documents. */
 const colours: Series.Colours = {
-  text: "#1c2430",
-  muted: "#5d6878",
-  line: "#dfe3ea",
+  ink: "#1c2430",
+  soft: "#5d6878",
+  rule: "#dfe3ea",
   band: "#fdf1cf",
   down: "#c9ced8",
   client: "#0b62b0",
-  server: "#0c7a5b",
   lost: "#c0341d",
-  surface: "#ffffff"
+  paper: "#ffffff"
 }

@@ -10,9 +10,9 @@ export type Verdict = VerdictWord | "no verdict"
 
 /** A stored run in the list. Unknown fields are null. */
 export interface Run {
-  /** Its folder within the store, with slashes. */
+  /** The folder within the store, with slashes. */
   readonly path: string
-  /** When it began, in milliseconds since 1970. */
+  /** The start, in milliseconds since 1970. */
   readonly began: number | null
   readonly verdict: Verdict
   readonly workload: string | null
@@ -35,12 +35,12 @@ export interface Runs {
   readonly runs: ReadonlyArray<Run>
 }
 
-/** A stored run with everything that two runs are compared by. */
+/** A stored run with all facts that the comparison of two runs needs. */
 export interface Details extends Run {
   readonly title: string
   /** The findings of a strict check, one sentence each. */
   readonly problems: ReadonlyArray<{ readonly name: string; readonly message: string }>
-  /** The arguments of `glomers test` that repeat the run; null if it does not contain them. */
+  /** The arguments of `glomers test` that repeat the run; null if they were not stored. */
   readonly arguments: ReadonlyArray<string> | null
   readonly files: ReadonlyArray<string>
 }
@@ -51,14 +51,14 @@ export interface Choices {
   readonly faults: ReadonlyArray<string>
 }
 
-/** A test that was started from a page. Its number is unique as long as the server runs. */
+/** A test that was started from a page. The id is unique while the server runs. */
 export interface LiveTest {
   readonly id: number
   readonly title: string
   readonly command: string
   readonly state: "waiting" | "running" | "ended" | "cancelled" | "failed"
   readonly progress: Progress
-  /** For how many seconds of the test's own time clients begin operations. */
+  /** How long clients begin operations, in seconds of the test's clock. */
   readonly timeLimit: number
   /** The stored run, once the test has ended. */
   readonly run?: { readonly path: string; readonly verdict: Verdict }
@@ -68,9 +68,9 @@ export interface LiveTest {
 
 /** A sweep in the list: runs of one test with many seeds. */
 export interface Sweep extends Pick<Tally, "runs" | "valid" | "unknown" | "unjudged"> {
-  /** Its folder within the store, with slashes. */
+  /** The folder within the store, with slashes. */
   readonly path: string
-  /** When it began, in milliseconds since 1970. */
+  /** The start, in milliseconds since 1970. */
   readonly began: number
   /** The challenge, or the workload if it was run without a challenge. */
   readonly challenge: string
@@ -91,17 +91,14 @@ export type Finding = Tally["findings"][string] & {
   readonly run: string | null
 }
 
-/** A sweep with everything that its page shows. */
 export interface SweepDetails extends Sweep {
   /** The arguments of `glomers test` for one of its runs, without the seed. */
   readonly arguments: ReadonlyArray<string>
   readonly firstSeed: number
-  /** How long it took. */
   readonly seconds: number
   readonly figures: ReadonlyArray<Distribution>
 }
 
-/** The distribution of a figure over the runs of a sweep. */
 export interface Distribution {
   readonly name: string
   readonly median: number

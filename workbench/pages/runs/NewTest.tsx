@@ -1,21 +1,16 @@
-/** The page that starts a test, filled in from a stored run if that is to be run again. */
-import { fromArguments, split, toArguments } from "../../runner/Scenario.ts"
+/** The page that starts a test, with the settings of a stored run if it is repeated. */
+import { fromArguments, type Scenario, split, toArguments } from "../../runner/Scenario.ts"
 import { ScenarioForm } from "../shared/ScenarioForm.tsx"
 import { Page, useLoaded } from "./Page.tsx"
 import { choices, run, start } from "./Server.ts"
 
-interface Props {
-  /** The stored run to repeat, if any. */
-  readonly from: string | null
-  /** Arguments of `glomers test` to begin with if no stored run is repeated. */
-  readonly command: string
-}
+/** `from` is the stored run to repeat. Without it, the form starts with the arguments in `command`. */
+type Props = { readonly from: string | null; readonly command: string }
 
-/** What the form begins with. */
 const load = async ({ command, from }: Props) => {
   const [{ challenges, faults }, repeated] = await Promise.all([choices(), from === null ? undefined : run(from)])
   const scenario = fromArguments(repeated?.arguments ?? split(command || "3b"))
-  // These have no strategies or flags to choose from.
+  // These entries have no strategies or flags to choose from.
   const others = [
     { id: "all", title: "of Gossip Glomers", strategies: [], flags: {} },
     ...(scenario.challenge === "" ? [{ id: "", title: "none, a workload alone", strategies: [], flags: {} }] : [])
@@ -32,24 +27,18 @@ export const NewTestPage = ({ command, from }: Props) => {
   const { found, problem } = useLoaded(() => load({ command, from }))
   const title = from === null ? "Run a test" : "Run again with …"
   const form = found.value
+  const submit = (scenario: Scenario) =>
+    start(toArguments(scenario), form?.program === undefined || "strategy" in scenario.flags ? null : from).then(
+      () => location.assign("/"),
+      ({ message }: Error) => (problem.value = message)
+    )
   return (
     <Page title={title} problem={problem.value}>
       <h1>{title}</h1>
       {form?.isUnknown === true && <p>{from} does not say how it was run. Choose a test yourself.</p>}
       {form !== undefined && (
         <div class="card">
-          <ScenarioForm
-            {...form}
-            onSubmit={(scenario) => {
-              const isOurs = form.program === undefined || "strategy" in scenario.flags
-              start(toArguments(scenario), isOurs ? null : from).then(
-                () => location.assign("/"),
-                ({ message }: Error) => {
-                  problem.value = message
-                }
-              )
-            }}
-          />
+          <ScenarioForm {...form} onSubmit={submit} />
         </div>
       )}
     </Page>

@@ -1,4 +1,4 @@
-/** What the pages of the server have in common: a way back, what they load, and tables. */
+/** Parts that all pages of the server share: the link back, the loading of data, and tables. */
 import { useSignal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect } from "preact/hooks"
@@ -6,15 +6,13 @@ import { useEffect } from "preact/hooks"
 interface PageProps {
   readonly title: string
   readonly back?: ComponentChildren
-  /** Why the page shows less than it should; empty if it does not. */
+  /** Why the page is incomplete; empty if it is complete. */
   readonly problem: string
   readonly children: ComponentChildren
 }
 
 export const Page = ({ back = <BackLink />, children, problem, title }: PageProps) => {
-  useEffect(() => {
-    document.title = title
-  }, [title])
+  useEffect(() => void (document.title = title), [title])
   return (
     <>
       <nav class="top" aria-label="Pages">
@@ -33,7 +31,7 @@ export const Page = ({ back = <BackLink />, children, problem, title }: PageProp
 /** The interval at which a page with a running sweep is updated, in milliseconds. */
 const period = 3000
 
-/** Loads what a page shows, again and again while that is changing. */
+/** Loads the data of a page, and reloads it while it is changing. */
 export const useLoaded = <A,>(load: () => Promise<A>, isChanging: (found: A) => boolean = () => false) => {
   const found = useSignal<A | undefined>(undefined)
   const problem = useSignal("")
@@ -45,9 +43,7 @@ export const useLoaded = <A,>(load: () => Promise<A>, isChanging: (found: A) => 
           found.value = value
           timer = isChanging(value) ? setTimeout(begin, period) : undefined
         },
-        ({ message }: Error) => {
-          problem.value = message
-        }
+        ({ message }: Error) => (problem.value = message)
       )
     void begin()
     return () => clearTimeout(timer)
@@ -55,7 +51,7 @@ export const useLoaded = <A,>(load: () => Promise<A>, isChanging: (found: A) => 
   return { found, problem }
 }
 
-/** A column of a table: its header, the class of its cells, and what they show of a row. */
+/** A column of a table: its header, the class of its cells, and their content. */
 export interface Column<in A> {
   readonly name: ComponentChildren
   readonly class?: string
@@ -83,7 +79,7 @@ export const Table = <A,>({ class: name, columns, rows }: TableProps<A>) => (
       {rows.map((row, index) => (
         <tr key={index}>
           {columns.map((column, index) => (
-            // On a phone, the names of columns are within the cells.
+            // On a phone, each cell shows the name of its column.
             <td key={index} class={column.class} data-label={typeof column.name === "string" ? column.name : undefined}>
               {column.show(row)}
             </td>
@@ -94,10 +90,14 @@ export const Table = <A,>({ class: name, columns, rows }: TableProps<A>) => (
   </table>
 )
 
-/** The link back to the list of runs, with the filter that it had last in this tab. */
-export const BackLink = () => <a href={sessionStorage.getItem(key) ?? "/"}>← All runs</a>
+export const Time = ({ millis, style }: { readonly millis: number; readonly style: "medium" | "short" }) => {
+  const text = new Date(millis).toLocaleString("en", { dateStyle: "medium", timeStyle: style, hourCycle: "h23" })
+  return <time dateTime={new Date(millis).toISOString()}>{text}</time>
+}
 
-/** Remembers the address of the list for {@link BackLink}. */
-export const rememberList = (address: string): void => sessionStorage.setItem(key, address)
+export const number = (value: number): string => value.toLocaleString("en")
 
-const key = "runs"
+/** The key under which this tab stores the address of the list of runs, with its last filter. */
+export const listKey = "runs"
+
+export const BackLink = () => <a href={sessionStorage.getItem(listKey) ?? "/"}>← All runs</a>

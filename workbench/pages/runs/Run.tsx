@@ -1,4 +1,4 @@
-/** The page of one stored run, and that of two runs side by side. */
+/** The page of one stored run, and the page of two runs side by side. */
 import { useEffect } from "preact/hooks"
 import { Chart } from "../report/Charts.tsx"
 import * as Series from "../report/Series.ts"
@@ -7,14 +7,11 @@ import { unpack } from "../shared/unpack.ts"
 import { fromArguments } from "../../runner/Scenario.ts"
 import type { Details, Verdict } from "./Api.ts"
 import { BackLink, type Column, Page, Table, useLoaded } from "./Page.tsx"
-import { fileUrl, run } from "./Server.ts"
+import { fileUrl, run, withQuery } from "./Server.ts"
 
-/** A run: its report, its files, and a link to run it again. */
 export const RunPage = ({ path }: { readonly path: string }) => {
   const { problem } = useLoaded(() => run(path))
-  useEffect(() => {
-    document.title = path
-  }, [])
+  useEffect(() => void (document.title = path), [])
   return problem.value !== "" ? (
     <section class="card">
       <h1>This run is not there</h1>
@@ -28,7 +25,7 @@ export const RunPage = ({ path }: { readonly path: string }) => {
       <nav class="top" aria-label="This run">
         <BackLink />
         <span class="muted path">{path}</span>
-        <a class="button" target="shown" href={fileUrl("files", path, "report.html")}>
+        <a class="button" target="shown" href={reportOf(path)}>
           Report
         </a>
         <a class="button" target="shown" href={fileUrl("files", path, "")}>
@@ -37,7 +34,7 @@ export const RunPage = ({ path }: { readonly path: string }) => {
         <a class="button" href={fileUrl("zip", path)}>
           Download zip
         </a>
-        <a class="button primary" href={`/new?${new URLSearchParams({ from: path })}`}>
+        <a class="button primary" href={withQuery("/new", { from: path })}>
           Run again with …
         </a>
       </nav>
@@ -46,15 +43,12 @@ export const RunPage = ({ path }: { readonly path: string }) => {
   )
 }
 
-/** The report of a run, in a frame that isolates it from the page around it. */
+/** The report of a run, in a frame that isolates it from the outer page. */
 const ReportFrame = ({ name, path }: { readonly name?: string; readonly path: string }) => (
-  <iframe
-    name={name}
-    title={`Report of ${path}`}
-    src={fileUrl("files", path, "report.html")}
-    allow="clipboard-write *"
-  />
+  <iframe name={name} title={`Report of ${path}`} src={reportOf(path)} allow="clipboard-write *" />
 )
+
+const reportOf = (path: string): string => fileUrl("files", path, "report.html")
 
 /** Two runs: the settings and results in which they differ, and the report of each. */
 export const ComparePage = ({ paths }: { readonly paths: ReadonlyArray<string> }) => {
@@ -78,18 +72,18 @@ const nameOf = ({ program, strategy, title }: Details): string =>
 
 /** The data in the report of a run. */
 const load = async (run: Details) => {
-  const html = await fetch(fileUrl("files", run.path, "report.html")).then((response) => response.text())
+  const html = await fetch(reportOf(run.path)).then((response) => response.text())
   return { name: nameOf(run), data: readPage(await unpack(packedIn(html), "gzip")) }
 }
 
 /** Both runs in the same charts, from the data of their reports. */
 const Together = ({ runs }: { readonly runs: ReadonlyArray<Details> }) => {
   // A run without a report has no data. The frame below says why.
-  const { found } = useLoaded(async () => Series.together([await load(runs[0]!), await load(runs[1]!)]))
+  const { found } = useLoaded(() => Promise.all(runs.map(load)).then(Series.together))
   return found.value === undefined || found.value.length === 0 ? null : (
     <section class="card charts" aria-label="Both runs over time">
       {found.value.map((chart) => (
-        <Chart key={chart.title} chart={chart} faults={[]} />
+        <Chart key={chart.title} chart={chart} />
       ))}
     </section>
   )
@@ -97,30 +91,30 @@ const Together = ({ runs }: { readonly runs: ReadonlyArray<Details> }) => {
 
 const Comparison = ({ runs }: { readonly runs: ReadonlyArray<Details> }) => {
   const facts = runs.map(factsOf)
-  // Settings come before results.
   const results = new Set(["found", ...runs.flatMap(({ figures }) => figures.map(({ name }) => name))])
-  const known = [...new Set(facts.flatMap((known) => [...known.keys()]))]
-  const names = [...known.filter((name) => !results.has(name)), ...known.filter((name) => results.has(name))]
-  const rows = names.map((name) => ({ name, values: facts.map((known) => known.get(name) ?? "–") }))
-  const isDifferent = ({ values }: (typeof rows)[number]) => new Set(values).size > 1
-  const alike = rows.filter((row) => !isDifferent(row))
-  const columns: ReadonlyArray<Column<(typeof rows)[number]>> = [
-    { name: <span class="hidden">What</span>, class: "muted", show: ({ name }) => name },
+  // Settings come before results.
+  const names = [...new Set(facts.flatMap((known) => [...known.keys()]))].toSorted(
+    (left, right) => Number(results.has(left)) - Number(results.has(right))
+  )
+  const { alike, different = [] } = Object.groupBy(names, (name) =>
+    facts.every((known) => known.get(name) === facts[0]!.get(name)) ? "alike" : "different"
+  )
+  const columns: ReadonlyArray<Column<string>> = [
+    { name: <span class="hidden">What</span>, class: "muted", show: (name) => name },
     ...runs.map((run, index) => ({
       name: (
         <>
-          <a href={`/run?${new URLSearchParams({ path: run.path })}`}>{nameOf(run)}</a>{" "}
-          <VerdictBadge verdict={run.verdict} />
+          <a href={withQuery("/run", { path: run.path })}>{nameOf(run)}</a> <VerdictBadge verdict={run.verdict} />
         </>
       ),
-      show: ({ values }: (typeof rows)[number]) => values[index]
+      show: (name: string) => facts[index]!.get(name) ?? "–"
     }))
   ]
   return (
     <section class="card">
-      <Table class="comparison" columns={columns} rows={rows.filter(isDifferent)} />
-      {alike.length > 0 && (
-        <p class="muted">The same in both: {alike.map(({ name, values }) => `${name} ${values[0]}`).join(", ")}.</p>
+      <Table class="comparison" columns={columns} rows={different} />
+      {alike && (
+        <p class="muted">The same in both: {alike.map((name) => `${name} ${facts[0]!.get(name)}`).join(", ")}.</p>
       )}
     </section>
   )
@@ -151,7 +145,7 @@ const signs: { readonly [verdict in Verdict]: string } = {
   "no verdict": "–"
 }
 
-/** A verdict as a word with a sign, so that it does not depend on its colour. */
+/** A verdict as a word with a sign, so that readers do not depend on its colour. */
 export const VerdictBadge = ({ verdict }: { readonly verdict: Verdict }) => (
   <span class={`badge ${verdict === "valid" ? "good" : verdict === "no verdict" ? "muted" : "bad"}`}>
     <span aria-hidden="true">{signs[verdict]}</span> {verdict}

@@ -1,54 +1,42 @@
 /** The list of stored runs, with filters and two runs to compare, and the tests that were started from this page. */
-import { computed, effect, signal, useSignal } from "@preact/signals"
+import { computed, signal, useSignal } from "@preact/signals"
 import { useEffect } from "preact/hooks"
 import type { LiveTest, Run, Runs } from "./Api.ts"
-import { type Column, rememberList, Table } from "./Page.tsx"
+import { type Column, listKey, number, Table, Time } from "./Page.tsx"
 import { VerdictBadge } from "./Run.tsx"
-import { isAlone, listen, liveTests, runs, stop } from "./Server.ts"
+import { runs, stop, withQuery } from "./Server.ts"
 
 /** Fields by which runs are filtered. An empty text matches every run. */
 const fields = ["verdict", "challenge", "workload", "strategy"] as const
 
-type Field = (typeof fields)[number]
-
 /** `text` is searched for in everything that a row shows. */
-type Filter = Readonly<Record<Field | "seed" | "text", string>>
+type Filter = Readonly<Record<(typeof fields)[number] | "seed" | "text", string>>
 
 /** The filter is part of the address, so that it can be bookmarked and sent. */
-const filterFrom = (query: URLSearchParams): Filter => {
-  const entries = [...fields, "seed", "text"].map((name) => [name, query.get(name) ?? ""])
-  return Object.fromEntries(entries) as Filter
+const filterFrom = (query: string): Filter => {
+  const given = new URLSearchParams(query)
+  return Object.fromEntries([...fields, "seed", "text"].map((name) => [name, given.get(name) ?? ""])) as Filter
 }
 
-/** The query of a filter, without empty fields. */
-const queryOf = (filter: Filter): string =>
-  new URLSearchParams(Object.entries(filter).filter(([, value]) => value !== "")).toString()
-
-/** The runs that match a filter. */
-const matching = (runs: ReadonlyArray<Run>, filter: Filter): ReadonlyArray<Run> => {
-  const words = filter.text.toLowerCase().split(/\s+/).filter(Boolean)
-  return runs.filter(
-    (run) =>
-      fields.every((field) => filter[field] === "" || run[field] === filter[field]) &&
-      (filter.seed === "" || String(run.seed) === filter.seed.trim()) &&
-      words.every((word) => textOf(run).includes(word))
-  )
-}
+const matches = (run: Run, { seed, text, ...chosen }: Filter): boolean =>
+  fields.every((field) => chosen[field] === "" || run[field] === chosen[field]) &&
+  (seed === "" || String(run.seed) === seed.trim()) &&
+  (text.toLowerCase().match(/\S+/g) ?? []).every((word) => textOf(run).includes(word))
 
 const textOf = ({ challenge, found, nemesis, path, program, strategy, verdict }: Run): string =>
   [path, challenge, strategy, program, verdict, ...nemesis, ...found].join(" ").toLowerCase()
 
-/** The values of a field that occur, in order. */
-const valuesOf = (runs: ReadonlyArray<Run>, field: Field): ReadonlyArray<string> =>
-  [...new Set(runs.flatMap((run) => run[field] ?? []))].toSorted((left, right) =>
-    left.localeCompare(right, "en", { numeric: true })
-  )
+const byName = new Intl.Collator("en", { numeric: true }).compare
 
 const stored = signal<Runs | undefined>(undefined)
 const problem = signal("")
-const filter = signal(filterFrom(new URLSearchParams(location.search)))
-const shown = computed(() => matching(stored.value?.runs ?? [], filter.value))
+const filter = signal(filterFrom(location.search))
+const query = computed(() => `${new URLSearchParams(Object.entries(filter.value).filter(([, text]) => text !== ""))}`)
+const shown = computed(() => (stored.value?.runs ?? []).filter((run) => matches(run, filter.value)))
 const chosen = signal<ReadonlyArray<string>>([])
+const liveTests = signal<ReadonlyArray<LiveTest>>([])
+/** Whether the server is gone. The browser keeps trying to reach it. */
+const isAlone = signal(false)
 
 const load = () =>
   runs().then(
@@ -56,29 +44,25 @@ const load = () =>
       stored.value = found
       problem.value = ""
     },
-    ({ message }: Error) => {
-      problem.value = message
-    }
+    ({ message }: Error) => (problem.value = message)
   )
 
-/** The number of tests from this page that have been stored. The list is loaded again whenever it grows. */
-const storedHere = computed(() => liveTests.value.filter(({ run }) => run !== undefined).length)
-
 const begin = () => {
-  listen()
   document.title = "Runs"
-  effect(() => {
-    void storedHere.value
-    void load()
+  const events = new EventSource("/api/tests")
+  events.addEventListener("error", () => (isAlone.value = true))
+  events.addEventListener("tests", ({ data }) => {
+    isAlone.value = false
+    liveTests.value = JSON.parse(data)
   })
-  effect(() => {
-    const query = queryOf(filter.value)
-    const address = query === "" ? "/" : `/?${query}`
+  // The list is loaded now, when a test of this page is stored, and when the user returns from a terminal.
+  computed(() => liveTests.value.filter(({ run }) => run !== undefined).length).subscribe(load)
+  addEventListener("focus", load)
+  query.subscribe((text) => {
+    const address = text === "" ? "/" : `/?${text}`
     history.replaceState(null, "", address)
-    rememberList(address)
+    sessionStorage.setItem(listKey, address)
   })
-  // Runs may have been added from elsewhere in the meantime.
-  addEventListener("focus", () => void load())
 }
 
 export const RunsPage = () => {
@@ -118,7 +102,7 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<Run> }) => {
     const { value } = event.currentTarget as HTMLInputElement | HTMLSelectElement
     filter.value = { ...filter.value, [name]: value }
   }
-  const [left, right] = chosen.value
+  const compared = new URLSearchParams(chosen.value.map((path) => ["path", path]))
   return (
     <form class="filters" role="search" onSubmit={(event) => event.preventDefault()}>
       {fields.map((field) => (
@@ -126,7 +110,7 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<Run> }) => {
           {field[0]!.toUpperCase() + field.slice(1)}
           <select value={filter.value[field]} onChange={set(field)}>
             <option value="">all</option>
-            {valuesOf(all, field).map((value) => (
+            {[...new Set(all.flatMap((run) => run[field] ?? []))].toSorted(byName).map((value) => (
               <option key={value}>{value}</option>
             ))}
           </select>
@@ -141,25 +125,19 @@ const Filters = ({ all }: { readonly all: ReadonlyArray<Run> }) => {
         <input type="search" placeholder="flood partition" value={filter.value.text} onInput={set("text")} />
       </label>
       <p class="muted" role="status">
-        {shown.value.length.toLocaleString("en")} of {all.length.toLocaleString("en")} runs
+        {number(shown.value.length)} of {number(all.length)} runs
       </p>
-      {queryOf(filter.value) !== "" && (
-        <button type="button" onClick={() => (filter.value = filterFrom(new URLSearchParams()))}>
+      {query.value !== "" && (
+        <button type="button" onClick={() => (filter.value = filterFrom(""))}>
           Show all
         </button>
       )}
-      {left !== undefined && (
+      {compared.size === 1 && <p class="chosen-runs">Choose another run to compare it with.</p>}
+      {compared.size === 2 && (
         <p class="chosen-runs">
-          {right === undefined ? (
-            "Choose another run to compare it with."
-          ) : (
-            <a
-              class="button primary"
-              href={`/compare?${new URLSearchParams(chosen.value.map((path) => ["path", path]))}`}
-            >
-              Compare the two
-            </a>
-          )}
+          <a class="button primary" href={`/compare?${compared}`}>
+            Compare the two
+          </a>
         </p>
       )}
     </form>
@@ -177,7 +155,7 @@ const RunTable = ({ runs }: { readonly runs: ReadonlyArray<Run> }) => {
       <Table class="runs" columns={columns} rows={runs.slice(0, count.value)} />
       {left > 0 && (
         <button class="more" onClick={() => (count.value += step)}>
-          Show {Math.min(step, left)} more of {left.toLocaleString("en")}
+          Show {Math.min(step, left)} more of {number(left)}
         </button>
       )}
     </>
@@ -185,12 +163,10 @@ const RunTable = ({ runs }: { readonly runs: ReadonlyArray<Run> }) => {
 }
 
 /** A figure without its limit: the verdict shows whether the limit was kept. */
-const figureOf =
-  (name: string, digits: number) =>
-  ({ figures }: Run): string | undefined => {
-    const text = figures.find((figure) => figure.name === name)?.text
-    return text && Number.parseFloat(text).toFixed(digits)
-  }
+const figureOf = ({ figures }: Run, name: string, digits: number): string | undefined => {
+  const text = figures.find((figure) => figure.name === name)?.text
+  return text && Number.parseFloat(text).toFixed(digits)
+}
 
 const nameOf = ({ challenge, path, workload }: Run): string => challenge ?? workload ?? path
 
@@ -214,7 +190,7 @@ const columns: ReadonlyArray<Column<Run>> = [
     class: "name",
     show: (run) => (
       <>
-        <a href={`/run?${new URLSearchParams({ path: run.path })}`}>
+        <a href={withQuery("/run", { path: run.path })}>
           <strong>{nameOf(run)}</strong> {run.strategy ?? run.program}
         </a>
         {run.seed !== null && <span class="muted whole-word"> seed {run.seed}</span>}
@@ -228,16 +204,10 @@ const columns: ReadonlyArray<Column<Run>> = [
     show: ({ nemesis }) => nemesis.map((name, index) => [index > 0 && ", ", <span class="whole-word">{name}</span>])
   },
   { name: "Nodes", class: "number", show: ({ nodeCount }) => nodeCount },
-  { name: "Msgs/op", class: "number", show: figureOf("msgs/op", 2) },
-  { name: "Median ms", class: "number", show: figureOf("median ms", 0) },
-  {
-    name: "When",
-    class: "when",
-    show: ({ began }) => began !== null && <time dateTime={new Date(began).toISOString()}>{dates.format(began)}</time>
-  }
+  { name: "Msgs/op", class: "number", show: (run) => figureOf(run, "msgs/op", 2) },
+  { name: "Median ms", class: "number", show: (run) => figureOf(run, "median ms", 0) },
+  { name: "When", class: "when", show: ({ began }) => began !== null && <Time millis={began} style="medium" /> }
 ]
-
-const dates = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" })
 
 const LiveTests = () => {
   const tests = liveTests.value
@@ -245,9 +215,7 @@ const LiveTests = () => {
     <section class="card" aria-label="Tests started here">
       <ul class="live">
         {tests.map((test) => (
-          <li key={test.id}>
-            <LiveRow test={test} />
-          </li>
+          <LiveRow key={test.id} test={test} />
         ))}
       </ul>
       {tests.length > 2 && (
@@ -265,21 +233,18 @@ const isGoing = ({ state }: LiveTest): boolean => state === "running" || state =
 
 const LiveRow = ({ test }: { readonly test: LiveTest }) => {
   const { command, id, problem, progress, run, state, timeLimit, title } = test
+  const { messages, operations, seconds } = progress
+  const isRunning = state === "running"
   const action = isGoing(test) ? "Cancel" : "Dismiss"
   return (
-    <>
+    <li>
       <div>
         <strong>{title}</strong> <code class="muted">{command}</code>
         {problem !== undefined && <p class="bad">{problem}</p>}
       </div>
       <div class="state">
-        {state === "running" && (
-          <>
-            <progress aria-label={`${title} runs`} max={timeLimit} value={Math.min(progress.seconds, timeLimit)} />{" "}
-            {progress.seconds.toFixed(1)} s, {progress.operations.toLocaleString("en")} operations,{" "}
-            {progress.messages.toLocaleString("en")} messages
-          </>
-        )}
+        {isRunning && <progress aria-label={`${title} runs`} max={timeLimit} value={Math.min(seconds, timeLimit)} />}
+        {isRunning && ` ${seconds.toFixed(1)} s, ${number(operations)} operations, ${number(messages)} messages`}
         {/* Only the outcome is announced: a screen reader would never stop reading figures that keep changing. */}
         <span role="status">
           {run !== undefined && <VerdictBadge verdict={run.verdict} />}
@@ -287,11 +252,11 @@ const LiveRow = ({ test }: { readonly test: LiveTest }) => {
           {state === "cancelled" && "cancelled"}
           {state === "failed" && "could not run"}
         </span>{" "}
-        {run !== undefined && <a href={`/run?${new URLSearchParams({ path: run.path })}`}>Open the report</a>}
+        {run !== undefined && <a href={withQuery("/run", { path: run.path })}>Open the report</a>}
       </div>
       <button aria-label={`${action} ${title}`} onClick={() => void stop(id)}>
         {action}
       </button>
-    </>
+    </li>
   )
 }

@@ -1,10 +1,10 @@
-/** The list of sweeps, and the page of one: what was found under which faults, and how the figures are distributed. */
+/** The list of sweeps, and the page of a sweep: its findings by fault, and the distributions of its figures. */
 import { percent, quoted } from "../../runner/Text.ts"
 import { CommandLine } from "../report/Copy.tsx"
 import { histogram } from "../report/Series.ts"
 import type { Distribution, Finding, Sweep, SweepDetails } from "./Api.ts"
-import { type Column, Page, Table, useLoaded } from "./Page.tsx"
-import { sweep, sweeps } from "./Server.ts"
+import { type Column, number, Page, Table, Time, useLoaded } from "./Page.tsx"
+import { sweep, sweeps, withQuery } from "./Server.ts"
 
 /** All sweeps, with one table for each challenge. */
 export const SweepsPage = () => {
@@ -27,12 +27,9 @@ export const SweepsPage = () => {
   )
 }
 
-/** The columns of a list of sweeps, one of them for each anomaly that any of them found. */
+/** The columns of a list of sweeps, including a column for each anomaly that any sweep found. */
 const columnsOf = (sweeps: ReadonlyArray<Sweep>): ReadonlyArray<Column<Sweep>> => [
-  {
-    name: "Strategy",
-    show: ({ path, strategy }) => <a href={`/sweep?${new URLSearchParams({ path })}`}>{strategy}</a>
-  },
+  { name: "Strategy", show: ({ path, strategy }) => <a href={withQuery("/sweep", { path })}>{strategy}</a> },
   { name: "Faults", show: ({ faults }) => faults.join(", ") || "none" },
   {
     name: "Seeds",
@@ -54,14 +51,8 @@ const columnsOf = (sweeps: ReadonlyArray<Sweep>): ReadonlyArray<Column<Sweep>> =
     }
   })),
   { name: "Msgs/op", class: "number", show: ({ messagesPerOperation }) => messagesPerOperation },
-  {
-    name: "When",
-    class: "muted",
-    show: ({ began }) => <time dateTime={new Date(began).toISOString()}>{dates.format(began)}</time>
-  }
+  { name: "When", class: "muted", show: ({ began }) => <Time millis={began} style="short" /> }
 ]
-
-const dates = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short", hourCycle: "h23" })
 
 /** One sweep: its anomalies with seeds that reproduce them, and its figures. */
 export const SweepPage = ({ path }: { readonly path: string }) => {
@@ -140,7 +131,7 @@ const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
       name: "What",
       show: ({ name, run }) => (
         <>
-          <strong>{name}</strong> {run !== null && <a href={`/run?${new URLSearchParams({ path: run })}`}>report</a>}
+          <strong>{name}</strong> {run !== null && <a href={withQuery("/run", { path: run })}>report</a>}
         </>
       )
     },
@@ -163,14 +154,9 @@ const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
       class: "seeds",
       show: ({ runs, seeds }) => (
         <>
-          {seeds.map((seed) => {
-            const command = quoted([...sweep.arguments, "--seed", String(seed)])
-            return (
-              <a key={seed} href={`/new?${new URLSearchParams({ command })}`}>
-                {seed}
-              </a>
-            )
-          })}
+          {seeds.map((seed) => (
+            <a href={withQuery("/new", { command: quoted([...sweep.arguments, "--seed", String(seed)]) })}>{seed}</a>
+          ))}
           {runs > seeds.length && <span class="muted">…</span>}
         </>
       )
@@ -184,13 +170,10 @@ const Findings = ({ sweep }: { readonly sweep: SweepDetails }) => {
   )
 }
 
-const number = (value: number): string => value.toLocaleString("en")
-
-/** The number of bars: few runs in many bars would look random. */
-const partsFor = (runs: number): number => Math.min(40, Math.ceil(2 * Math.sqrt(runs)))
-
 const DistributionChart = ({ figure: { counts, median, name, p95, p99 } }: { readonly figure: Distribution }) => {
-  const { from, runs, width } = histogram(counts, partsFor(counts.reduce((sum, [, runs]) => sum + runs, 0)))
+  // Few runs in many bars would look random.
+  const total = counts.reduce((sum, [, runs]) => sum + runs, 0)
+  const { from, runs, width } = histogram(counts, Math.min(40, Math.ceil(2 * Math.sqrt(total))))
   const most = Math.max(...runs)
   const bars = runs.map((count, part) => `M${part + 0.05} 1v${-count / most}h.9V1z`).join("")
   return (

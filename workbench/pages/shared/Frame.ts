@@ -1,6 +1,4 @@
-/**
- * What surrounds a page of the site: its fonts, its header, and the line of challenges. A build writes them as HTML.
- */
+/** The frame of all pages: fonts, header, and the line of challenges. The build writes them as HTML. */
 import { readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
@@ -8,7 +6,7 @@ import { official } from "../../../src/challenges/Official.ts"
 
 const require = createRequire(import.meta.url)
 
-/** A typeface as a style that needs no other file. */
+/** A typeface, embedded in a style. */
 const font = (family: string, file: string): string => {
   const data = readFileSync(file, "base64")
   return `@font-face{font-family:"${family}";font-weight:200 800;font-display:swap;src:url(data:font/woff2;base64,${data})format("woff2")}`
@@ -26,7 +24,7 @@ export const siteStyle = (root: string): string =>
     )
   ].join("\n")
 
-/** The typeface of code. Pages without it show code in that of the reader's system. */
+/** The typeface of code. Pages without it use the monospace font of the reader's system. */
 export const codeFont = (): string =>
   font(
     "Atkinson Hyperlegible Mono Variable",
@@ -50,7 +48,7 @@ const mark = markIn("currentColor", "var(--known)", "var(--paper)")
 /** The logo as an icon, with fixed colours because page styles do not apply to icons. */
 export const icon = markIn("#555", "#ffc917", "#fff")
 
-/** A page that the header leads to. */
+/** A link of the header. */
 export interface Target {
   readonly href: string
   readonly name: string
@@ -65,19 +63,13 @@ export const header = (home: string, targets: ReadonlyArray<Target>): string => 
   return `<header class="site wide"><a class="home" href="${home}">${mark}glomers</a>${nav}</header>`
 }
 
-const groups: ReadonlyArray<readonly [name: string, first: string]> = [
-  ["Echo", "1"],
-  ["Unique ids", "2"],
-  ["Broadcast", "3"],
-  ["Counter", "4"],
-  ["Log", "5"],
-  ["Transactions", "6"]
-]
+/** The names of the challenges 1 to 6. */
+const groups = ["Echo", "Unique ids", "Broadcast", "Counter", "Log", "Transactions"]
 
 /** The fourteen challenges as a line with stations, each a link to the workshop. */
 export const route = (): string => {
-  const parts = groups.map(([name, first]) => {
-    const ids = Object.keys(official).filter((id) => id.startsWith(first))
+  const parts = groups.map((name, index) => {
+    const ids = Object.keys(official).filter((id) => id.startsWith(String(index + 1)))
     const stations = ids
       .map(
         (id) =>

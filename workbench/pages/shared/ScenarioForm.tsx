@@ -1,7 +1,4 @@
-/**
- * The form of a test: the challenge, what runs on the nodes, and the flags that are changed most, with a line for all
- * others.
- */
+/** The form of a test: the challenge, the nodes, fields for common flags, and a line for all other flags. */
 import { useSignal } from "@preact/signals"
 import { fromArguments, type Scenario, split, toArguments, withProgram } from "../../runner/Scenario.ts"
 import { quoted } from "../../runner/Text.ts"
@@ -20,14 +17,7 @@ const numbers = [
 const topologies = ["grid", "line", "tree2", "tree3", "tree4", "total"]
 
 /** Flags with a field of their own. */
-const own = new Set<string>([
-  ...numbers.map(([name]) => name),
-  "strategy",
-  "strict",
-  "topology",
-  "nemesis",
-  "operations"
-])
+const own = new Set([...numbers.map(([name]) => name), "strategy", "strict", "topology", "nemesis", "operations"])
 
 interface Props {
   readonly choices: Choices
@@ -53,7 +43,8 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
     challenge: challenge.value,
     flags: { ...flags.value, ...fromArguments(split(others.value)).flags }
   }
-  /** Sets a flag, or removes it if the value is the challenge's own. */
+  const words = toArguments(isOurs ? current : withProgram(current, "./node.mjs"))
+  /** Sets a flag, or removes it if the value is the challenge's default. */
   const set = (name: string, value: string, usual = entry?.flags[name] ?? "") => {
     const { [name]: _before, ...others } = flags.value
     flags.value = value === usual ? others : { ...others, [name]: value }
@@ -78,9 +69,7 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
           }}
         >
           {choices.challenges.map(({ id, title }) => (
-            <option key={id} value={id}>
-              {id} {title}
-            </option>
+            <option value={id}>{`${id} ${title}`}</option>
           ))}
         </select>
       </label>
@@ -166,20 +155,12 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
           type="text"
           placeholder="--loss 0.1, as on the command line"
           value={others.value}
-          onInput={({ currentTarget }) => {
-            others.value = currentTarget.value
-          }}
+          onInput={({ currentTarget }) => (others.value = currentTarget.value)}
         />
       </label>
-      {isOurs && strategy !== undefined && (
-        <p class="row quiet">
-          {strategy.name}: {strategy.summary}
-        </p>
-      )}
+      {isOurs && strategy !== undefined && <p class="row quiet">{`${strategy.name}: ${strategy.summary}`}</p>}
       <p class="row command">
-        <CommandLine
-          text={`glomers test ${quoted(toArguments(isOurs ? current : withProgram(current, "./node.mjs")))}`}
-        />
+        <CommandLine text={`glomers test ${quoted(words)}`} />
       </p>
       <button type="submit" class="small main">
         Run it

@@ -1,4 +1,4 @@
-/** Reads a compressed text that is a part of a page, or of an address, which has two letters of its own. */
+/** Decompresses a text from a page, in Base64, or from an address, in the URL-safe variant of Base64. */
 export const unpack = async (packed: string, format: CompressionFormat): Promise<string> => {
   const binary = atob(packed.trim().replaceAll("-", "+").replaceAll("_", "/"))
   // `Uint8Array.from` takes ten times as long for a string.

@@ -30,7 +30,7 @@ describe("the messages of one instant", () => {
     const operations = { began: [] }
     const data = { messages, operations, parties: ["n0", "c1"], nodeCount: 1 }
     const scene = make(data as unknown as Parameters<typeof make>[0])
-    const lines = all(0).map((_, index) => line({ width: 320, height: 200, from: 0, to: 1000 }, scene, index))
+    const lines = all(0).map((_, index) => line({ width: 320, from: 0, to: 1000 }, scene, index))
     for (const [index, { x1, x2 }] of lines.entries()) {
       assert.strictEqual(x1, x2)
       assert.isAbove(x1, lines[index - 1]?.x1 ?? 0)
