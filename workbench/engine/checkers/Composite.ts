@@ -2,7 +2,7 @@
  * The checkers that every run has: statistics, availability, exceptions, refusals and latency, combined with the
  * checker of its workload.
  */
-import { Predicate, Schema } from "effect"
+import { Predicate, Record, Schema } from "effect"
 import { catalogue } from "../../../src/protocol/RpcError.ts"
 import { found } from "../findings/Finding.ts"
 import {
@@ -25,7 +25,7 @@ import { type Checker, type CheckerResults, type CheckOptions, Validity, worst }
 import * as Verdict from "./Verdict.ts"
 
 /**
- * Combines the checker of a workload with those that all workloads share. A run is as valid as its worst part.
+ * Combines the checker of a workload with the checkers that all workloads share. A run is as valid as its worst part.
  *
  * After `maelstrom.core/maelstrom-test`. Network statistics are missing here, since they are not in a history.
  */
@@ -34,28 +34,20 @@ export const composite =
     workload: Pick<Workload<any, any, Results>, "check" | "isConditional" | "neverSucceeds">
   ): Checker<CompositeResults<Results>> =>
   (history, options) => {
-    const parts = {
+    const verdicts: Record<string, Verdict.Verdict> = {
       perf: Latency.check(history),
       exceptions: checkExceptions(history, options),
       stats: checkStats(history, workload.neverSucceeds),
       availability: checkAvailability(history, options),
       workload: workload.check(history, options)
     }
-    const verdicts: ReadonlyArray<Verdict.Verdict> = Object.values(parts)
-    const validity = worst(verdicts.map((verdict) => verdict.validity))
-    return {
-      validity,
-      results: {
-        perf: parts.perf.results,
-        exceptions: parts.exceptions.results,
-        stats: parts.stats.results,
-        availability: parts.availability.results,
-        workload: parts.workload.results,
-        validity
-      },
-      anomalies: verdicts.flatMap(({ anomalies }) => anomalies),
-      warnings: [...verdicts.flatMap(({ warnings }) => warnings), ...refusals(history, workload.isConditional, false)]
-    }
+    const all = Object.values(verdicts)
+    const validity = worst(all.map((verdict) => verdict.validity))
+    const results = { ...Record.map(verdicts, (verdict) => verdict.results), validity } as CompositeResults<Results>
+    return Verdict.make(results, {
+      anomalies: all.flatMap(({ anomalies }) => anomalies),
+      warnings: [...all.flatMap(({ warnings }) => warnings), ...refusals(history, workload.isConditional, false)]
+    })
   }
 
 /** The results of our own checkers. */
@@ -68,7 +60,7 @@ export interface CompositeResults<out Workload> extends CheckerResults {
 }
 
 /**
- * The schema for the results of a run, given that of the workload's results. In Maelstrom's results any part can be
+ * The schema for the results of a run, given the workload's schema. In Maelstrom's results any part can be
  * missing or inconclusive.
  */
 export const Results = <Workload>(workload: JepsenKeys.Results<Workload>) =>
@@ -97,9 +89,9 @@ export interface Net extends Schema.Schema.Type<typeof Net> {}
  *
  * A history is valid if every function succeeded at least once, except for those that `neverSucceed` by design. A
  * function that never succeeds was not tested. To Jepsen a history without completions is valid; strict judges get a
- * warning. If a fault was in force whenever a function was tried, its failure says nothing of the nodes, so the
- * validity is unknown. So it is if a right node might have refused each of the few attempts. Jepsen calls such runs
- * invalid.
+ * warning. If a fault was in force whenever a function was tried, its failure is not evidence of a bug, so the
+ * validity is unknown. The same holds if a correct node might have refused each of a few attempts. Jepsen calls such
+ * runs invalid.
  *
  * After `jepsen.checker/stats`, as wrapped by `jepsen.tests.kafka/stats-checker`.
  */
@@ -112,13 +104,13 @@ export const checkStats = (
   const functions = [...byFunction.keys()].toSorted().map((f) => [f, byFunction.get(f)!] as const)
   const wasFaulty = faultiness(history)
   const invocationOf = pairs(history)
-  const isDisturbed = (operation: ClientOperation) =>
-    wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
+  const isUndisturbed = (operation: ClientOperation) =>
+    !wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
   const refused = byFunction.get("cas")?.every(isRefusedCas) === true ? byFunction.get("cas") : undefined
   const futile = functions
     .filter(([, operations]) => operations !== refused)
     .filter(([f, operations]) => !neverSucceed.includes(f) && operations.every(({ type }) => type !== "ok"))
-    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations, isDisturbed) }))
+    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations.filter(isUndisturbed)) }))
   return Verdict.make(
     {
       ...counts(ended),
@@ -141,51 +133,31 @@ export const checkStats = (
 /** Other tools record no error for a cas that found another value. A correct register may refuse every cas. */
 const isRefusedCas = ({ error, type }: ClientOperation): boolean => type === "fail" && error === undefined
 
-/** Why it says nothing of the nodes that all these operations failed, if so. */
-const excuseFor = (
-  operations: ReadonlyArray<ClientOperation>,
-  isDisturbed: (operation: ClientOperation) => boolean
-) => {
-  const undisturbed = operations.filter((operation) => !isDisturbed(operation))
-  return undisturbed.length === 0 ? ("disturbed" as const) : areTooFew(undisturbed) ? ("few" as const) : undefined
-}
-
 /**
- * Whether a right node may have failed all operations without a fault: because of the values of keys, or while the
- * nodes elected their first leader.
+ * Why a correct node may have failed all these operations: each met a fault (`disturbed`), or the `few` others failed
+ * because of the values of keys, or while the nodes elected their first leader.
  */
-const areTooFew = (undisturbed: ReadonlyArray<ClientOperation>): boolean => {
-  // A node that looks at the values of keys does carry out such operations, and may be late with others.
-  const isCarriedOut = undisturbed.some((operation) => conditions.has(refusalIn(operation) ?? ""))
-  return (
-    undisturbed.length < 30 &&
-    undisturbed.every((operation) => {
-      const error = refusalIn(operation)
-      return error === "temporarily-unavailable"
-        ? operation.time < startNanos
-        : conditions.has(error ?? "") || (isCarriedOut && operation.type === "info")
-    })
-  )
+const excuseFor = (undisturbed: ReadonlyArray<ClientOperation>): "disturbed" | "few" | undefined => {
+  const isConditional = (operation: ClientOperation) => conditions.has(refusalIn(operation) ?? "")
+  // A node that checks the values of keys does execute such operations, and may answer other operations late.
+  const isExcused = (operation: ClientOperation) =>
+    refusalIn(operation) === "temporarily-unavailable"
+      ? operation.time < startNanos
+      : isConditional(operation) || (operation.type === "info" && undisturbed.some(isConditional))
+  const areFew = undisturbed.length < 30 && undisturbed.every(isExcused)
+  return undisturbed.length === 0 ? "disturbed" : areFew ? "few" : undefined
 }
 
-/** Returns the function that tells whether any fault was in force between two times. */
+/** Returns a function that checks whether any fault was in force between two times. */
 const faultiness = (history: History): ((from: number, to: number) => boolean) => {
   const faultsDuring = FaultsInForce.make(history)
   return (from, to) => faultsDuring({ from, to, nodes: new Set() }).length > 0
 }
 
 const counts = (operations: ReadonlyArray<ClientOperation>) => {
-  const count = { ok: 0, fail: 0, info: 0, invoke: 0 }
-  for (const operation of operations) {
-    count[operation.type]++
-  }
-  return {
-    validity: count.ok > 0,
-    count: operations.length,
-    okCount: count.ok,
-    failCount: count.fail,
-    infoCount: count.info
-  }
+  const count = (outcome: string): number => operations.filter(({ type }) => type === outcome).length
+  const [okCount, failCount, infoCount] = [count("ok"), count("fail"), count("info")]
+  return { validity: okCount > 0, count: operations.length, okCount, failCount, infoCount }
 }
 
 const countFields = {
@@ -211,37 +183,26 @@ export interface StatsResults extends Schema.Schema.Type<typeof StatsResults> {}
  */
 export const checkAvailability = (
   history: History,
-  options: Pick<CheckOptions, "availability">
+  { availability: goal }: Pick<CheckOptions, "availability">
 ): Verdict.Verdict<AvailabilityResults> => {
   const all = calls(history)
   const unsuccessful = all.filter(({ completion }) => completion?.type !== "ok")
   const fraction = Math.fround(all.length === 0 ? 1 : (all.length - unsuccessful.length) / all.length)
-  const goal = options.availability === "total" ? 1 : options.availability
-  const validity = goal === null || goal <= fraction
-  return Verdict.make(
-    { validity, okFraction: shortest(fraction) },
-    { anomalies: validity ? [] : [shortfall(options.availability, unsuccessful, history)] }
-  )
+  const results = {
+    validity: goal === null || (goal === "total" ? 1 : goal) <= fraction,
+    okFraction: shortest(fraction)
+  }
+  if (results.validity) {
+    return Verdict.make(results)
+  }
+  // A single failure disproves total availability. A fraction is only disproved by all failures together.
+  const proof = (goal === "total" ? unsuccessful.slice(0, 1) : unsuccessful)
+    .flatMap(entries)
+    .toSorted((left, right) => left.index - right.index)
+  const hasCrashes = FaultsInForce.crashes(history).size > 0
+  const finding = { kind: "unavailable", count: unsuccessful.length, of: all.length, goal, hasCrashes } as const
+  return Verdict.make(results, { anomalies: [found(finding, proof)] })
 }
-
-// A single failure disproves total availability. A fraction is only disproved by all failures together.
-const shortfall = (
-  goal: CheckOptions["availability"],
-  unsuccessful: ReadonlyArray<Call>,
-  history: History
-): Verdict.Anomaly =>
-  found(
-    {
-      kind: "unavailable",
-      count: unsuccessful.length,
-      of: calls(history).length,
-      goal,
-      hasCrashes: FaultsInForce.crashes(history).size > 0
-    },
-    (goal === "total" ? unsuccessful.slice(0, 1) : unsuccessful)
-      .flatMap(entries)
-      .toSorted((left, right) => left.index - right.index)
-  )
 
 /** The shortest decimal number that rounds to the given single-precision number. */
 const shortest = (single: number): number => {
@@ -267,27 +228,15 @@ export const checkExceptions = (history: History, options: CheckOptions): Verdic
   const exceptions = completions(history).filter(({ type, exception }) => type === "info" && exception === true)
   const kinds = [...Map.groupBy(exceptions, exceptionKind)]
     .toSorted(([, left], [, right]) => right.length - left.length)
-    .map(([kind, operations]) => ({
-      count: operations.length,
-      class: kind,
-      example: operations[0]!
-    }))
-  return Verdict.make(
-    { validity: true, ...(kinds.length > 0 && { exceptions: kinds }) },
-    {
-      warnings: exceptions
-        .filter(isMalformed)
-        .map((reply) =>
-          found(
-            { kind: "malformed-reply", node: nodeName(reply, options), f: reply.f, problem: problemIn(reply) },
-            [counterparts.get(reply) ?? [], reply].flat()
-          )
-        )
-    }
-  )
+    .map(([kind, operations]) => ({ count: operations.length, class: kind, example: operations[0]! }))
+  const warnings = exceptions.filter(isMalformed).map((reply) => {
+    const facts = { node: nodeName(reply, options), f: reply.f, problem: problemIn(reply) }
+    return found({ kind: "malformed-reply", ...facts }, [counterparts.get(reply) ?? [], reply].flat())
+  })
+  return Verdict.make({ validity: true, ...(kinds.length > 0 && { exceptions: kinds }) }, { warnings })
 }
 
-/** What is wrong with the reply. In Maelstrom's histories this takes many lines and is left out. */
+/** The problem with a reply. Maelstrom's description takes many lines and is left out. */
 export const problemIn = ({ error }: ClientOperation): string | undefined =>
   Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
 
@@ -299,7 +248,7 @@ const malformedReply = "malformed-rpc-response"
 
 /**
  * The kind of an exception: the name in an error pair, or the name of the error code in a reply. If the text contains
- * neither, it is the text itself.
+ * neither name, the kind is the text itself.
  */
 const exceptionKind = ({ error }: ClientOperation): string => {
   if (Array.isArray(error)) {
@@ -318,7 +267,7 @@ const exceptionKind = ({ error }: ClientOperation): string => {
   return /^throw\+: \{:type :rpc-error, .*?:name :([\w-]+)/.exec(text)?.[1] ?? text
 }
 
-/** `exceptions` has the number of exceptions of each kind, with an example. It is absent if there were none. */
+/** `exceptions` has the number of exceptions of each kind, with an example. It is absent without exceptions. */
 export const ExceptionsResults = JepsenKeys.struct({
   validity: Validity,
   exceptions: Schema.optionalKey(
@@ -328,13 +277,13 @@ export const ExceptionsResults = JepsenKeys.struct({
 export interface ExceptionsResults extends Schema.Schema.Type<typeof ExceptionsResults> {}
 
 /**
- * `refused`: nodes refused requests without a cause. A definite error is no bug to Maelstrom, so a node could refuse
+ * `refused`: nodes refused requests without a cause. Maelstrom accepts any definite error, so a node could refuse
  * every second request of a test.
  *
  * Nodes may refuse requests while they start, during a fault and for a while after it, and under load. If operations
  * are `isConditional`, nodes may also refuse them at any time because of a key's value or of other transactions.
  *
- * If messages may be late or lost (`isPunctual` is false), a node may have waited for one in vain before it refused.
+ * If messages may be late or lost (`isPunctual` is false), a node may have refused because a message never arrived.
  * Then only prompt refusals are reported.
  */
 export const refusals = (
@@ -350,7 +299,7 @@ export const refusals = (
   })
 }
 
-/** The requests that were refused for now while at least {@link heavyLoad} others waited for a reply. */
+/** The requests that were refused temporarily while at least {@link heavyLoad} other requests waited for a reply. */
 const refusedUnderLoad = (history: History): ReadonlySet<ClientOperation> => {
   const refused = new Set<ClientOperation>()
   let waiting = 0
@@ -363,7 +312,7 @@ const refusedUnderLoad = (history: History): ReadonlySet<ClientOperation> => {
   return refused
 }
 
-/** A node that refuses requests because of fewer others can hardly serve two clients. */
+/** A node that refuses requests because of fewer pending requests can hardly serve two clients. */
 const heavyLoad = 3
 
 /** Nodes wait longer than this for a reply of another node before they give up. */
@@ -373,8 +322,8 @@ const promptNanos = 1e8
  * `unknown-outcome`: nodes left requests without an outcome and without a cause, by an indefinite error or by no reply.
  * Maelstrom accepts a handler that throws an exception for every second request.
  *
- * If messages may be late or lost (`isPunctual` is false), a node may have waited for one in vain. Then only errors
- * that came at once are reported.
+ * If messages may be late or lost (`isPunctual` is false), a node may have waited for a message in vain. Then only
+ * immediate errors are reported.
  */
 export const unknownOutcomes = (history: History, isPunctual = true): ReadonlyArray<Verdict.Anomaly> =>
   withoutCause(history, "unknown-outcome", ({ completion, invocation }) =>
@@ -410,7 +359,7 @@ const withoutCause = (
   })
 }
 
-/** How long requests may fail after the start of the nodes: some elect a leader first. */
+/** How long requests may fail after the start of the nodes: some nodes elect a leader first. */
 const startNanos = 1e9
 
 /** How long requests may fail after a fault. */
@@ -425,7 +374,7 @@ const refusalIn = (operation: ClientOperation): string | undefined => {
 
 const definite: ReadonlySet<string> = new Set(catalogue().flatMap(({ definite, name }) => (definite ? [name] : [])))
 
-/** Errors that depend on what a request asks for. */
+/** Errors that depend on the content of a request. */
 const conditions: ReadonlySet<string> = new Set([
   "abort",
   "key-already-exists",

@@ -52,7 +52,7 @@ const middles = <A extends Timed, B>(all: ReadonlyArray<A>, width: number, summa
 
 /**
  * The quantiles of a non-empty sample by the nearest rank, as Jepsen computes them. The quantile `q` is the value at
- * index `⌊n·q⌋` of the sorted sample, so it always occurred.
+ * index `⌊n·q⌋` of the sorted sample, so it is always a value of the sample.
  */
 export const quantiles = (sample: ReadonlyArray<number>): Quantiles => {
   const sorted = new Float64Array(sample).toSorted()
@@ -76,7 +76,7 @@ export interface Quantiles extends Schema.Schema.Type<typeof Quantiles> {}
 /** The middle of a window in seconds, and the figures for it. */
 const windowOf = <A extends Schema.Constraint>(content: A) => Schema.Tuple([Schema.Number, content])
 
-/** By the outcome of operations: `ok`, `fail` or `info`. */
+/** A record by the outcome of operations: `ok`, `fail` or `info`. */
 const byOutcome = <A extends Schema.Constraint>(content: A) => Schema.Record(Schema.String, content)
 
 /** Latencies in milliseconds. */

@@ -47,7 +47,7 @@ export interface CheckerResults {
   readonly validity: Validity
 }
 
-/** The verdict with the validity of its results. */
+/** Creates a verdict with the validity of its results. */
 export const make = <Results extends CheckerResults>(
   results: Results,
   { anomalies = [], warnings = [] }: Partial<Pick<Verdict, "anomalies" | "warnings">> = {}
@@ -57,16 +57,10 @@ export const make = <Results extends CheckerResults>(
 export const Validity = Schema.Union([Schema.Boolean, Schema.Literal("unknown")])
 export type Validity = typeof Validity.Type
 
-/** The validity of a whole: that of its worst part. `false` is worse than `"unknown"`. */
+/** The validity of the worst part. `false` is worse than `"unknown"`. */
 export const worst = (parts: Iterable<Validity>): Validity => {
-  let merged: Validity = true
-  for (const part of parts) {
-    if (part === false) {
-      return false
-    }
-    merged = part === "unknown" ? part : merged
-  }
-  return merged
+  const all = new Set(parts)
+  return all.has(false) ? false : all.has("unknown") ? "unknown" : true
 }
 
 /**
@@ -89,7 +83,7 @@ const Dependencies = Schema.Struct({
 })
 
 /**
- * A section of a log around the records in question, and the polls that returned these records or should have.
+ * A section of a log around the records in question, and the polls that returned these records or skipped them.
  *
  * - `records`: in the order of the log. `from` is the entry of the send, if it is known. `isAbout` marks the records in
  *   question. `follows` is true if the previous record is also its predecessor in the log.
@@ -144,8 +138,7 @@ const Linearization = Schema.Struct({
 })
 
 /**
- * What a report can draw of an anomaly that its message does not show. Operations are identified by their history
- * indexes.
+ * A drawing that shows more of an anomaly than its message. Operations are identified by their history indexes.
  */
 export const Picture = Schema.Union([Dependencies, Log, Linearization])
 export type Picture = typeof Picture.Type

@@ -6,51 +6,44 @@
 
 import * as Digraph from "./Digraph.ts"
 
-/** At least one of these must hold. */
+/** At least one of these choices must hold. */
 export type Constraint = ReadonlyArray<number>
 
 type Constrained = { readonly constraint: Constraint }
 
 /**
- * Makes choices that satisfy all constraints. The result is `"impossible"` if there are none, and `"unknown"` if the
- * search would take too long.
+ * Makes choices that satisfy all constraints. The result is `"impossible"` if no such choices exist, and `"unknown"` if
+ * the search would take too long.
  *
  * This is the algorithm of Davis, Logemann and Loveland ("A Machine Program for Theorem-Proving", 1962).
  */
 export const choose = (constraints: ReadonlyArray<Constraint>): ReadonlySet<number> | "impossible" | "unknown" => {
   const chosen = new Set<number>()
-  /** The choices in the order in which they were made. If `isForced`, the alternative is impossible. */
-  const path: Array<{ readonly choice: number; readonly isForced: boolean }> = []
-  const take = (choice: number, isForced: boolean) => {
-    chosen.add(choice)
-    path.push({ choice, isForced })
-  }
-  for (let effort = 0; effort < maxEffort; effort += constraints.length + 1) {
+  let effort = 0
+  const extend = (): ReturnType<typeof choose> => {
     const open = tightest(constraints, chosen)
-    if (open === undefined) {
-      return chosen
+    if (effort >= maxEffort || open === undefined) {
+      return open === undefined ? chosen : "unknown"
     }
-    if (open.length > 0) {
-      take(open[0]!, open.length === 1)
-      continue
+    effort += constraints.length + 1
+    // If a constraint leaves a single choice, its alternative is impossible.
+    for (const choice of open.length > 1 ? [open[0]!, -open[0]!] : open) {
+      chosen.add(choice)
+      const outcome = extend()
+      if (outcome !== "impossible") {
+        return outcome
+      }
+      chosen.delete(choice)
     }
-    let last = path.pop()
-    for (; last?.isForced === true; last = path.pop()) {
-      chosen.delete(last.choice)
-    }
-    if (last === undefined) {
-      return "impossible"
-    }
-    chosen.delete(last.choice)
-    take(-last.choice, true)
+    return "impossible"
   }
-  return "unknown"
+  return extend()
 }
 
-/** The number of constraints to look at. This takes some tenths of a second. */
+/** The maximum number of constraints to examine. This takes some tenths of a second. */
 const maxEffort = 1_000_000
 
-/** The open choices of the constraint that leaves the fewest. Undefined if all constraints are satisfied. */
+/** The open choices of the constraint with the fewest of them. Undefined if all constraints are satisfied. */
 const tightest = (constraints: ReadonlyArray<Constraint>, chosen: ReadonlySet<number>): Constraint | undefined => {
   let fewest: Constraint | undefined
   for (const constraint of constraints) {
@@ -67,7 +60,7 @@ const tightest = (constraints: ReadonlyArray<Constraint>, chosen: ReadonlySet<nu
   return fewest
 }
 
-/** Leaves out constraints as long as the others remain impossible. */
+/** Removes constraints as long as the remaining constraints are unsatisfiable. */
 export const contradiction = <C extends Constrained>(all: ReadonlyArray<C>): ReadonlyArray<C> => {
   let left = all
   for (const candidate of all.length > maxMinimized ? [] : all) {

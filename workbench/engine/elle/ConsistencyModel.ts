@@ -1,6 +1,5 @@
 /**
- * Consistency models of transactions, the anomalies that each of them forbids, and so the models that an anomaly rules
- * out.
+ * Consistency models of transactions, the anomalies that each model forbids, and the models that an anomaly rules out.
  *
  * The models, anomalies and relations are those of Elle (`consistency_model.clj`), under Adya's names where these exist
  * (`PL-2` for read committed). The tables name the source of each row by its first author. Where a comment expresses
@@ -35,7 +34,7 @@
 import { Predicate, Record, Schema } from "effect"
 import { append } from "../collections/MultiMap.ts"
 
-/** The name of a model: a canonical one or an alias. */
+/** The name of a model: a canonical name or an alias. */
 export type ConsistencyModelName = CanonicalModelName | keyof typeof aliases
 
 export const ConsistencyModelName = Schema.declare<ConsistencyModelName>(
@@ -51,11 +50,11 @@ export const isConsistencyModel = (name: string): name is ConsistencyModelName =
 
 const isAlias = (name: string): name is keyof typeof aliases => Object.hasOwn(aliases, name)
 
-/** The given models and all that imply one of them, by canonical names. */
+/** The given models and all models that imply one of them, by canonical names. */
 export const strongerModels = (names: Iterable<CanonicalModelName>): ReadonlySet<CanonicalModelName> =>
   closure(names, (model) => strongerThan.get(model))
 
-/** The given models and all that they imply, by canonical names. */
+/** The given models and all models that they imply, by canonical names. */
 export const weakerModels = (names: Iterable<ConsistencyModelName>): ReadonlySet<CanonicalModelName> =>
   closure(Array.from(names, canonicalName), (model) => relations[model].implies)
 
@@ -67,23 +66,19 @@ export const friendlyName = (model: CanonicalModelName): ConsistencyModelName =>
 /**
  * The anomalies that a history must not show in order to satisfy all the given models.
  *
- * Names can come from a file. An unknown one is a `RangeError`, since a model that forbids nothing would hide every
- * bug.
+ * Names can come from a file. An unknown name is a `RangeError`, since a model that forbids nothing hides every bug.
  */
-export const forbiddenAnomalies = (models: Iterable<ConsistencyModelName>): ReadonlySet<AnomalyName> => {
-  const forbidden = [...weakerModels(Array.from(models, knownModel))].flatMap((model) => relations[model].forbids)
+export const forbiddenAnomalies = (models: ReadonlyArray<ConsistencyModelName>): ReadonlySet<AnomalyName> => {
+  const name = models.find((model) => !isConsistencyModel(model))
+  if (name !== undefined) {
+    throw new RangeError(`${name} is no consistency model; there are ${[...consistencyModels].toSorted().join(", ")}`)
+  }
+  const forbidden = [...weakerModels(models)].flatMap((model) => relations[model].forbids)
   return closure(forbidden, (anomaly) => specialCasesOf.get(anomaly))
 }
 
-const knownModel = (model: ConsistencyModelName): ConsistencyModelName => {
-  if (!isConsistencyModel(model)) {
-    throw new RangeError(`${model} is no consistency model; there are ${[...consistencyModels].toSorted().join(", ")}`)
-  }
-  return model
-}
-
 /**
- * Whether the checkers search for an anomaly that this model forbids and weaker ones allow. If not, they would accept
+ * Whether the checkers search for an anomaly that this model forbids and weaker models allow. If not, they would accept
  * histories that the model does not. `parallel-snapshot-isolation` is checkable because it is exactly the combination
  * of two weaker models (Cerone).
  */
@@ -94,20 +89,17 @@ export const isCheckable = (model: ConsistencyModelName): boolean => {
 }
 
 /**
- * The visibility anomalies that count in the verdict: those that the given models and weaker ones forbid. Models that
- * Elle judges by cycles are excluded, since their verdict must be the same as Elle's.
+ * The visibility anomalies that count in the verdict: those that the given or weaker models forbid. Models that
+ * forbid cycles with anti-dependencies are excluded: Elle judges them, and the verdict must be the same as Elle's.
  */
-export const visibilityPromised = (models: Iterable<ConsistencyModelName>): ReadonlySet<AnomalyName> =>
-  forbiddenAnomalies(Array.from(models).filter((model) => !judgedByCycles(model)))
-
-/** Whether a model forbids cycles with anti-dependencies, as snapshot isolation and repeatable read do. */
-const judgedByCycles = (model: ConsistencyModelName): boolean => forbiddenAnomalies([model]).has("G-single-item")
+export const visibilityPromised = (models: ReadonlyArray<ConsistencyModelName>): ReadonlySet<AnomalyName> =>
+  forbiddenAnomalies(models.filter((model) => !forbiddenAnomalies([model]).has("G-single-item")))
 
 /** The models that a history with the given anomalies cannot satisfy, by canonical names. */
 export const impossibleModels = (anomalies: Iterable<AnomalyName>): ReadonlySet<CanonicalModelName> =>
   strongerModels(Array.from(generalizations(anomalies)).flatMap((anomaly) => modelsForbidding.get(anomaly) ?? []))
 
-/** The weakest models that the anomalies rule out, and the stronger ones that follow from them, by friendly names. */
+/** The weakest models that the anomalies rule out, and the stronger models that imply them, by friendly names. */
 export const boundary = (
   anomalies: Iterable<AnomalyName>
 ): Record<"not" | "alsoNot", ReadonlyArray<ConsistencyModelName>> => {
@@ -121,17 +113,17 @@ export const boundary = (
 /** A cycle of the dependency graph, by the order that it needs besides data dependencies. */
 type CycleName = `${keyof typeof cycles}${"" | "-process" | "-realtime"}`
 
-/** The names of anomalies. The last ones stand for some cycle that the model does not allow, see `Cycles.ts`. */
+/** The names of anomalies. `…-cycle-exists` means any cycle that the model does not allow, see `Cycles.ts`. */
 export type AnomalyName = CycleName | keyof typeof otherAnomalies | `${CanonicalModelName}-cycle-exists`
 
-/** The given anomalies and all more general ones. */
+/** The given anomalies and all more general anomalies. */
 export const generalizations = (anomalies: Iterable<AnomalyName>): ReadonlySet<AnomalyName> =>
   closure(anomalies, (anomaly) => generalCases.get(anomaly))
 
 /**
- * Cycles of data dependencies, from the worst to the most subtle, each with those of which it is a special case. Rows
- * without a source follow from the definitions: a dependency through a single item is a special case of one through a
- * predicate.
+ * Cycles of data dependencies, from the worst to the most subtle, each with its generalizations. Rows
+ * without a source follow from the definitions: a dependency through a single item is a special case of a dependency
+ * through a predicate.
  */
 const cycles = {
   G0: ["G1c"], // Adya
@@ -145,7 +137,7 @@ const cycles = {
   G2: []
 } as const
 
-/** All other anomalies, with those of which they are special cases. */
+/** All other anomalies, each with its generalizations. */
 const otherAnomalies = {
   // Visible in single reads and writes, without a cycle.
   internal: [], // Cerone
@@ -166,7 +158,7 @@ const otherAnomalies = {
   "PRAM-violation": ["causal-violation"],
   "causal-violation": [],
 
-  // Only for lists. A transaction that reads what it is about to write is a cycle of one.
+  // Only for lists. A transaction that reads what it is about to write is a cycle by itself.
   "incompatible-order": ["G1a"],
   "future-read": ["G1c"],
   "dirty-update": ["G1a"],
@@ -176,18 +168,15 @@ const otherAnomalies = {
   "empty-transaction-graph": []
 } as const
 
-/**
- * Every model, with the weaker ones that it implies, and the anomalies that it forbids in addition to those that they
- * forbid.
- */
+/** Every model, with the weaker models that it implies, and the anomalies that it forbids in addition to theirs. */
 const models = {
   // Isolation, from weak to strong.
   "PL-1": {
     implies: [],
     forbids: [
       "G0", // Adya
-      // Adya's histories cannot show these two, since their order of versions is given and total. Whether other models
-      // should forbid them as well is open.
+      // Adya's histories cannot show these two anomalies, since their order of versions is given and total. Whether
+      // other models should forbid them as well is open.
       "duplicate-elements",
       "cyclic-versions",
       "PL-1-cycle-exists"
@@ -202,14 +191,10 @@ const models = {
   "PL-3U": { implies: ["PL-FCV"], forbids: [] }, // Adya
   "monotonic-atomic-view": { implies: ["PL-2"], forbids: ["observed-transaction-vanishes"] }, // Bailis
   "PL-2.99": {
-    implies: [
-      "PL-CS", // Adya
-      "monotonic-atomic-view" // Bailis
-    ],
+    implies: ["PL-CS", "monotonic-atomic-view"], // Adya, Bailis
     forbids: ["G2-item", "PL-2.99-cycle-exists"] // Adya
   },
-  // Cerone, in part: EXT makes all effects of a transaction visible at once, and INT keeps its own view from going
-  // back.
+  // Cerone, in part: EXT makes all effects of a transaction visible at once, and INT keeps its view monotonic.
   "read-atomic": { implies: ["monotonic-atomic-view"], forbids: ["internal", "fractured-read"] },
   // The causal consistency of Cerone et al. is a model of its own. Elle leaves open how it relates to `causal` below.
   "causal-cerone": { implies: ["read-atomic"], forbids: ["causal-cerone-violation"] },
@@ -274,7 +259,7 @@ const models = {
     implies: ["strong-session-PL-2", "strong-PL-1"],
     forbids: ["G1c-realtime", "strong-PL-2-cycle-exists"]
   },
-  // There is no source for what these two forbid. They extend snapshot isolation to the client's own earlier writes, or
+  // The anomalies of these two models have no source. They extend snapshot isolation to the client's earlier writes, or
   // to all writes that had ended: no cycle without two anti-dependencies in a row.
   "strong-session-snapshot-isolation": {
     implies: ["PL-SI", "strong-session-PL-2"], // Daudjee 2006, Cerone 2016
@@ -292,8 +277,8 @@ const models = {
     ]
   },
 
-  // Models of single objects, or nearly, all by Bailis. Elle has no anomalies for these, and none tells the first two
-  // apart.
+  // Models of single objects, or nearly, all by Bailis. Elle has no anomalies for these models, and no anomaly
+  // distinguishes the first two.
   linearizable: { implies: ["sequential"], forbids: [] },
   sequential: { implies: ["causal"], forbids: [] },
   causal: { implies: ["writes-follow-reads", "PRAM"], forbids: ["causal-violation"] },
@@ -333,7 +318,7 @@ export const consistencyModels: ReadonlySet<ConsistencyModelName> = new Set([
   ...Record.keys(models)
 ])
 
-/** All names that can be reached from `starts`, including these. */
+/** All names that can be reached from `starts`, including `starts`. */
 const closure = <Name>(starts: Iterable<Name>, next: (name: Name) => ReadonlyArray<Name> | undefined): Set<Name> => {
   const reached = new Set(starts)
   // Iterating over a set also visits the elements added meanwhile.
@@ -352,17 +337,15 @@ const converse = <From, To>(relation: Iterable<readonly [From, ReadonlyArray<To>
   return sources
 }
 
-interface Model {
-  readonly implies: ReadonlyArray<CanonicalModelName>
-  readonly forbids: ReadonlyArray<AnomalyName>
-}
-
 // This type checks that all names in the table are known.
-const relations: { readonly [model in CanonicalModelName]: Model } = models
+const relations: Record<
+  CanonicalModelName,
+  { readonly implies: ReadonlyArray<CanonicalModelName>; readonly forbids: ReadonlyArray<AnomalyName> }
+> = models
 
 /**
- * Every anomaly, with those of which it is a special case. A cycle that may use an additional order does not have to
- * use it, and a cycle in the order of clients is also one in real time, since a client runs one transaction at a time.
+ * Every anomaly, with its generalizations. A cycle that may use an additional order does not have to
+ * use it, and a cycle in the order of clients is also a real-time cycle, since a client runs one transaction at a time.
  */
 const generalCases: ReadonlyMap<AnomalyName, ReadonlyArray<AnomalyName>> = new Map([
   ...Record.toEntries(cycles).flatMap(([cycle, general]): ReadonlyArray<[AnomalyName, ReadonlyArray<AnomalyName>]> => [
@@ -379,7 +362,7 @@ const strongerThan = converse(Record.toEntries(relations).map(([model, { implies
 
 const modelsForbidding = converse(Record.toEntries(relations).map(([model, { forbids }]) => [model, forbids]))
 
-// If a model has several aliases, the last one is used, as in Elle.
+// If a model has several aliases, the last alias is used, as in Elle.
 const friendlyNames: ReadonlyMap<CanonicalModelName, ConsistencyModelName> = new Map(
   Record.toEntries(aliases).map(([alias, model]) => [model, alias])
 )

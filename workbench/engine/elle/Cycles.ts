@@ -1,9 +1,9 @@
 /**
  * Cycles in the dependency graph: transactions that depend on each other were not isolated.
  *
- * Every cycle lies within one strongly connected component. In each component this looks for a short cycle of every
- * shape that has a name (G0, G1c, …). It also proves which consistency models some cycle rules out, even if the search
- * finds none that has a name.
+ * Every cycle lies within one strongly connected component. In each component the search looks for a short cycle of
+ * every shape that has a name (G0, G1c, …). It also proves which consistency models some cycle rules out, even if it
+ * finds no named cycle.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { found } from "../findings/Finding.ts"
@@ -21,6 +21,8 @@ import * as Digraph from "./Digraph.ts"
 import { among, type AnomalyCase, entries, operation, valueOf, versionOf, versionRecord } from "./Explanation.ts"
 import { entryOf, type Transaction, type TransactionHistory } from "./Transaction.ts"
 
+const { ww, wr, rw, process, realtime } = Relation
+
 /** The cycles of each component, and the models that some cycle in it rules out. */
 export const cyclesOf = (graph: Digraph.Digraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> =>
   Digraph.cyclicComponents(graph).flatMap((vertices) => {
@@ -37,11 +39,11 @@ interface Subgraph {
 
 /**
  * One cycle of each anomaly in a component, from the worst anomaly to the most subtle. As in Elle, anomalies that
- * follow from one already found are skipped.
+ * follow from an earlier anomaly are skipped.
  */
 const namedCycles = ({ graph, transactions }: Subgraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> => {
   const { history, order } = dependencies
-  const explained = Digraph.mapRelations(graph, principal(history.over))
+  const explained = Digraph.mapRelations(graph, (relations) => principal(history.over, relations))
   const cycles: Array<AnomalyCase> = []
   const implied = new Set<AnomalyName>()
   // The search runs without the additional order first.
@@ -149,7 +151,7 @@ const shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"] a
 export type Shape = (typeof shapes)[number]
 
 /**
- * Finds a cycle of a shape. The result has its vertices in order, without repeating the first one.
+ * Finds a cycle of a shape. The result has its vertices in order, without repeating the first vertex.
  *
  * Every edge of the graph must have exactly one relation. Edges with a relation in `additional` (0 for none) can be
  * part of every shape. The cycle is the shortest one, unless the graph is too large to be sure in reasonable time. An
@@ -162,18 +164,18 @@ export const findCycle = (
   additional: number
 ): ReadonlyArray<number> | undefined => {
   if (shape === "G0") {
-    return Digraph.plainCycle(restricted(graph, Relation.ww | additional))
+    return Digraph.plainCycle(restricted(graph, ww | additional))
   }
-  const forward = restricted(graph, Relation.ww | Relation.wr | additional)
+  const forward = restricted(graph, ww | wr | additional)
   if (shape === "G1c") {
     return Digraph.plainCycle(forward)
   }
-  const antiDependencies = Digraph.edgesOf(restricted(graph, Relation.rw))
+  const antiDependencies = Digraph.edgesOf(graph, rw)
   if (antiDependencies.length === 0) {
     return undefined
   }
   if (shape === "G2-item") {
-    const whole = restricted(graph, Relation.ww | Relation.wr | Relation.rw | additional)
+    const whole = restricted(graph, ww | wr | rw | additional)
     return Digraph.shortestClosure(whole, withinComponents(whole, antiDependencies))
   }
   const product = nonadjacentProduct(forward, antiDependencies)
@@ -198,13 +200,11 @@ export const nonadjacentProduct = (
   antiDependencyHops: ReadonlyArray<Digraph.Edge>
 ): Digraph.Digraph => {
   const edges = new Digraph.EdgeList()
-  for (const { source, target } of Digraph.edgesOf(forward)) {
+  Digraph.forEachEdge(forward, (source, target) => {
     edges.add(2 * source, 2 * target)
     edges.add(2 * source + 1, 2 * target)
-  }
-  for (const { source, target } of antiDependencyHops) {
-    edges.add(2 * source, 2 * target + 1)
-  }
+  })
+  antiDependencyHops.forEach(({ source, target }) => edges.add(2 * source, 2 * target + 1))
   return Digraph.make(2 * forward.size, edges)
 }
 
@@ -224,7 +224,7 @@ const restricted = (graph: Digraph.Digraph, mask: number): Digraph.Digraph =>
  * The weakest models that the cycles of a strongly connected component rule out, each with a case of such a cycle.
  *
  * Each model requires some part of the dependency graph to be acyclic, which takes linear time to check. This considers
- * all relations of an edge, whereas the name of a cycle depends on a single one. So it also finds cycles that have no
+ * all relations of an edge, whereas the name of a cycle depends on one relation. So it also finds cycles that have no
  * name.
  */
 const existingCycles = (component: Subgraph, dependencies: Dependencies): ReadonlyArray<AnomalyCase> => {
@@ -240,8 +240,8 @@ const existingCycles = (component: Subgraph, dependencies: Dependencies): Readon
 }
 
 /**
- * What must be acyclic for a model to hold: the edges with the given `relations`. With `antiDependencyHops`, paths may
- * also use anti-dependencies, but not two in a row. Snapshot isolation requires that.
+ * The subgraph that a model requires to be acyclic: the edges with the given `relations`. With `antiDependencyHops`,
+ * paths may also use anti-dependencies, but not two in a row. Snapshot isolation requires that.
  */
 export interface AcyclicPart {
   readonly model: CanonicalModelName
@@ -249,9 +249,7 @@ export interface AcyclicPart {
   readonly antiDependencyHops: boolean
 }
 
-const { ww, wr, rw, process, realtime } = Relation
-
-/** What must be acyclic for each model, the weaker models first. */
+/** The acyclic part of each model, from weak to strong. */
 export const acyclicParts: ReadonlyArray<AcyclicPart> = [
   { model: "PL-1", relations: ww, antiDependencyHops: false },
   { model: "PL-2", relations: ww | wr, antiDependencyHops: false },
@@ -276,10 +274,8 @@ const smallestCyclic = (
   { antiDependencyHops, relations }: AcyclicPart
 ): ReadonlyArray<number> | undefined => {
   const part = restricted(graph, relations)
-  const hops = antiDependencyHops ? Digraph.edgesOf(restricted(graph, rw)) : []
-  const vertices = Digraph.shortest(
-    Digraph.cyclicComponents(antiDependencyHops ? nonadjacentProduct(part, hops) : part)
-  )
+  const required = antiDependencyHops ? nonadjacentProduct(part, Digraph.edgesOf(graph, rw)) : part
+  const vertices = Digraph.shortest(Digraph.cyclicComponents(required))
   return vertices && antiDependencyHops ? [...new Set(vertices.map((state) => state >> 1))] : vertices
 }
 
@@ -298,11 +294,9 @@ const existingCycleCase = (
     size: vertices.length,
     record: { type: anomaly, not: model, "scc-size": vertices.length, scc: proof.map(({ index }) => index) },
     explain: () => {
-      const explainedBy = principal(history.over)
-      const graph = Digraph.mapRelations(Digraph.induced(component.graph, vertices), (all) =>
-        explainedBy(all & relations)
-      )
-      // For snapshot isolation there is no example, since this does not consider which anti-dependencies are adjacent.
+      const part = Digraph.induced(component.graph, vertices)
+      const graph = Digraph.mapRelations(part, (all) => principal(history.over, all & relations))
+      // Snapshot isolation gets no example, since `plainCycle` ignores which anti-dependencies are adjacent.
       const example = antiDependencyHops ? undefined : Digraph.plainCycle(graph)
       return example === undefined
         ? found({ kind: "unnamed-cycle", name: anomaly, count: vertices.length, model: friendlyName(model) }, proof)

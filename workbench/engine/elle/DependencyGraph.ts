@@ -1,8 +1,7 @@
 /**
  * Dependency graph: which transactions depend on which others, and why.
  *
- * This is Adya's direct serialization graph. Like Elle's, it can also include the order of each client, or that in real
- * time.
+ * This is Adya's direct serialization graph. Like Elle's, it can also include the client or real-time order.
  */
 import { Record } from "effect"
 import type { PictureOf } from "../checkers/Verdict.ts"
@@ -20,10 +19,10 @@ import {
 import { readersOf, type Writers } from "./Versions.ts"
 
 /**
- * What the graph is built from.
+ * The inputs of the graph.
  *
  * - `accesses`: the reads and writes that count.
- * - `versions`: the order of versions, with edges from each version to later ones of the same key.
+ * - `versions`: the order of versions, with edges from each version to later versions of the same key.
  * - `writers`: the transaction that wrote each version.
  * - `order`: the additional order of transactions.
  */
@@ -39,18 +38,18 @@ export interface Dependencies {
 export type AdditionalOrder = "process" | "realtime" | "none"
 
 /**
- * Builds the dependency graph. Its vertices are the indexes of the transactions. It `isEmpty` if none are related.
+ * Builds the dependency graph. Its vertices are the indexes of the transactions. It `isEmpty` if it has no edge.
  *
  * - `wr`: the target read a version that the source wrote.
- * - `ww`: the target wrote a version after one that the source wrote.
- * - `rw`: the target wrote a version after one that the source read: an anti-dependency.
+ * - `ww`: the target wrote a version after a version that the source wrote.
+ * - `rw`: the target wrote a version after a version that the source read: an anti-dependency.
  *
  * Every reader of null has an `rw` edge to every writer of the key, so for each key the number of edges is bounded by
  * the number of reads times the number of writes.
  */
 export const dependencyGraph = ({ accesses, history, versions, writers, order }: Dependencies) => {
   const edges = new Digraph.EdgeList()
-  let ownSuccessors = 0
+  let hasOwnSuccessor = false
   const readers = readersOf(history, accesses)
   for (let version = 0; version < history.versions.size; version++) {
     const writer = writers[version]
@@ -67,11 +66,8 @@ export const dependencyGraph = ({ accesses, history, versions, writers, order }:
         edges.add(writer.index, next.index, Relation.ww)
       }
       for (const reader of ofVersion) {
-        if (reader === next.index) {
-          ownSuccessors++
-        } else {
-          edges.add(reader, next.index, Relation.rw)
-        }
+        hasOwnSuccessor ||= reader === next.index
+        edges.add(reader, next.index, reader === next.index ? 0 : Relation.rw)
       }
     }
   }
@@ -81,7 +77,7 @@ export const dependencyGraph = ({ accesses, history, versions, writers, order }:
     }
   }
   // A transaction that replaced the version it read has an edge to itself in Elle.
-  const isEmpty = edges.sources.length === 0 && ownSuccessors === 0
+  const isEmpty = edges.sources.length === 0 && !hasOwnSuccessor
   return { graph: Digraph.make(history.transactions.length, edges), isEmpty }
 }
 
@@ -89,7 +85,7 @@ export const dependencyGraph = ({ accesses, history, versions, writers, order }:
  * Why one transaction precedes another. An edge can have several relations at once, as the sum of their bits.
  *
  * `ww`, `wr` and `rw` are Adya's write, read and anti-dependencies. `process` is the order of one client's
- * transactions, and `realtime` that of transactions that did not overlap.
+ * transactions, and `realtime` is the order of transactions that did not overlap.
  */
 export const Relation = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16 } as const
 
@@ -101,17 +97,11 @@ export type RelationName = keyof typeof Relation
  *
  * Elle explains cycles in this order, and the name of a cycle follows from its explanation.
  */
-export const principal =
-  (over: Objects) =>
-  (relations: number): number =>
-    over === "registers" && (relations & Relation.wr) !== 0
-      ? Relation.wr
-      : // The lowest bit, since they are numbered in that order.
-        relations & -relations
+export const principal = (over: Objects, relations: number): number =>
+  // The bits are numbered in that order, so the lowest bit is selected.
+  over === "registers" && (relations & Relation.wr) !== 0 ? Relation.wr : relations & -relations
 
-/**
- * One step of a cycle. Data dependencies have the version concerned and, for `ww` and `rw`, the one that replaced it.
- */
+/** One step of a cycle. A data dependency has a `version`. For `ww` and `rw`, `next` replaced that version. */
 export interface Dependency {
   readonly relation: RelationName
   readonly from: Transaction

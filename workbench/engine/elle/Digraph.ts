@@ -3,9 +3,9 @@
  *
  * The vertices are the numbers from 0 to `size - 1`, and each edge has a set of relations as a bit mask.
  *
- * Effect's `Graph` also has strong components and induced subgraphs. But the checker derives many graphs from one. With
- * 20,000 vertices and 200,000 edges, Effect's took 640 ms to build and 331 ms to find the components; here both take 64
- * ms together.
+ * Effect's `Graph` also has strong components and induced subgraphs. But the checker derives many subgraphs. With
+ * 20,000 vertices and 200,000 edges, `Graph` took 640 ms to build and 331 ms to find the components. This module takes
+ * 64 ms for both.
  */
 import { Groups, IntList } from "../collections/IntList.ts"
 
@@ -23,10 +23,13 @@ export class EdgeList {
   readonly targets = new IntList()
   readonly relations = new IntList()
 
+  /** Adds an edge, unless it has no relations. */
   add(source: number, target: number, relations = 1): void {
-    this.sources.push(source)
-    this.targets.push(target)
-    this.relations.push(relations)
+    if (relations !== 0) {
+      this.sources.push(source)
+      this.targets.push(target)
+      this.relations.push(relations)
+    }
   }
 }
 
@@ -36,8 +39,7 @@ export const make = (size: number, edges: EdgeList): Digraph => {
   const offsets = new Int32Array(size + 1)
   const targets = new Int32Array(edges.sources.length)
   const relations = new Uint8Array(edges.sources.length)
-  // The index of the edge from the current source to each target. Entries below `first` are left over from earlier
-  // sources.
+  // The index of the edge from the current source to each target. Entries below `first` belong to earlier sources.
   const indexOfEdge = new Int32Array(size).fill(-1)
   let count = 0
   for (let source = 0; source < size; source++) {
@@ -71,24 +73,29 @@ export const induced = (graph: Digraph, vertices: ReadonlyArray<number>): Digrap
   return make(vertices.length, edges)
 }
 
-/** Replaces the relations of each edge, and drops edges that have none left. */
+/** Replaces the relations of each edge, and drops the edges that have no relation left. */
 export const mapRelations = (graph: Digraph, change: (relations: number) => number): Digraph => {
-  const offsets = new Int32Array(graph.size + 1)
-  const targets = new Int32Array(graph.targets.length)
-  const relations = new Uint8Array(graph.targets.length)
-  let count = 0
+  const edges = new EdgeList()
+  forEachEdge(graph, (source, target, relations) => edges.add(source, target, change(relations)))
+  return make(graph.size, edges)
+}
+
+export const forEachEdge = (
+  graph: Digraph,
+  visit: (source: number, target: number, relations: number) => void
+): void => {
   for (let source = 0; source < graph.size; source++) {
-    offsets[source] = count
     for (let i = graph.offsets[source]!; i < graph.offsets[source + 1]!; i++) {
-      const changed = change(graph.relations[i]!)
-      if (changed !== 0) {
-        targets[count] = graph.targets[i]!
-        relations[count++] = changed
-      }
+      visit(source, graph.targets[i]!, graph.relations[i]!)
     }
   }
-  offsets[graph.size] = count
-  return { size: graph.size, offsets, targets: targets.slice(0, count), relations: relations.slice(0, count) }
+}
+
+/** The edges that have one of the relations in the mask. */
+export const edgesOf = (graph: Digraph, mask = -1): ReadonlyArray<Edge> => {
+  const edges: Array<Edge> = []
+  forEachEdge(graph, (source, target, relations) => (relations & mask) !== 0 && edges.push({ source, target }))
+  return edges
 }
 
 export const successors = ({ offsets, targets }: Digraph, vertex: number): Int32Array =>
@@ -96,12 +103,8 @@ export const successors = ({ offsets, targets }: Digraph, vertex: number): Int32
 
 /** The relations of an edge, or 0 if there is no such edge. */
 export const relationsBetween = (graph: Digraph, source: number, target: number): number => {
-  for (let i = graph.offsets[source]!; i < graph.offsets[source + 1]!; i++) {
-    if (graph.targets[i] === target) {
-      return graph.relations[i]!
-    }
-  }
-  return 0
+  const index = successors(graph, source).indexOf(target)
+  return index === -1 ? 0 : graph.relations[graph.offsets[source]! + index]!
 }
 
 /**
@@ -109,8 +112,8 @@ export const relationsBetween = (graph: Digraph, source: number, target: number)
  * linear time (Tarjan, "Depth-First Search and Linear Graph Algorithms", 1972).
  *
  * Components are numbered from 0 such that edges between them lead to lower numbers. If edges lead to higher vertices,
- * as they do in time, the numbers decrease by one from each vertex to the next. A search through a short time then
- * visits few components.
+ * as they do in time, the numbers decrease by one from each vertex to the next. A search within a short time
+ * span then visits few components.
  */
 export const strongComponents = ({ size, offsets, targets }: Digraph): { count: number; componentOf: Int32Array } => {
   const componentOf = new Int32Array(size).fill(-1)
@@ -165,17 +168,12 @@ export const strongComponents = ({ size, offsets, targets }: Digraph): { count: 
 /** The components with at least two vertices, ordered by their lowest vertex. */
 export const cyclicComponents = (graph: Digraph): ReadonlyArray<ReadonlyArray<number>> => {
   const { count, componentOf } = strongComponents(graph)
-  const { members, offsets } = new Groups(count, componentOf)
-  const cyclic: Array<ReadonlyArray<number>> = []
-  for (let component = 0; component < count; component++) {
-    if (offsets[component + 1]! - offsets[component]! > 1) {
-      cyclic.push([...members.subarray(offsets[component], offsets[component + 1])])
-    }
-  }
-  return cyclic.toSorted((left, right) => left[0]! - right[0]!)
+  const sizes = new Int32Array(count)
+  componentOf.forEach((component) => sizes[component]!++)
+  const cyclic = Array.from(componentOf.keys()).filter((vertex) => sizes[componentOf[vertex]!]! > 1)
+  return [...Map.groupBy(cyclic, (vertex) => componentOf[vertex]).values()]
 }
 
-/** An edge by its vertices, of whatever relation. */
 export interface Edge {
   readonly source: number
   readonly target: number
@@ -185,9 +183,8 @@ export interface Edge {
  * Selects the edges that close a cycle, because their source can be reached from their target. The edges need not
  * belong to the graph.
  *
- * Components are numbered against the direction of edges, so one pass over them determines for 32 vertices at once from
- * where they can be reached. The pass begins at the lowest of these and ends at the highest vertex in question, since
- * paths lead down.
+ * Components are numbered against the direction of edges, so one pass finds all components that can reach any of 32
+ * goals. Paths lead to lower numbers, so the pass begins at the lowest goal and ends at the highest target.
  */
 export const closingEdges = <E extends Edge>(graph: Digraph, edges: ReadonlyArray<E>): ReadonlyArray<E> => {
   const { count, componentOf } = strongComponents(graph)
@@ -200,16 +197,11 @@ export const closingEdges = <E extends Edge>(graph: Digraph, edges: ReadonlyArra
   for (let batch = 0; batch < byGoal.length; batch += 32) {
     const goals = byGoal.slice(batch, batch + 32)
     const lowest = goals[0]![0]
-    let highest = goals.at(-1)![0]
-    for (const [, ofGoal] of goals) {
-      for (const { target } of ofGoal) {
-        highest = Math.max(highest, componentOf[target]!)
-      }
-    }
+    const highest = goals
+      .flatMap(([, ofGoal]) => ofGoal)
+      .reduce((max, { target }) => Math.max(max, componentOf[target]!), goals.at(-1)![0])
     reachable.fill(0, lowest, highest + 1)
-    for (const [bit, [goal]] of goals.entries()) {
-      reachable[goal] = 1 << bit
-    }
+    goals.forEach(([goal], bit) => (reachable[goal] = 1 << bit))
     for (let i = vertices.offsets[lowest]!; i < vertices.offsets[highest + 1]!; i++) {
       const vertex = vertices.members[i]!
       const component = componentOf[vertex]!
@@ -278,16 +270,6 @@ export const fromLowest = (cycle: ReadonlyArray<number>): ReadonlyArray<number> 
   return [...cycle.slice(start), ...cycle.slice(0, start)]
 }
 
-export const edgesOf = ({ size, offsets, targets }: Digraph): ReadonlyArray<Edge> => {
-  const edges: Array<Edge> = []
-  for (let source = 0; source < size; source++) {
-    for (let i = offsets[source]!; i < offsets[source + 1]!; i++) {
-      edges.push({ source, target: targets[i]! })
-    }
-  }
-  return edges
-}
-
 /** The vertices of a shortest path from `start` to `goal`, or none if there is no path. */
 export const shortestPath = (graph: Digraph, start: number, goal: number): ReadonlyArray<number> =>
   pathSearch(graph).shortest(start, goal, graph.size) ?? []
@@ -299,7 +281,7 @@ const pathSearch = ({ size, offsets, targets }: Digraph) => {
   let round = 0
   let effort = 0
 
-  /** The vertices of a shortest path from `start` to `goal` if there are at most `limit`. */
+  /** The vertices of a shortest path from `start` to `goal` if it has at most `limit` vertices. */
   const shortest = (start: number, goal: number, limit: number): ReadonlyArray<number> | undefined => {
     seenIn[start] = ++round
     for (let length = 1, level = [start]; length <= limit && level.length > 0; length++) {
@@ -330,7 +312,7 @@ const pathSearch = ({ size, offsets, targets }: Digraph) => {
 
 /**
  * A short cycle of each strongly connected component, as the steps along it. If several steps connect the same
- * vertices, the last one is used.
+ * vertices, the last step is used.
  */
 export const stepCycles = <Step extends Edge>(
   size: number,
@@ -352,8 +334,8 @@ export const stepCycles = <Step extends Edge>(
  * the given steps, and of any steps forward, stays in one stretch. So only steps within a stretch must be examined.
  */
 export const stretches = (size: number, steps: Iterable<Edge>): Int32Array => {
-  // Only steps back count, since every cycle has one over each gap between its places. This array holds the change in
-  // their number from each gap to the next.
+  // Only steps back count, since every cycle steps back over each gap between its places. This array holds the change
+  // in the number of steps back from each gap to the next.
   const changes = new Int32Array(size + 1)
   for (const { source, target } of steps) {
     if (target < source) {

@@ -14,8 +14,8 @@
  *    intermediate read (G1b) or a lost update.
  * 3. `Versions.ts`: the versions of each key are ordered, as far as that can be inferred. Every value is written at
  *    most once to a key, so a read identifies the write that it saw. A list contains all versions before it.
- * 4. `DependencyGraph.ts`: the order of versions yields dependencies between transactions: one overwrote (ww), read
- *    (wr) or missed (rw) a write of the other.
+ * 4. `DependencyGraph.ts`: the order of versions yields dependencies between transactions: a transaction overwrote
+ *    (ww), read (wr) or missed (rw) another transaction's write.
  * 5. `Cycles.ts`: cycles in this graph are anomalies: G0 if all dependencies are ww, G1c if there is no rw,
  *    G-single-item with one rw, G-nonadjacent-item with several of which no two are adjacent, G2-item otherwise.
  *    `Digraph.ts` has the graph algorithms.
@@ -26,12 +26,12 @@
  *
  * Elle looks only at external reads and writes: the value that a key had before the transaction wrote it, and the last
  * value that the transaction wrote. Strict judges take all reads and writes into account, which order more versions.
- * The checkers try that first: if nothing is wrong by all accesses, nothing is wrong by the external ones.
+ * The checkers try all accesses first: if they show no anomaly, neither do the external accesses.
  *
- * Elle has nothing for the rest:
+ * The other files have no counterpart in Elle:
  *
- * - `Visibility.ts` and `SessionGuarantees.ts`: anomalies of atomic visibility, causal consistency and session
- *   guarantees. Elle only knows the names of these models.
+ * - `Visibility.ts`, `SessionGuarantees.ts` and `MissedWrites.ts`: anomalies of atomic visibility, causal consistency
+ *   and session guarantees. Elle only knows the names of these models.
  * - `Warnings.ts`: bugs that Elle accepts and strict judges do not.
  * - `StrictSerializability.ts`: most histories of correct systems have a serial order that explains every read. Finding
  *   it proves that there is no anomaly, and the search for anomalies is skipped.
@@ -82,7 +82,7 @@ const emptyGraph: AnomalyCase = {
   explain: () => found({ kind: "empty-transaction-graph" })
 }
 
-/** What a history must not show: the anomalies that the models forbid, and an empty graph. */
+/** The anomalies that the models forbid, and the empty graph. */
 export const forbiddenBy = (models: ReadonlyArray<ConsistencyModelName>): ReadonlySet<AnomalyName> =>
   new Set<AnomalyName>([...forbiddenAnomalies(models), nothingTested])
 
@@ -92,30 +92,28 @@ export const additionalOrder = (forbidden: ReadonlySet<AnomalyName>): Additional
   return (["realtime", "process"] as const).find(isNeeded) ?? "none"
 }
 
-/** All cases by anomaly, and the forbidden ones in alphabetical order of their names. */
+/** All cases by anomaly, and the forbidden anomalies in alphabetical order. */
 export interface Judgement {
   readonly byAnomaly: ReadonlyMap<AnomalyName, ReadonlyArray<AnomalyCase>>
   readonly reported: ReadonlyArray<readonly [AnomalyName, ReadonlyArray<AnomalyCase>]>
 }
 
-/** Selects the cases that are forbidden. */
 export const judge = (cases: ReadonlyArray<AnomalyCase>, forbidden: ReadonlySet<AnomalyName>): Judgement => {
   const byAnomaly = Map.groupBy(cases, ({ anomaly }) => anomaly)
-  const types = withoutRedundant([...byAnomaly.keys()].filter((anomaly) => forbidden.has(anomaly))).toSorted()
-  return { byAnomaly, reported: types.map((type) => [type, byAnomaly.get(type) ?? []]) }
-}
-
-// An unnamed cycle adds nothing if a named anomaly rules out the same model.
-const withoutRedundant = (types: ReadonlyArray<AnomalyName>): ReadonlyArray<AnomalyName> => {
+  const types = [...byAnomaly.keys()].filter((anomaly) => forbidden.has(anomaly)).toSorted()
+  // An unnamed cycle adds nothing if a named anomaly rules out the same model.
   const named = types.filter((type) => !type.endsWith("-cycle-exists"))
   const redundant = new Set<AnomalyName>(Array.from(impossibleModels(named), nameOf))
-  return types.filter((type) => !redundant.has(type))
+  return {
+    byAnomaly,
+    reported: types.filter((type) => !redundant.has(type)).map((type) => [type, byAnomaly.get(type)!])
+  }
 }
 
 /**
  * - `anomalyTypes`: the names of the forbidden anomalies.
- * - `anomalies`: the cases of each in Elle's form. Cycles have one case for each strongly connected component.
- * - `not`, `alsoNot`: the models that the anomalies rule out: the weakest ones, and those that imply them.
+ * - `anomalies`: the cases of each anomaly in Elle's form. Cycles have one case for each strongly connected component.
+ * - `not`, `alsoNot`: the weakest models that the anomalies rule out, and the models that imply them.
  * - `error`: why there is no verdict. The other fields are absent then.
  */
 export const Results = JepsenKeys.struct({
@@ -128,9 +126,7 @@ export const Results = JepsenKeys.struct({
 })
 export interface Results extends Schema.Schema.Type<typeof Results> {}
 
-/**
- * The verdict that follows from a judgement: valid if no forbidden anomaly was found, unknown if nothing was tested.
- */
+/** The verdict is valid if no forbidden anomaly was found, and unknown if nothing was tested. */
 export const verdict = (
   { byAnomaly, reported }: Judgement,
   warnings: ReadonlyArray<Verdict.Anomaly>
@@ -155,7 +151,7 @@ export const verdict = (
 export const flawless = (warnings: ReadonlyArray<Verdict.Anomaly>): Verdict.Verdict<Results> =>
   Verdict.make({ validity: true, anomalyTypes: [], anomalies: {} }, { warnings })
 
-/** The verdict if two transactions wrote the same version, so that a read of it does not tell which of them it saw. */
+/** The verdict if two transactions wrote the same version, so a read of it does not identify its writer. */
 export const undecided = (
   history: TransactionHistory,
   { version, writers: [first, second] }: AmbiguousVersion,

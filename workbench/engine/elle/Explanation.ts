@@ -22,7 +22,7 @@ export interface AnomalyCase {
   readonly explain: () => Anomaly
 }
 
-/** The anomaly of a finding whose T1, T2, … are these transactions. The proof has their last entries by default. */
+/** The anomaly of a finding whose T1, T2, … are these transactions. By default, their last entries are the proof. */
 export const among = (
   transactions: ReadonlyArray<Transaction>,
   finding: Finding,
@@ -30,7 +30,7 @@ export const among = (
   more?: Pick<Anomaly, "picture">
 ): Anomaly => found({ ...finding, transactions: transactions.map((each) => entryOf(each).index) }, operations, more)
 
-/** The last entries of transactions, together with `further` ones, in history order. */
+/** The last entries of transactions, together with `further` entries, in history order. */
 export const entries = (
   transactions: ReadonlyArray<Transaction>,
   further: ReadonlyArray<Operation> = []
@@ -49,10 +49,6 @@ export const content = (history: TransactionHistory, read: MicroOperation): unkn
 
 /** The value of a version, or the last element of a list. */
 export const versionName = (history: TransactionHistory, version: number): string => label(valueOf(history, version))
-
-/** The last value that a transaction wrote to a key. */
-export const written = (history: TransactionHistory, writer: Transaction, key: number): unknown =>
-  history.values.values[writer.externalWrites.find((write) => write.key === key)?.value ?? history.initial]
 
 /** A transaction under Jepsen's keys. */
 export const operation = (transaction: Transaction) => jepsenOperation(entryOf(transaction))

@@ -1,6 +1,6 @@
 /**
  * Anomalies that single reads and writes show, without an order of transactions: aborted and intermediate reads,
- * transactions that contradict themselves, and lost updates. Lists show a few more, since each contains its own past.
+ * transactions that contradict themselves, and lost updates. Lists show more anomalies, since they contain their past.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { getOrInsert } from "../collections/MultiMap.ts"
@@ -16,231 +16,147 @@ import {
   valueOf,
   versionName,
   versionOf,
-  versionRecord,
-  written
+  versionRecord
 } from "./Explanation.ts"
-import { entryOf, type MicroOperation, type Transaction, type TransactionHistory } from "./Transaction.ts"
-import { lastWriters, type ListOrder, listReads, type Writers } from "./Versions.ts"
+import {
+  earlier,
+  entryOf,
+  isWrite,
+  type MicroOperation,
+  type Transaction,
+  type TransactionHistory
+} from "./Transaction.ts"
+import { lastWriters, type ListOrder } from "./Versions.ts"
 
 /**
- * G1a, aborted read: a committed transaction read a value that only an aborted one wrote (Adya, "Weak Consistency",
- * 1999). There is one case for each read, and for lists one for each such element.
+ * G1a, aborted read: a committed transaction read a value that only an aborted transaction wrote (Adya, "Weak
+ * Consistency", 1999). There is one case for each read, or for each such element of a list.
  */
 export const abortedReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
-  const aborted = lastWriters(history, ["fail"])
-  return dirtyReads(history, aborted, ({ elements, version }) => elements ?? [version]).map((found) =>
-    dirtyReadCase(history, found, { kind: "G1a", ...versionOf(history, found.version) })
+  const writers = lastWriters(history, ["fail"])
+  return history.reads.flatMap((read) =>
+    (read.elements ?? [read.version])
+      .filter((version) => writers[version] !== undefined)
+      .map((version) => dirtyRead(history, read, version, writers[version]!, { kind: "G1a" }))
   )
 }
 
 /**
- * G1b, intermediate read: a committed transaction read a value that another one overwrote before it ended (Adya, "Weak
+ * G1b, intermediate read: a committed transaction read a value that its writer overwrote before it ended (Adya, "Weak
  * Consistency", 1999). There is one case for each read.
  *
- * As in Elle, what a client asked for counts too if the node's reply has other writes. Even the transaction itself must
- * not read that.
+ * As in Elle, the requested writes also count if the node's reply has different writes. Not even the transaction
+ * itself may read such a write.
  */
 export const intermediateReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
-  const intermediate: Array<Transaction | undefined> = []
-  const own = new Set<number>()
-  for (const transaction of history.transactions) {
-    const { isExternal, microOperations, requested } = transaction
-    for (const operations of isExternal ? [] : [requested, microOperations]) {
-      const latest = new Map<number, number>()
-      for (const { key, version } of operations.filter(({ kind }) => kind === "w")) {
-        const overwritten = latest.get(key)
-        if (overwritten !== undefined) {
-          intermediate[overwritten] = transaction
-          if (operations === microOperations) {
-            own.add(overwritten)
-          }
-        }
-        latest.set(key, version)
-      }
+  const writers = lastWriters(history, ["ok", "fail", "info"], {
+    writes: ({ microOperations, requested }) => [...requested, ...microOperations].filter(isIntermediate)
+  })
+  return history.reads.flatMap((read) => {
+    const { key, transaction, version } = read
+    const writer = writers[version]
+    const isReplied = writer?.microOperations.some((write) => isIntermediate(write) && write.version === version)
+    if (writer === undefined || (writer === transaction && isReplied)) {
+      return []
     }
-  }
-  return dirtyReads(history, intermediate, ({ version }) => [version], own).map((found) =>
-    dirtyReadCase(history, found, {
-      kind: "G1b",
-      ...versionOf(history, found.version),
-      last: own.has(found.version) ? written(history, found.writer, found.read.key) : undefined,
-      isOwn: found.reader === found.writer
-    })
-  )
+    const last = isReplied ? valueOf(history, lastWrite(writer, key)) : undefined
+    return dirtyRead(history, read, version, writer, { kind: "G1b", last, isOwn: writer === transaction })
+  })
 }
 
-/** A committed transaction's read of a `version` that `writer` never made final. */
-interface DirtyRead {
-  readonly version: number
-  readonly reader: Transaction
-  readonly read: MicroOperation
-  readonly writer: Transaction
-}
+const isIntermediate = ({ isExternal, kind }: MicroOperation): boolean => kind === "w" && !isExternal
 
-/**
- * The reads of committed transactions that returned a version in `writers`. A transaction may read its `own` ones, by
- * default all.
- */
-const dirtyReads = (
-  { transactions }: TransactionHistory,
-  writers: Writers,
-  versionsIn: (read: MicroOperation) => ReadonlyArray<number>,
-  own?: ReadonlySet<number>
-): ReadonlyArray<DirtyRead> => {
-  const found: Array<DirtyRead> = []
-  for (const reader of writers.some((writer) => writer !== undefined) ? transactions : []) {
-    for (const read of reader.status === "ok" ? reader.microOperations : []) {
-      for (const version of read.kind === "r" ? versionsIn(read) : []) {
-        const writer = writers[version]
-        if (writer !== undefined && (writer !== reader || own?.has(version) === false)) {
-          found.push({ reader, read, version, writer })
-        }
-      }
-    }
-  }
-  return found
-}
+const lastWrite = ({ externalWrites }: Transaction, key: number): number =>
+  externalWrites.find((write) => write.key === key)!.version
 
-const readRecord = (history: TransactionHistory, reader: Transaction, read: MicroOperation) => ({
-  op: operation(reader),
+const readRecord = (history: TransactionHistory, read: MicroOperation) => ({
+  op: operation(read.transaction),
   mop: plain(history, read)
 })
 
-const dirtyReadCase = (
+/** The case of a read of a `version` that `writer` never made final. */
+const dirtyRead = (
   history: TransactionHistory,
-  { reader, read, version, writer }: DirtyRead,
-  finding: Extract<Finding, { kind: "G1a" | "G1b" }>
+  read: MicroOperation,
+  version: number,
+  writer: Transaction,
+  { kind, ...more }: { readonly kind: "G1a" | "G1b"; readonly last?: unknown; readonly isOwn?: boolean }
 ): AnomalyCase => ({
-  anomaly: finding.kind,
+  anomaly: kind,
   size: 2,
   record: {
-    ...readRecord(history, reader, read),
+    ...readRecord(history, read),
     writer: operation(writer),
-    ...(history.over === "lists" && { element: versionRecord(history, version).value })
+    ...(history.over === "lists" && { element: valueOf(history, version) })
   },
-  explain: () =>
-    among([writer, reader], { ...finding, entry: entryOf(reader).index }, entries([writer, reader]), {
-      picture: picture(history, [{ relation: "wr", from: writer, to: reader, version }])
-    })
+  explain: () => {
+    const both = [writer, read.transaction]
+    const finding = { kind, ...versionOf(history, version), ...more, entry: entryOf(read.transaction).index } as Finding
+    const step: Dependency = { relation: "wr", from: writer, to: read.transaction, version }
+    return among(both, finding, entries(both), { picture: picture(history, [step]) })
+  }
 })
 
 /**
- * Internal consistency: within a transaction, a read returns what the transaction last wrote or read there (Cerone,
+ * Internal consistency: within a transaction, a read returns the value that the transaction last wrote or read (Cerone,
  * Bernardi, Gotsman, "A Framework for Transactional Consistency Models with Atomic Visibility", 2015).
  */
 export const inconsistentReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
-  (history.over === "lists"
-    ? contradictions(history, contradictionOverLists)
-    : internalInconsistencies(history, { afterInitial: false })
-  ).map((found) => ({
+  internalInconsistencies(history, { afterInitial: false }).map((read) => ({
     anomaly: "internal",
     size: 1,
-    record: { ...readRecord(history, found.transaction, found.read), expected: content(history, found.expected) },
-    explain: () => explainInternal(history, found)
+    record: { ...readRecord(history, read), expected: content(history, read.previous!) },
+    explain: () => explainInternal(history, read)
   }))
 
-/** A read that contradicts an earlier micro-operation of the same transaction on the same key. */
-export interface InternalInconsistency {
-  readonly transaction: Transaction
-  readonly read: MicroOperation
-  readonly expected: MicroOperation
-}
-
 /**
- * The first contradiction in each committed transaction over registers.
+ * The first read of each committed transaction that contradicts the previous micro-operation on its key.
  *
- * Maelstrom accepts that a value changes after it was first read as null; later versions of Elle do not. With
+ * Maelstrom accepts that a register changes after it was read as null; later versions of Elle do not. With
  * `afterInitial` such a change is reported too.
  */
 export const internalInconsistencies = (
-  history: TransactionHistory,
+  { initial, over, reads }: TransactionHistory,
   { afterInitial }: { readonly afterInitial: boolean }
-): ReadonlyArray<InternalInconsistency> => {
-  const ignored = afterInitial ? undefined : history.initial
-  return contradictions(history, (transaction) => contradictionOverRegisters(transaction, ignored))
+): ReadonlyArray<MicroOperation> => {
+  const contradictsRegister = ({ previous, value }: MicroOperation): boolean =>
+    previous !== undefined && previous.value !== value && (afterInitial || previous.value !== initial)
+  return reads
+    .filter(over === "lists" ? contradictsList : contradictsRegister)
+    .filter(({ transaction }, index, all) => transaction !== all[index - 1]?.transaction)
 }
 
-export const explainInternal = (
-  history: TransactionHistory,
-  { transaction, read, expected }: InternalInconsistency
-): Anomaly =>
-  among([transaction], {
+// A read must return the list that the transaction last read, followed by the elements that it has appended since. Like
+// a register, a list that was read as empty may change.
+const contradictsList = (read: MicroOperation): boolean => {
+  const before = earlier(read).toReversed()
+  const lastRead = before.findLastIndex(({ kind }) => kind === "r")
+  const known = before.slice(Math.max(0, lastRead)).flatMap(({ elements, version }) => elements ?? version)
+  const actual = lastRead === -1 ? read.elements!.slice(-known.length) : read.elements!
+  return known.length > 0 && (actual.length !== known.length || known.some((each, index) => each !== actual[index]))
+}
+
+export const explainInternal = (history: TransactionHistory, read: MicroOperation): Anomaly =>
+  among([read.transaction], {
     kind: "internal",
-    ...versionOf(history, expected.version),
-    before: expected.kind === "w" ? undefined : content(history, expected),
+    ...versionOf(history, read.previous!.version),
+    before: isWrite(read.previous!) ? undefined : content(history, read.previous!),
     read: content(history, read)
   })
 
-// Transactions that access each key once, or only to write what they have read, cannot contradict themselves.
-const contradictions = (
-  { transactions }: TransactionHistory,
-  contradictionIn: (transaction: Transaction) => InternalInconsistency | undefined
-): ReadonlyArray<InternalInconsistency> =>
-  transactions
-    .filter(({ isExternal, status }) => status === "ok" && !isExternal)
-    .flatMap((each) => contradictionIn(each) ?? [])
-
-const contradictionOverRegisters = (
-  transaction: Transaction,
-  ignored: number | undefined
-): InternalInconsistency | undefined => {
-  const latest = new Map<number, MicroOperation>()
-  for (const microOperation of transaction.microOperations) {
-    if (microOperation.kind === "r") {
-      const expected = latest.get(microOperation.key)
-      if (expected !== undefined && expected.value !== ignored && expected.value !== microOperation.value) {
-        return { transaction, read: microOperation, expected }
-      }
-    }
-    latest.set(microOperation.key, microOperation)
-  }
-  return undefined
-}
-
-// A read must return the list that the transaction last read, followed by what it has appended since. As with
-// registers, a list that was first read as empty may change.
-const contradictionOverLists = (transaction: Transaction): InternalInconsistency | undefined => {
-  const known = new Map<number, KnownList>()
-  for (const operation of transaction.microOperations) {
-    const { elements = [], key, kind, version } = operation
-    const before = known.get(key) ?? { isWhole: false, elements: [], latest: operation }
-    if (kind === "w") {
-      known.set(key, { isWhole: before.isWhole, elements: [...before.elements, version], latest: operation })
-    } else if (before.elements.length === 0 || fits(elements, before)) {
-      known.set(key, { isWhole: true, elements, latest: operation })
-    } else {
-      return { transaction, read: operation, expected: before.latest }
-    }
-  }
-  return undefined
-}
-
-/** The elements of a list that a transaction knows: all of them, or only the last ones. */
-interface KnownList {
-  readonly isWhole: boolean
-  readonly elements: ReadonlyArray<number>
-  readonly latest: MicroOperation
-}
-
-const fits = (list: ReadonlyArray<number>, { elements, isWhole }: KnownList): boolean => {
-  const start = list.length - elements.length
-  return (isWhole ? start === 0 : start >= 0) && elements.every((element, index) => list[start + index] === element)
-}
-
 /**
  * Lost update: two committed transactions read the same version of a key, and both replaced it (Berenson et al., "A
- * Critique of ANSI SQL Isolation Levels", 1995). The second one did not see the update of the first.
+ * Critique of ANSI SQL Isolation Levels", 1995). The second transaction did not see the first update.
  *
- * This needs no order of versions, so it is found even where no cycle is.
+ * This needs no order of versions, so it is found even if the graph has no cycle.
  */
 export const lostUpdates = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
   const replacedBy = new Map<number, Transaction>()
   const updates = new Map<number, Array<Transaction>>()
-  for (const transaction of history.transactions.filter(({ status }) => status === "ok")) {
-    for (const version of replacedVersions(transaction)) {
-      const first = getOrInsert(replacedBy, version, () => transaction)
-      if (first !== transaction) {
-        getOrInsert(updates, version, () => [first]).push(transaction)
+  for (const transaction of history.committed) {
+    for (const version of new Set(transaction.microOperations.filter(isWrite).map(replacedVersion))) {
+      if (version !== undefined && getOrInsert(replacedBy, version, () => transaction) !== transaction) {
+        getOrInsert(updates, version, () => [replacedBy.get(version)!]).push(transaction)
       }
     }
   }
@@ -248,40 +164,27 @@ export const lostUpdates = (history: TransactionHistory): ReadonlyArray<AnomalyC
     anomaly: "lost-update",
     size: transactions.length,
     record: { ...versionRecord(history, version), txns: transactions.map(operation) },
-    explain: () => explainLostUpdate(history, version, transactions[0]!, transactions[1]!)
+    explain: () => explainLostUpdate(history, version, transactions.slice(0, 2))
   }))
 }
 
 // As in Elle, the first read of a key counts even if the transaction had written the key before. Such a read returns
-// the transaction's own value, which others can only have seen in an intermediate read.
-const replacedVersions = ({ microOperations }: Transaction): ReadonlySet<number> => {
-  const reads = new Map<number, number>()
-  const replaced = new Set<number>()
-  for (const { kind, key, version } of microOperations) {
-    const read = reads.get(key)
-    if (kind === "r" && read === undefined) {
-      reads.set(key, version)
-    } else if (kind === "w" && read !== undefined) {
-      replaced.add(read)
-    }
-  }
-  return replaced
-}
+// the transaction's own value, which other transactions can only have seen in an intermediate read.
+const replacedVersion = (write: MicroOperation): number | undefined =>
+  earlier(write).findLast(({ kind }) => kind === "r")?.version
 
-const explainLostUpdate = (
-  history: TransactionHistory,
-  version: number,
-  ...both: [Transaction, Transaction]
-): Anomaly => {
-  const key = history.versions.first(version)
-  const [first, second] = both
-  const missed = (from: Transaction, to: Transaction): Dependency => {
-    const next = to.externalWrites.find((write) => write.key === key)!.version
-    return { relation: "rw", from, to, version, next }
-  }
-  const facts = { ...versionOf(history, version), written: both.map((each) => written(history, each, key)) }
-  const cycle = picture(history, [missed(first, second), missed(second, first)])
-  return among(both, { kind: "lost-update", ...facts }, entries(both), { picture: cycle })
+const explainLostUpdate = (history: TransactionHistory, version: number, both: ReadonlyArray<Transaction>): Anomaly => {
+  const next = (writer: Transaction): number => lastWrite(writer, history.versions.first(version))
+  const missed = (from: Transaction, to: Transaction): Dependency => ({
+    relation: "rw",
+    from,
+    to,
+    version,
+    next: next(to)
+  })
+  const cycle = [missed(both[0]!, both[1]!), missed(both[1]!, both[0]!)]
+  const facts = { ...versionOf(history, version), written: both.map((each) => valueOf(history, next(each))) }
+  return among(both, { kind: "lost-update", ...facts }, entries(both), { picture: picture(history, cycle) })
 }
 
 /** The anomalies that only lists show, given the order of each list. After `elle.list-append`. */
@@ -294,93 +197,63 @@ export const listAnomalies = (history: TransactionHistory, order: ListOrder): Re
 
 /** Two reads of a list neither of which is a prefix of the other: the list lost an element, or changed its order. */
 const incompatibleOrders = (history: TransactionHistory, { incompatible }: ListOrder): ReadonlyArray<AnomalyCase> =>
-  incompatible.map(([first, second]) => ({
-    anomaly: "incompatible-order",
-    size: 2,
-    record: {
-      key: history.keys.values[first.read.key],
-      values: [content(history, first.read), content(history, second.read)]
-    },
-    explain: () =>
-      among([first.reader, second.reader], {
-        kind: "incompatible-order",
-        ...versionOf(history, first.read.version),
-        read: content(history, first.read),
-        other: content(history, second.read)
-      })
-  }))
+  incompatible.map(([first, second]) => {
+    const version = versionOf(history, first.version)
+    const [read, other] = [content(history, first), content(history, second)]
+    const finding = { kind: "incompatible-order", ...version, read, other } as const
+    return caseOf([first.transaction, second.transaction], finding, { key: version.key, values: [read, other] })
+  })
 
-/** A read of a list that contains an element twice. */
-const duplicateElements = (history: TransactionHistory): ReadonlyArray<AnomalyCase> => {
-  const cases: Array<AnomalyCase> = []
-  for (const { elements, read, reader } of listReads(history)) {
-    if (new Set(elements).size === elements.length) {
-      continue
-    }
-    const copies = [...Map.groupBy(elements, (element) => element)].filter(([, same]) => same.length > 1)
-    const duplicates = Object.fromEntries(copies.map(([copy, same]) => [versionName(history, copy), same.length]))
-    const facts = () => ({ ...versionOf(history, copies[0]![0]), read: content(history, read) })
-    cases.push({
-      anomaly: "duplicate-elements",
-      size: elements.length,
-      record: { ...readRecord(history, reader, read), duplicates },
-      explain: () => among([reader], { kind: "duplicate-elements", ...facts() })
+/** A read of a list that contains an element twice. Reads in transactions of unknown outcome count too. */
+const duplicateElements = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
+  history.transactions
+    .flatMap(({ microOperations, status }) => (status === "fail" ? [] : microOperations))
+    .filter(({ elements = [] }) => new Set(elements).size < elements.length)
+    .map((read) => {
+      const copies = [...Map.groupBy(read.elements!, (element) => element)].filter(([, same]) => same.length > 1)
+      const duplicates = Object.fromEntries(copies.map(([copy, same]) => [versionName(history, copy), same.length]))
+      const facts = { ...versionOf(history, copies[0]![0]), read: content(history, read) }
+      const record = { ...readRecord(history, read), duplicates }
+      return caseOf([read.transaction], { kind: "duplicate-elements", ...facts }, record, read.elements!.length)
     })
-  }
-  return cases
-}
 
-/** A committed append behind an aborted one, which should not be in the list. */
+/** A committed append after an aborted append. Of several aborted appends in a row, the first is reported. */
 const dirtyUpdates = (history: TransactionHistory, { versions }: ListOrder): ReadonlyArray<AnomalyCase> => {
   const writers = lastWriters(history, ["ok", "fail", "info"])
-  const cases: Array<AnomalyCase> = []
-  for (const ofKey of versions.values()) {
-    /** Of several aborted appends in a row, the first one is reported. */
-    let aborted: number | undefined
-    for (const version of ofKey) {
-      const writer = writers[version]
-      if (writer?.status === "fail") {
-        aborted ??= version
-      } else if (writer?.status === "ok") {
-        if (aborted !== undefined) {
-          cases.push(dirtyUpdate(history, aborted, version, writers))
-        }
-        aborted = undefined
+  return [...versions.values()].flatMap((list) => {
+    const decided = list.filter((version) => (writers[version]?.status ?? "info") !== "info")
+    const isCommitted = (version: number): boolean => writers[version]!.status === "ok"
+    const changes = decided.filter((version, at) => at === 0 || isCommitted(version) !== isCommitted(decided[at - 1]!))
+    return changes.flatMap((after, at) => {
+      const aborted = changes[at - 1]
+      if (aborted === undefined || !isCommitted(after)) {
+        return []
       }
-    }
-  }
-  return cases
-}
-
-const dirtyUpdate = (history: TransactionHistory, aborted: number, after: number, writers: Writers): AnomalyCase => {
-  const transactions = [writers[aborted]!, writers[after]!]
-  const [version, next] = [versionOf(history, aborted), valueOf(history, after)]
-  return {
-    anomaly: "dirty-update",
-    size: 2,
-    record: { key: version.key, values: [version.value, next], txns: transactions.map(operation) },
-    explain: () => among(transactions, { kind: "dirty-update", ...version, next })
-  }
+      const both = [writers[aborted]!, writers[after]!]
+      const [version, next] = [versionOf(history, aborted), valueOf(history, after)]
+      const record = { key: version.key, values: [version.value, next], txns: both.map(operation) }
+      return caseOf(both, { kind: "dirty-update", ...version, next }, record)
+    })
+  })
 }
 
 /** A read of an element that the same transaction appended only later. Each transaction has at most one case. */
 const futureReads = (history: TransactionHistory): ReadonlyArray<AnomalyCase> =>
-  history.transactions.flatMap((reader): AnomalyCase | [] => {
-    const operations = reader.status === "ok" ? reader.microOperations : []
-    const appended = operations.findIndex(
-      ({ kind, version }, index) =>
-        kind === "w" && operations.slice(0, index).some(({ elements }) => elements?.includes(version) === true)
-    )
-    if (appended === -1) {
+  history.committed.flatMap((reader) => {
+    const write = reader.microOperations.find((each) => isWrite(each) && readBefore(each) !== undefined)
+    if (write === undefined) {
       return []
     }
-    const { version } = operations[appended]!
-    const read = operations.find(({ elements }) => elements?.includes(version) === true)!
-    const element = versionName(history, version)
-    return {
-      anomaly: "future-read",
-      size: 1,
-      record: { ...readRecord(history, reader, read), element },
-      explain: () => among([reader], { kind: "future-read", ...versionOf(history, version), isOwn: true })
-    }
+    const record = { ...readRecord(history, readBefore(write)!), element: versionName(history, write.version) }
+    return caseOf([reader], { kind: "future-read", ...versionOf(history, write.version), isOwn: true }, record)
   })
+
+const readBefore = (write: MicroOperation): MicroOperation | undefined =>
+  earlier(write).findLast(({ elements }) => elements?.includes(write.version))
+
+const caseOf = (
+  transactions: ReadonlyArray<Transaction>,
+  finding: Extract<Finding, { kind: AnomalyCase["anomaly"] }>,
+  record: unknown,
+  size = transactions.length
+): AnomalyCase => ({ anomaly: finding.kind, size, record, explain: () => among(transactions, finding) })

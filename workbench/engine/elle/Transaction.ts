@@ -1,37 +1,68 @@
-/**
- * Transactions over registers or lists, as a history shows them, and the order of those that did not run concurrently.
- *
- * Histories have millions of reads and writes. They are stored in a few arrays of integers, and objects are created on
- * demand.
- */
-import { IntList, PairIndex } from "../collections/IntList.ts"
-import { calls, type History, type Operation } from "../history/History.ts"
+/** Transactions over registers or lists as a history records them, and their order per client and in real time. */
+import { PairIndex } from "../collections/IntList.ts"
+import { type Call, calls, type History, type Operation } from "../history/History.ts"
 import { ValueIndex } from "../json/JsonValue.ts"
 
 /**
  * The transactions of a history, in the order of their completions.
  *
- * - `over`: whether they access registers or lists.
- * - `keys`, `values`, `versions`: what the numbers in micro-operations refer to.
+ * - `reads`: all reads of the `committed` transactions.
+ * - `keys`, `values`, `versions`: the tables that the numbers in micro-operations refer to.
  * - `initial`: the value of a register that was never written (null), or of an empty list.
  */
-export interface TransactionHistory extends Pick<MicroOperationLists, "keys" | "values" | "versions" | "initial"> {
+export interface TransactionHistory {
   readonly over: Objects
   readonly transactions: ReadonlyArray<Transaction>
+  readonly committed: ReadonlyArray<Transaction>
+  readonly reads: ReadonlyArray<MicroOperation>
+  readonly keys: ValueIndex
+  readonly values: ValueIndex
+  readonly versions: PairIndex
+  readonly initial: number
 }
+
+export type Objects = "registers" | "lists"
 
 /** Reads the transactions of a history. Micro-operations that do not have the form `[f, key, value]` are skipped. */
 export const transactionHistory = (history: History, over: Objects = "registers"): TransactionHistory => {
-  const lists = new MicroOperationLists(over)
+  const [keys, values, versions] = [new ValueIndex(), new ValueIndex(), new PairIndex()]
+  const initial = values.add(null)
+  const isMicroOperation = (part: unknown): part is ReadonlyArray<unknown> =>
+    Array.isArray(part) && (part[0] === "r" || part[0] === (over === "lists" ? "append" : "w"))
+
+  /** The latest micro-operation on each key in the list that is being parsed. */
+  const latest: Array<MicroOperation | undefined> = []
+  const parse = (list: unknown, transaction: Transaction): ReadonlyArray<MicroOperation> => {
+    const operations = (Array.isArray(list) ? list : []).filter(isMicroOperation).map((part): MicroOperation => {
+      const kind = part[0] === "r" ? "r" : "w"
+      const key = keys.add(part[1])
+      const empty = versions.add(key, initial)
+      const versionOf = (value: unknown): number => versions.add(key, values.add(value))
+      const items = Array.isArray(part[2]) ? part[2] : []
+      const elements = over === "lists" && kind === "r" ? items.map(versionOf) : undefined
+      const version = elements === undefined ? versionOf(part[2] ?? null) : (elements.at(-1) ?? empty)
+      const previous = latest[key]
+      const isExternal = kind === "w" || previous === undefined
+      const value = versions.second(version)
+      return (latest[key] = { transaction, kind, key, value, version, elements, previous, isExternal })
+    })
+    for (const operation of operations) {
+      latest[operation.key] = undefined
+      const overwritten = isWrite(operation) ? ownWriteBefore(operation) : undefined
+      if (overwritten !== undefined) {
+        overwritten.isExternal = false
+      }
+    }
+    return operations
+  }
+
   const transactions = calls(history)
     .toSorted((left, right) => endOf(left) - endOf(right))
-    .map(({ invocation, completion }, index) => {
-      lists.add(invocation.value)
-      lists.add((completion ?? invocation).value)
-      return new Transaction(index, invocation, completion, lists)
-    })
-  const { initial, keys, values, versions } = lists
-  return { over, transactions, keys, values, versions, initial }
+    .map((call, index) => new Transaction(index, call, parse))
+  const committed = transactions.filter(({ status }) => status === "ok")
+  const reads: Array<MicroOperation> = []
+  committed.forEach(({ microOperations }) => microOperations.forEach((each) => isWrite(each) || reads.push(each)))
+  return { over, transactions, committed, reads, keys, values, versions, initial }
 }
 
 /**
@@ -39,59 +70,40 @@ export const transactionHistory = (history: History, over: Objects = "registers"
  *
  * - `index`: its index in `TransactionHistory.transactions`.
  * - `status`: committed (`ok`), aborted (`fail`), or unknown (`info`).
- * - `completion`: the entry that ended it. A transaction that never ended has none, and its status is `info`.
- * - `isExternal`: whether all its reads and writes are external, as requested and as done. It then accessed each key
- *   once, or read it once and wrote it once.
+ * - `completion`: the entry that ended it. A transaction that never ended has no completion, and its status is `info`.
+ * - `requested`: the micro-operations of the invocation. The values of its reads have no meaning.
+ * - `microOperations`: the micro-operations of the completion. Reads have values only if the status is `ok`.
  */
 export class Transaction {
   readonly index: number
   readonly status: "ok" | "fail" | "info"
   readonly invocation: Operation
   readonly completion: Operation | undefined
-  readonly isExternal: boolean
-  readonly #lists: MicroOperationLists
+  readonly requested: ReadonlyArray<MicroOperation>
+  readonly microOperations: ReadonlyArray<MicroOperation>
 
-  constructor(index: number, invocation: Operation, completion: Operation | undefined, lists: MicroOperationLists) {
+  constructor(index: number, call: Call, parse: (list: unknown, owner: Transaction) => ReadonlyArray<MicroOperation>) {
+    const { invocation, completion } = call
     this.index = index
     this.status = completion === undefined || completion.type === "invoke" ? "info" : completion.type
     this.invocation = invocation
     this.completion = completion
-    this.isExternal = lists.isExternal(2 * index) && lists.isExternal(2 * index + 1)
-    this.#lists = lists
-  }
-
-  /** The micro-operations as the client requested them. */
-  get requested(): ReadonlyArray<MicroOperation> {
-    return this.#lists.all(2 * this.index)
-  }
-
-  /** The micro-operations as in the completion. Reads have values only if the status is `ok`. */
-  get microOperations(): ReadonlyArray<MicroOperation> {
-    return this.#lists.all(this.#done)
+    const [requested, done] = [parse(invocation.value, this), parse((completion ?? invocation).value, this)]
+    // Histories have millions of micro-operations, so a request is only kept if it differs from its reply.
+    const isRepeated = ({ key, kind, version }: MicroOperation, at: number): boolean =>
+      kind === done[at]!.kind && (kind === "r" ? key === done[at]!.key : version === done[at]!.version)
+    this.requested = requested.length === done.length && requested.every(isRepeated) ? done : requested
+    this.microOperations = done
   }
 
   /** The first access to each key, if it is a read and the transaction committed. */
   get externalReads(): ReadonlyArray<MicroOperation> {
-    return this.status === "ok" ? this.#lists.externalReads(this.#done) : []
+    return this.microOperations.filter(({ isExternal, kind }) => isExternal && kind === "r" && this.status === "ok")
   }
 
-  /** The last write to each key: the only one that other transactions see if they are isolated. */
+  /** The last write to each key. Isolated transactions see no other writes. */
   get externalWrites(): ReadonlyArray<MicroOperation> {
-    return this.#lists.externalWrites(this.#done)
-  }
-
-  /** Visits the requested micro-operations without creating objects. */
-  visitRequested(visit: Visitor): void {
-    this.#lists.visit(2 * this.index, visit)
-  }
-
-  /** Visits the micro-operations of the completion without creating objects. */
-  visit(visit: Visitor): void {
-    this.#lists.visit(this.#done, visit)
-  }
-
-  get #done(): number {
-    return 2 * this.index + 1
+    return this.microOperations.filter(({ isExternal, kind }) => isExternal && kind === "w")
   }
 }
 
@@ -101,21 +113,38 @@ export class Transaction {
  * Keys, values and versions are numbers, see {@link TransactionHistory}. A version is a key together with a value.
  */
 export interface MicroOperation {
+  readonly transaction: Transaction
   readonly kind: "r" | "w"
   readonly key: number
   readonly value: number
   readonly version: number
-  /** The versions of a list that was read, one for each element. */
-  readonly elements?: ReadonlyArray<number>
+  /** The versions in a list that was read, one for each element. */
+  readonly elements: ReadonlyArray<number> | undefined
+  /** The transaction's previous micro-operation on the same key. */
+  readonly previous: MicroOperation | undefined
+  /** Whether this is a read without a previous micro-operation, or the transaction's last write to the key. */
+  isExternal: boolean
 }
 
-/** What transactions read and write. */
-export type Objects = "registers" | "lists"
+/** The earlier micro-operations of the same transaction on the same key, latest first. */
+export const earlier = ({ previous }: MicroOperation): ReadonlyArray<MicroOperation> => {
+  const operations: Array<MicroOperation> = []
+  for (let operation = previous; operation !== undefined; operation = operation.previous) {
+    operations.push(operation)
+  }
+  return operations
+}
 
-/** The entry that tells the most about a transaction: its completion, or its invocation if it never ended. */
+/** The latest earlier write of the same transaction to the same key. */
+export const ownWriteBefore = ({ previous }: MicroOperation): MicroOperation | undefined =>
+  previous === undefined || isWrite(previous) ? previous : earlier(previous).find(isWrite)
+
+export const isWrite = ({ kind }: MicroOperation): boolean => kind === "w"
+
+/** The last history entry of a transaction: its completion, or its invocation if it never ended. */
 export const entryOf = (transaction: Transaction): Operation => transaction.completion ?? transaction.invocation
 
-const endOf = ({ completion }: { readonly completion: Operation | undefined }): number => completion?.index ?? Infinity
+export const endOf = ({ completion }: Pick<Spanning, "completion">): number => completion?.index ?? Infinity
 
 /** The reads and writes of a transaction that are taken into account. */
 export interface Accesses {
@@ -123,45 +152,36 @@ export interface Accesses {
   readonly writes: (transaction: Transaction) => ReadonlyArray<MicroOperation>
 }
 
-/** The accesses that other transactions can observe if they are isolated. Elle considers no others. */
+/** The accesses that isolated transactions can observe. Elle considers no other accesses. */
 export const externalAccesses: Accesses = {
   reads: ({ externalReads }) => externalReads,
   writes: ({ externalWrites }) => externalWrites
 }
 
-/** All writes, including intermediate ones, and all reads of values that other transactions wrote. */
+/** All writes, including intermediate writes, and all reads of values that other transactions wrote. */
 export const allAccesses: Accesses = {
-  reads: (transaction) => {
-    if (transaction.status !== "ok" || transaction.isExternal) {
-      return transaction.externalReads
-    }
-    const own = new Set<number>()
-    return transaction.microOperations.filter(({ kind, version }) => {
-      if (kind === "w") {
-        own.add(version)
-      }
-      return kind === "r" && !own.has(version)
-    })
-  },
-  writes: ({ microOperations }) => microOperations.filter(({ kind }) => kind === "w")
+  reads: ({ microOperations, status }) =>
+    microOperations.filter((read) => status === "ok" && read.kind === "r" && !isOwnVersion(read)),
+  writes: ({ microOperations }) => microOperations.filter(isWrite)
 }
 
-/** Anything that spans a part of the history, as a transaction does. A `completion` may precede the `invocation`. */
+/** Whether a read returned a version that its own transaction had written before. */
+export const isOwnVersion = (read: MicroOperation): boolean =>
+  earlier(read).some(({ kind, version }) => kind === "w" && version === read.version)
+
+/** An interval of the history, such as a transaction. Its `completion` may precede its `invocation`. */
 export type Spanning = Pick<Transaction, "status" | "invocation" | "completion">
 
 /**
- * Yields pairs of which the first precedes the second; further pairs follow by transitivity. The transactions must be
- * in the order of their completions.
+ * Yields pairs of transactions in which the first precedes the second. Further pairs follow by transitivity. The
+ * transactions must be sorted by completion.
  */
 export type Order = <A extends Spanning>(transactions: ReadonlyArray<A>) => Iterable<readonly [A, A]>
 
 /** The order of each client: pairs of successive committed transactions of the same process. */
 const processOrder: Order = function* <A extends Spanning>(transactions: ReadonlyArray<A>) {
   const latest = new Map<Spanning["invocation"]["process"], A>()
-  for (const transaction of transactions) {
-    if (transaction.status !== "ok") {
-      continue
-    }
+  for (const transaction of transactions.filter(({ status }) => status === "ok")) {
     const { process } = transaction.invocation
     const previous = latest.get(process)
     if (previous !== undefined) {
@@ -175,8 +195,8 @@ const processOrder: Order = function* <A extends Spanning>(transactions: Readonl
  * The order in real time: pairs of transactions of which the first had committed before the second began.
  *
  * This yields only the transitive reduction, as Elle does. One pass over the history keeps the committed transactions
- * that no other committed transaction has followed yet, and links only these to the next one that begins. There are
- * never more of them than clients, so time and space are linear in the number of transactions.
+ * that no other committed transaction has followed yet, and links only these to the next transaction that begins.
+ * There is at most one of them per client, so time and space are linear in the number of transactions.
  */
 export const realtimeOrder: Order = function* <A extends Spanning>(transactions: ReadonlyArray<A>) {
   const latest = new Set<A>()
@@ -206,146 +226,3 @@ export const realtimeOrder: Order = function* <A extends Spanning>(transactions:
 
 /** The orders that consistency models can require in addition to data dependencies. */
 export const precedence = { process: processOrder, realtime: realtimeOrder }
-
-/** Lists of micro-operations in compact form, numbered from 0 in the order in which they are added. */
-export class MicroOperationLists {
-  readonly keys = new ValueIndex()
-  readonly values = new ValueIndex()
-  readonly versions = new PairIndex()
-  /** The value of a register that was never written (null), or of an empty list. */
-  readonly initial = this.values.add(null)
-  readonly #over: Objects
-  /** The versions in the lists that were read, one list after the other, and where that of each entry starts. */
-  readonly #elements = new IntList()
-  readonly #elementStarts = new IntList()
-  readonly #entries = new IntList()
-  readonly #operations: Array<MicroOperation | undefined> = []
-  readonly #starts = new IntList()
-  /** The initial version of each key. */
-  readonly #empty: Array<number> = []
-  /** The last list that accessed each key, and the last one that wrote it. */
-  readonly #accessedBy: Array<number> = []
-  readonly #writtenBy: Array<number> = []
-
-  constructor(over: Objects) {
-    this.#over = over
-    this.#starts.push(0)
-    this.#elementStarts.push(0)
-  }
-
-  /** Adds the value of an operation. Elements that do not have the form `[f, key, value]` are skipped. */
-  add(value: unknown): void {
-    const write = this.#over === "lists" ? "append" : "w"
-    const list = this.#starts.length - 1
-    const start = this.#entries.length
-    for (const element of Array.isArray(value) ? value : []) {
-      if (!Array.isArray(element) || (element[0] !== "r" && element[0] !== write)) {
-        continue
-      }
-      const key = this.keys.add(element[1])
-      const empty = (this.#empty[key] ??= this.versions.add(key, this.initial))
-      let version = empty
-      if (this.#over === "lists" && element[0] === "r") {
-        for (const item of Array.isArray(element[2]) ? element[2] : []) {
-          version = this.versions.add(key, this.values.add(item))
-          this.#elements.push(version)
-        }
-      } else {
-        version = this.versions.add(key, this.values.add(element[2] ?? null))
-      }
-      const isFirst = this.#accessedBy[key] !== list
-      this.#accessedBy[key] = list
-      this.#entries.push((version << bits) | (element[0] === write ? Bit.write : isFirst ? Bit.external : 0))
-      this.#elementStarts.push(this.#elements.length)
-    }
-    this.#starts.push(this.#entries.length)
-    for (let index = this.#entries.length - 1; index >= start; index--) {
-      const entry = this.#entries.at(index)
-      const key = this.versions.first(entry >> bits)
-      if ((entry & Bit.write) !== 0 && this.#writtenBy[key] !== list) {
-        this.#writtenBy[key] = list
-        this.#entries.set(index, entry | Bit.external)
-      }
-    }
-  }
-
-  /** All of a list. */
-  all(list: number): ReadonlyArray<MicroOperation> {
-    return this.#select(list, 0, 0)
-  }
-
-  /** The first access to each key, if it is a read. */
-  externalReads(list: number): ReadonlyArray<MicroOperation> {
-    return this.#select(list, Bit.write | Bit.external, Bit.external)
-  }
-
-  /** The last write to each key. */
-  externalWrites(list: number): ReadonlyArray<MicroOperation> {
-    return this.#select(list, Bit.write | Bit.external, Bit.write | Bit.external)
-  }
-
-  /** Whether every entry of a list is external. */
-  isExternal(list: number): boolean {
-    let external: number = Bit.external
-    for (let index = this.#starts.at(list); index < this.#starts.at(list + 1); index++) {
-      external &= this.#entries.at(index)
-    }
-    return external !== 0
-  }
-
-  /** Visits a list without creating objects. */
-  visit(list: number, visit: Visitor): void {
-    const end = this.#starts.at(list + 1)
-    for (let index = this.#starts.at(list); index < end; index++) {
-      const entry = this.#entries.at(index)
-      visit(entry >> bits, (entry & Bit.write) !== 0, (entry & Bit.external) !== 0, this.#elementsAt(index))
-    }
-  }
-
-  #select(list: number, mask: number, expected: number): ReadonlyArray<MicroOperation> {
-    const selected: Array<MicroOperation> = []
-    const end = this.#starts.at(list + 1)
-    for (let index = this.#starts.at(list); index < end; index++) {
-      const entry = this.#entries.at(index)
-      if ((entry & mask) === expected) {
-        const operation = this.#operation(entry >> bits, (entry & Bit.write) === 0 ? 0 : 1)
-        const elements = this.#elementsAt(index)
-        selected.push(elements === undefined ? operation : { ...operation, elements: Array.from(elements) })
-      }
-    }
-    return selected
-  }
-
-  /** The versions in the list that an entry read. */
-  #elementsAt(entry: number): Int32Array | undefined {
-    if (this.#over === "registers" || (this.#entries.at(entry) & Bit.write) !== 0) {
-      return undefined
-    }
-    return this.#elements.items.subarray(this.#elementStarts.at(entry), this.#elementStarts.at(entry + 1))
-  }
-
-  #operation(version: number, isWrite: 0 | 1): MicroOperation {
-    const known = this.#operations[2 * version + isWrite]
-    if (known !== undefined) {
-      return known
-    }
-    const operation: MicroOperation = {
-      kind: isWrite === 0 ? "r" : "w",
-      key: this.versions.first(version),
-      value: this.versions.second(version),
-      version
-    }
-    this.#operations[2 * version + isWrite] = operation
-    return operation
-  }
-}
-
-/**
- * Receives the version of a micro-operation, whether it is a write, and whether it is external. For a read of a list it
- * also gets the versions in the list.
- */
-export type Visitor = (version: number, isWrite: boolean, isExternal: boolean, elements: Int32Array | undefined) => void
-
-/** The low bits of an entry. The version is stored above them. */
-const Bit = { write: 1, external: 2 } as const
-const bits = 2

@@ -2,15 +2,30 @@
  * Visibility: anomalies of atomic visibility, causal consistency and session guarantees. Elle has the names of these
  * models, but searches for none of their anomalies.
  *
- * Atomic visibility means that a transaction which sees one write of another sees all of them. `SessionGuarantees.ts`
- * has the rest.
+ * Atomic visibility means that a transaction which sees one write of another transaction sees all of its writes.
+ * `SessionGuarantees.ts` covers the other models.
  */
 import { Function } from "effect"
 import type { AnomalyName } from "./ConsistencyModel.ts"
 import * as Digraph from "./Digraph.ts"
 import { among, type AnomalyCase, operation, valueOf, versionOf } from "./Explanation.ts"
-import { brokenSessions, type Contradiction, type Guarantee, recentWrites } from "./SessionGuarantees.ts"
-import { externalAccesses, type Transaction, type TransactionHistory } from "./Transaction.ts"
+import {
+  type Access,
+  candidates,
+  type Contradiction,
+  type Miss,
+  missOf,
+  nullMisses,
+  visibleMisses
+} from "./MissedWrites.ts"
+import { brokenSessions, type Guarantee } from "./SessionGuarantees.ts"
+import {
+  externalAccesses,
+  type MicroOperation,
+  ownWriteBefore,
+  type Transaction,
+  type TransactionHistory
+} from "./Transaction.ts"
 import { lastWriters, type Writers } from "./Versions.ts"
 
 /** The cases of the given anomalies that concern visibility, each under its mildest name. */
@@ -82,12 +97,12 @@ const visibilityCase = (
 ): AnomalyCase => {
   const transactions = [...new Set(unordered)].toSorted((left, right) => left.index - right.index)
   const numberOf = (transaction: Transaction) => transactions.indexOf(transaction) + 1
-  const factsOf = ({ path, verb, version, written }: Contradiction["misses"][number]) => ({
-    ...versionOf(history, version),
+  const factsOf = ({ miss: { after, before }, path }: Contradiction["misses"][number]) => ({
+    ...versionOf(history, after.version),
     reader: numberOf(path.at(-1)!),
-    verb,
+    verb: after.kind === "r" ? ("read" as const) : ("wrote" as const),
     writer: numberOf(path[0]!),
-    written: valueOf(history, written),
+    written: valueOf(history, before.version),
     through: path.slice(1, -1).map(numberOf)
   })
   return {
@@ -101,13 +116,12 @@ const visibilityCase = (
 /**
  * How far atomic visibility extends, as three models define it.
  *
- * - `thereafter` (monotonic atomic view): after a transaction has read a write of another, it sees all writes of that
- *   one (Bailis et al., "Highly Available Transactions", 2013, where the violation is called "observed transaction
+ * - `thereafter` (monotonic atomic view): after a transaction has read a write, it sees all other writes of the same
+ *   writer (Bailis et al., "Highly Available Transactions", 2013, where the violation is called "observed transaction
  *   vanishes").
- * - `throughout` (read atomic): none of its external reads misses them (Bailis et al., "Scalable Atomic Visibility with
- *   RAMP Transactions", 2014: "fractured reads"; the axiom EXT of Cerone et al., 2015).
- * - `transitively` (causal consistency of Cerone et al., 2015): it does not miss either what those transactions had
- *   seen.
+ * - `throughout` (read atomic): none of its external reads misses those writes (Bailis et al., "Scalable Atomic
+ *   Visibility with RAMP Transactions", 2014: "fractured reads"; the axiom EXT of Cerone et al., 2015).
+ * - `transitively` (causal consistency of Cerone et al., 2015): it also sees the writes that those writers had seen.
  */
 type Extent = "thereafter" | "throughout" | "transitively"
 
@@ -115,148 +129,90 @@ type Extent = "thereafter" | "throughout" | "transitively"
  * Finds the reads that do not see transactions as a whole.
  *
  * If a transaction sees T but reads a key that T wrote from U, then U came after T. Together with the order in which
- * transactions read from each other, this must be acyclic, and a transaction that sees T must not read null there. For
- * these models nothing else is required (Biswas, Enea, "On the Complexity of Checking Transactional Consistency",
+ * transactions read from each other, this must be acyclic, and a transaction that sees T must not read null from that
+ * key. These models require nothing else (Biswas, Enea, "On the Complexity of Checking Transactional Consistency",
  * 2019). Sessions are ignored, since the models do not mention them.
  */
 const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyArray<Contradiction> => {
   // Writes of transactions of unknown outcome may be visible.
   const writers = lastWriters(history, ["ok", "info"], externalAccesses)
-  const graph = readsFrom(history, writers)
+  const edges = new Digraph.EdgeList()
+  for (const { isExternal, transaction, version } of history.reads) {
+    if (isExternal && writers[version] !== undefined && writers[version] !== transaction) {
+      edges.add(writers[version].index, transaction.index)
+    }
+  }
+  const graph = Digraph.make(history.transactions.length, edges)
   const misses =
     extent === "thereafter" ? laterMisses(history, writers) : externalMisses(history, writers, graph, extent)
   const at = (index: number) => history.transactions[index]!
   const fractured = (cycle: ReadonlyArray<Step>): Contradiction => {
-    const missed = cycle
+    const traced = cycle
       .flatMap(({ miss }) => miss ?? [])
-      .map(({ reader, seen, version, written }) => {
-        const between = Digraph.shortestPath(graph, seen.index, reader.index).slice(1, -1)
-        return { path: [seen, ...between.map(at), reader], written, version, verb: "read" as const }
+      .map((miss) => {
+        const between = Digraph.shortestPath(graph, miss.target, miss.source).slice(1, -1)
+        return { miss, path: [miss.target, ...between, miss.source].map(at) }
       })
-    const transactions = [...cycle.map(({ source }) => at(source)), ...missed.flatMap(({ path }) => path)]
-    return { transactions, misses: missed }
+    const transactions = [...cycle.map(({ source }) => at(source)), ...traced.flatMap(({ path }) => path)]
+    return { transactions, misses: traced }
   }
-  const nulls = new Map(
-    misses
-      .filter(({ version }) => history.versions.second(version) === history.initial)
-      .map((miss) => [miss.version, miss])
-  )
+  const stepTo = (target: number, miss: Miss): Step => ({ source: miss.before.vertex, target, miss })
+  const steps = misses
+    .filter(({ after }) => writers[after.version])
+    .map((miss) => stepTo(writers[miss.after.version]!.index, miss))
   return [
-    ...[...nulls.values()].map((miss) => fractured([{ source: miss.seen.index, target: miss.reader.index, miss }])),
+    ...nullMisses(history, misses).map((miss) => fractured([stepTo(miss.after.vertex, miss)])),
     // A cycle that consists only of reads is a G1c.
-    ...Digraph.stepCycles(graph.size, withReads(graph, stepsOf(misses, writers)))
+    ...Digraph.stepCycles<Step>(graph.size, [...Digraph.edgesOf(graph), ...steps])
       .filter((cycle) => cycle.some(({ miss }) => miss !== undefined))
       .map(fractured)
   ]
 }
 
-/** `reader` saw a write of the transaction `seen`, but read `version` and not what this one had `written`. */
-interface Miss {
-  readonly seen: Transaction
-  readonly reader: Transaction
-  readonly version: number
-  readonly written: number
-}
-
-/** One transaction preceded another: the other read from it, or `miss` implies it. */
+/** The source transaction preceded the target: the target read from it, or `miss` implies this order. */
 interface Step extends Digraph.Edge {
   readonly miss?: Miss
 }
 
-const stepsOf = (misses: ReadonlyArray<Miss>, writers: Writers): ReadonlyArray<Step> =>
-  misses.flatMap((miss) => {
-    const writer = writers[miss.version]
-    return writer === undefined ? [] : [{ source: miss.seen.index, target: writer.index, miss }]
-  })
+/** All accesses of a transaction share one vertex, since they become visible together. */
+const accessOf = (operation: MicroOperation): Access => ({ vertex: operation.transaction.index, ...operation })
 
-/** A graph with an edge from each transaction to those that read from it. */
-const readsFrom = ({ transactions }: TransactionHistory, writers: Writers): Digraph.Digraph => {
-  const edges = new Digraph.EdgeList()
-  for (const reader of transactions) {
-    for (const { version } of reader.externalReads) {
-      const writer = writers[version]
-      if (writer !== undefined && writer !== reader) {
-        edges.add(writer.index, reader.index)
-      }
-    }
-  }
-  return Digraph.make(transactions.length, edges)
-}
-
-/** The given steps, preceded by the reads that can be in a cycle with them. */
-const withReads = (graph: Digraph.Digraph, steps: ReadonlyArray<Step>): ReadonlyArray<Step> => {
-  const reads = steps.length === 0 ? [] : Digraph.edgesOf(graph)
-  const stretchOf = Digraph.stretches(graph.size, [...reads, ...steps])
-  return [...reads.filter(({ source, target }) => stretchOf[source] === stretchOf[target]), ...steps]
-}
-
-const laterMisses = ({ transactions }: TransactionHistory, writers: Writers): ReadonlyArray<Miss> => {
+/** Reads that missed a write of a transaction which the reader had already read from. */
+const laterMisses = ({ committed }: TransactionHistory, writers: Writers): ReadonlyArray<Miss> => {
   const misses: Array<Miss> = []
-  for (const reader of transactions) {
-    const own = new Set<number>()
+  for (const reader of committed) {
     const observed = new Set<Transaction>()
-    for (const { key, kind, version } of reader.status === "ok" ? reader.microOperations : []) {
-      if (kind === "w") {
-        own.add(key)
-      } else if (!own.has(key)) {
-        const writer = writers[version]
-        for (const seen of observed) {
-          const written = seen.externalWrites.find((write) => write.key === key)
-          if (written !== undefined && seen !== writer) {
-            misses.push({ seen, reader, version, written: written.version })
-          }
+    for (const read of reader.microOperations.filter((each) => each.kind === "r" && !ownWriteBefore(each))) {
+      const writer = writers[read.version]
+      for (const seen of observed) {
+        const write = seen.externalWrites.find(({ key }) => key === read.key)
+        if (write !== undefined && seen !== writer) {
+          misses.push(missOf(accessOf(write), accessOf(read)))
         }
-        if (writer !== undefined && writer !== reader) {
-          observed.add(writer)
-        }
+      }
+      if (writer !== undefined && writer !== reader) {
+        observed.add(writer)
       }
     }
   }
   return misses
 }
 
+/** External reads that missed a write of a transaction which the reader read from, directly or `transitively`. */
 const externalMisses = (
   history: TransactionHistory,
   writers: Writers,
   graph: Digraph.Digraph,
-  extent: "throughout" | "transitively"
+  extent: Extent
 ): ReadonlyArray<Miss> => {
-  if (extent === "throughout") {
-    return candidates(history, writers, ({ reader, seen }) =>
-      reader.externalReads.some(({ version }) => writers[version] === seen)
-    )
-  }
-  // It is expensive to determine what a transaction saw. Steps forward matter only near steps back.
-  const isBack = ({ seen, version }: Miss) => (writers[version]?.index ?? -1) < seen.index
-  const back = Digraph.closingEdges(graph, candidates(history, writers, isBack))
-  const stretchOf = Digraph.stretches(graph.size, [...Digraph.edgesOf(graph), ...stepsOf(back, writers)])
-  const mayMatter = (miss: Miss) =>
-    isBack(miss) || stretchOf[miss.seen.index] === stretchOf[writers[miss.version]!.index]
-  return Digraph.closingEdges(graph, candidates(history, writers, mayMatter))
-}
-
-/** Reads of keys that other, possibly visible transactions had written as well. */
-const candidates = (
-  { transactions, versions }: TransactionHistory,
-  writers: Writers,
-  isNeeded: (miss: Miss) => boolean
-): ReadonlyArray<Digraph.Edge & Miss> => {
-  const written = writers.flatMap((seen, version) => (seen === undefined ? [] : [{ seen, version }]))
-  const byKey = Map.groupBy(
-    written.toSorted((left, right) => left.seen.invocation.index - right.seen.invocation.index),
-    ({ version }) => versions.first(version)
-  )
-  const recent = new Map(Array.from(byKey, ([key, ofKey]) => [key, recentWrites(ofKey, ({ seen }) => seen)]))
-  const found: Array<Digraph.Edge & Miss> = []
-  for (const reader of transactions) {
-    for (const { key, version } of reader.externalReads) {
-      for (const { seen, version: written } of recent.get(key)?.(reader) ?? []) {
-        const miss = { source: reader.index, target: seen.index, seen, reader, version, written }
-        if (seen !== reader && written !== version && isNeeded(miss)) {
-          found.push(miss)
-        }
-      }
-    }
-  }
-  return found
+  const writes = history.transactions
+    .flatMap(externalAccesses.writes)
+    .filter(({ transaction, version }) => writers[version] === transaction)
+    .map(accessOf)
+  const reads = history.reads.filter(({ isExternal }) => isExternal).map(accessOf)
+  const isSeen = (before: Access, after: Access): boolean =>
+    after.transaction.externalReads.some(({ version }) => writers[version] === before.transaction)
+  return extent === "throughout"
+    ? candidates(writes, reads, isSeen)
+    : visibleMisses(graph, writes, reads, ({ version }) => writers[version]?.index ?? -1, Digraph.edgesOf(graph))
 }

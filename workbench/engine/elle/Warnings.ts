@@ -8,73 +8,68 @@ import { type ClientBinding, isClientOperation, nodeIndex, type Operation } from
 import { same } from "../json/JsonValue.ts"
 import * as Digraph from "./Digraph.ts"
 import { among, entries, valueOf, versionOf } from "./Explanation.ts"
-import { type InternalInconsistency, internalInconsistencies } from "./ReadAnomalies.ts"
-import { entryOf, realtimeOrder, type Spanning, type Transaction, type TransactionHistory } from "./Transaction.ts"
-import { writersOf, writesFollowReads } from "./Versions.ts"
+import { internalInconsistencies } from "./ReadAnomalies.ts"
+import {
+  endOf,
+  entryOf,
+  isOwnVersion,
+  isWrite,
+  type MicroOperation,
+  realtimeOrder,
+  type Spanning,
+  type Transaction,
+  type TransactionHistory
+} from "./Transaction.ts"
+import { requestedWriters, type Writers, writersOf, writesFollowReads } from "./Versions.ts"
 
 /** Committed transactions whose replies do not match their requests. Maelstrom only looks at the reply. */
-export const changedTransactions = ({ transactions }: TransactionHistory): ReadonlyArray<Anomaly> =>
-  transactions.flatMap((transaction) => {
-    const change = changeOf(transaction)
-    const [invocation, reply] = [transaction.invocation, entryOf(transaction)]
-    return change === undefined
-      ? []
-      : among([transaction], { kind: change, asked: invocation.value, answered: reply.value }, [invocation, reply])
-  })
+export const changedTransactions = ({ committed }: TransactionHistory): ReadonlyArray<Anomaly> =>
+  committed
+    .filter((transaction) => !repeatsRequest(transaction, hasSameWrite))
+    .map((transaction) => {
+      const kind = repeatsRequest(transaction, hasSameKey) ? "changed-write" : "changed-transaction"
+      const [invocation, reply] = [transaction.invocation, entryOf(transaction)]
+      return among([transaction], { kind, asked: invocation.value, answered: reply.value }, [invocation, reply])
+    })
 
-const changeOf = ({ status, invocation, completion }: Transaction) => {
-  const asked = invocation.value
+type Match = (request: ReadonlyArray<unknown>, reply: ReadonlyArray<unknown>) => boolean
+
+const hasSameKey: Match = (request, reply) =>
+  request.length === reply.length && request[0] === reply[0] && same(request[1], reply[1])
+
+const hasSameWrite: Match = (request, reply) =>
+  hasSameKey(request, reply) && (request[0] === "r" || same(request[2], reply[2]))
+
+const repeatsRequest = ({ invocation: { value: asked }, completion }: Transaction, matches: Match): boolean => {
   const answered = completion?.value
-  if (status !== "ok" || !Array.isArray(asked)) {
-    return undefined
-  }
-  if (!Array.isArray(answered) || answered.length !== asked.length) {
-    return "changed-transaction"
-  }
-  let change: "changed-write" | undefined
-  for (const [index, request] of asked.entries()) {
-    const reply: unknown = answered[index]
-    if (!Array.isArray(request)) {
-      continue
-    }
-    if (
-      !Array.isArray(reply) ||
-      reply.length !== request.length ||
-      reply[0] !== request[0] ||
-      !same(reply[1], request[1])
-    ) {
-      return "changed-transaction"
-    }
-    if (request[0] !== "r" && !same(reply[2], request[2])) {
-      change = "changed-write"
-    }
-  }
-  return change
+  return (
+    !Array.isArray(asked) ||
+    (Array.isArray(answered) &&
+      answered.length === asked.length &&
+      asked.every((part, at) => !Array.isArray(part) || (Array.isArray(answered[at]) && matches(part, answered[at]))))
+  )
 }
 
 /**
  * `garbage-read`, `future-read`: reads of values or elements that no client ever wrote, or whose write had not begun.
- * There is one for each of these. Aborted transactions count as writers, since reading from them is an anomaly of its
- * own.
+ * Each value is reported once. Aborted transactions count as writers, since an aborted read is a separate anomaly.
  *
- * No consistency model allows them. But Elle has no place in the dependency graph for a value without a committed
+ * No consistency model allows such reads. But Elle's dependency graph has no place for a value without a committed
  * writer, and a read from the future is a cycle only in real time.
  */
 export const impossibleReads = (history: TransactionHistory): ReadonlyArray<Anomaly> => {
   const writers = earliestWriters(history)
   const found = new Map<number, Anomaly>()
-  for (const reader of history.transactions.filter(({ status }) => status === "ok")) {
-    for (const [index, { elements, kind, value, version: last }] of reader.microOperations.entries()) {
-      const read = elements ?? (value === history.initial ? [] : [last])
-      for (const version of kind === "r" ? read : []) {
-        const writer = writers[version]
-        const isPossible =
-          writer === reader && history.over === "registers"
-            ? wroteBefore(reader, version, index)
-            : writer !== undefined && writer.invocation.index < (reader.completion?.index ?? Infinity)
-        if (!isPossible) {
-          getOrInsert(found, version, () => impossibleRead(history, version, reader, writer))
-        }
+  for (const read of history.reads) {
+    const reader = read.transaction
+    for (const version of read.elements ?? (read.value === history.initial ? [] : [read.version])) {
+      const writer = writers[version]
+      const isPossible =
+        writer === reader && history.over === "registers"
+          ? isOwnVersion(read) || wasRequestedBefore(read)
+          : writer !== undefined && writer.invocation.index < endOf(reader)
+      if (!isPossible) {
+        getOrInsert(found, version, () => impossibleRead(history, version, reader, writer))
       }
     }
   }
@@ -91,46 +86,38 @@ const impossibleRead = (history: TransactionHistory, read: number, reader: Trans
 }
 
 /**
- * Reads of registers that return an older value than the transaction itself wrote there before.
+ * Reads of registers that return an older value than the transaction itself wrote to them before.
  *
- * The weakest models allow this, as a concurrent transaction may write in between. So only values count that were there
- * before the transaction began, or that it had replaced itself.
+ * The weakest models allow this, as a concurrent transaction may write in between. So a value only counts if it was
+ * written before the transaction began, or if the transaction itself had replaced it.
  */
-export const unseenOwnWrites = (history: TransactionHistory): ReadonlyArray<InternalInconsistency> => {
+export const unseenOwnWrites = (history: TransactionHistory): ReadonlyArray<MicroOperation> => {
   const writers = earliestWriters(history)
-  const isOlder = ({ read, transaction }: InternalInconsistency): boolean => {
-    const writer = writers[read.version]
-    if (writer === undefined) {
-      return read.value === history.initial
-    }
+  const isOlder = ({ transaction, value, version }: MicroOperation): boolean => {
+    const writer = writers[version]
+    // A reply with a different value for the transaction's own write is a `changed-write`.
     return writer === transaction
-      ? // A reply with another value for this write is a `changed-write`.
-        transaction.microOperations.some(({ kind, version }) => kind === "w" && version === read.version)
-      : (writer.completion?.index ?? Infinity) < transaction.invocation.index
+      ? transaction.microOperations.some((write) => isWrite(write) && write.version === version)
+      : writer === undefined
+        ? value === history.initial
+        : endOf(writer) < transaction.invocation.index
   }
   return internalInconsistencies(history, { afterInitial: false }).filter(
-    (found) => found.expected.kind === "w" && isOlder(found)
+    (read) => isWrite(read.previous!) && isOlder(read)
   )
 }
 
-// The reply can have another value than the one that was sent and stored.
-const wroteBefore = ({ microOperations, requested }: Transaction, version: number, index: number): boolean =>
-  [microOperations, requested].some((operations) =>
-    operations.slice(0, index).some((operation) => operation.kind === "w" && operation.version === version)
-  )
+// A reply can have a different value than the write that was sent and stored.
+const wasRequestedBefore = (read: MicroOperation): boolean => {
+  const { microOperations, requested } = read.transaction
+  return requested
+    .slice(0, microOperations.indexOf(read))
+    .some((each) => isWrite(each) && each.version === read.version)
+}
 
-// The first transaction that was requested to write each version, regardless of its reply.
-const earliestWriters = ({ transactions, versions }: TransactionHistory): ReadonlyArray<Transaction | undefined> => {
-  const writers = Array.from({ length: versions.size }, (): Transaction | undefined => undefined)
-  for (const transaction of transactions) {
-    for (const { kind, version } of transaction.requested) {
-      const known = writers[version]
-      if (kind === "w" && (known === undefined || transaction.invocation.index < known.invocation.index)) {
-        writers[version] = transaction
-      }
-    }
-  }
-  return writers
+const earliestWriters = (history: TransactionHistory): Writers => {
+  const byBeginning = history.transactions.toSorted((left, right) => left.invocation.index - right.invocation.index)
+  return requestedWriters(history, byBeginning).writers
 }
 
 /**
@@ -143,11 +130,11 @@ const earliestWriters = ({ transactions, versions }: TransactionHistory): Readon
  * > node's copy. If there is only one node, a transaction's writes are in its copies when the client gets the reply.
  *
  * So a version was in place when a read of it ended, and with a single node also when its writer was answered. It was
- * not yet replaced when a read of it began, or its writer. If a version was in place before another one was last known
- * to be current, it came first in this copy. If some keys of a node went from a write of T1 to one of T2, and others
- * from T2 to T1 (or in a longer cycle), then the writes of these transactions were interleaved. Transactions applied as
- * a whole would have the same order for all keys. Each node is examined by itself. With several nodes the times of
- * writes are ignored, since replication may be asynchronous and the last writer may win.
+ * not yet replaced when a read of it or its writer began. If a version was in place before a second version was last
+ * known to be current, it came first in this copy. If some keys of a node went from a write of T1 to one of T2, and
+ * others from T2 to T1 (or in a longer cycle), then the writes of these transactions were interleaved. Transactions
+ * applied as a whole would have the same order for all keys. Each node is examined by itself. With several nodes the
+ * times of writes are ignored, since replication may be asynchronous and the last writer may win.
  *
  * The assumption is tested. If any key at any node ever seems to go back to an earlier version, reads of this system
  * are stale or mixed, and nothing is concluded. Nothing is concluded either from fewer than 300 reads that could have
@@ -155,11 +142,10 @@ const earliestWriters = ({ transactions, versions }: TransactionHistory): Readon
  * confidence), less than 1% of the reads are stale then. There remains a small chance that a cycle is due to rare stale
  * reads that show up nowhere else.
  *
- * The result has the shortest cycle of each set of transactions that are on cycles.
+ * The result has the shortest cycle of each strongly connected component.
  */
 export const dirtyWrites = (history: TransactionHistory, binding: ClientBinding): ReadonlyArray<Anomaly> => {
-  const committed = history.transactions.filter(({ status }) => status === "ok")
-  const byNode = Map.groupBy(committed, ({ invocation }) =>
+  const byNode = Map.groupBy(history.committed, ({ invocation }) =>
     isClientOperation(invocation) ? nodeIndex(invocation, binding) : -1
   )
   const copies = Array.from(byNode.values(), (ofNode) => copyHistory(history, ofNode, binding.nodeCount === 1))
@@ -175,7 +161,7 @@ const enoughWitnesses = 3 / 0.01
 
 const goesBack = (history: TransactionHistory, { overwrites, staleToInitial }: CopyHistory): boolean => {
   const edges = new Digraph.EdgeList()
-  writesFollowReads(history, (version, successor) => edges.add(version, successor))
+  writesFollowReads(history, edges)
   for (const { earlier, later } of overwrites) {
     edges.add(earlier.version, later.version)
   }
@@ -197,11 +183,11 @@ const dirtyWrite = (history: TransactionHistory, cycle: ReadonlyArray<Overwrite>
 }
 
 /**
- * What the clients of one node observed of its copies.
+ * The copies of one node, as its clients observed them.
  *
  * - `overwrites`: pairs of versions of which the first preceded the second. Further pairs follow by transitivity.
  * - `staleToInitial`: a read returned null after the key had a value.
- * - `witnesses`: the number of reads that began after their key had had two versions. A stale one would have shown up.
+ * - `witnesses`: the number of reads that began after their key had had two versions. Stale reads would show there.
  */
 interface CopyHistory {
   readonly overwrites: ReadonlyArray<Overwrite>
@@ -214,7 +200,7 @@ type Overwrite = Digraph.Edge & { readonly earlier: VersionInterval; readonly la
 
 /**
  * The time in which a copy is known to have had a version: it was in place at the `completion` of a transaction that
- * observed it, and not yet replaced at the `invocation` of another.
+ * observed it, and not yet replaced at the `invocation` of another observer.
  */
 interface VersionInterval extends Spanning {
   readonly version: number
@@ -223,26 +209,24 @@ interface VersionInterval extends Spanning {
   invocation: Operation
 }
 
-/** What the `transactions` of a node show. If `writesAreInPlace`, so do their own writes. */
+/** Reconstructs the copies of a node from its transactions' reads, and their writes if `writesAreInPlace`. */
 const copyHistory = (
   history: TransactionHistory,
-  transactions: ReadonlyArray<Transaction>,
+  ofNode: ReadonlyArray<Transaction>,
   writesAreInPlace: boolean
 ): CopyHistory => {
   const { writers } = writersOf(history)
   const copies = new Map<number, VersionInterval>()
   const extend = (version: number, writer: Transaction, observer: Transaction) => {
-    const interval = copies.get(version)
-    if (interval === undefined) {
-      const latest = observer.invocation.index > writer.invocation.index ? observer : writer
-      const [completion, { invocation }] = [entryOf(observer), latest]
-      copies.set(version, { status: "ok", version, writer, completion, invocation })
-    } else if (observer.invocation.index > interval.invocation.index) {
-      // Transactions are in the order of their completions, so the first observer remains the earliest.
+    // Transactions are sorted by completion, so the first observer has the earliest completion.
+    const [completion, { invocation }] = [entryOf(observer), writer]
+    const interval = copies.get(version) ?? { status: "ok", version, writer, completion, invocation }
+    copies.set(version, interval)
+    if (observer.invocation.index > interval.invocation.index) {
       interval.invocation = observer.invocation
     }
   }
-  for (const transaction of transactions) {
+  for (const transaction of ofNode) {
     for (const { version } of transaction.externalReads) {
       const writer = writers[version]
       if (writer !== undefined && writer !== transaction) {
@@ -256,7 +240,7 @@ const copyHistory = (
   const byKey = Map.groupBy(copies.values(), ({ version }) => history.versions.first(version))
   let witnesses = 0
   let staleToInitial = false
-  for (const { externalReads, invocation } of transactions) {
+  for (const { externalReads, invocation } of ofNode) {
     for (const { key, value } of externalReads) {
       // The versions of a key are in the order in which they were in place.
       const [first, second] = byKey.get(key) ?? []

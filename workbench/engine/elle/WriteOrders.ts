@@ -3,12 +3,12 @@
  *
  * Reads of registers rarely show which of two writes came first, and neither do appends that no list contains. Elle
  * only uses what is certain, so it misses transactions that depend on each other in a cycle whichever write came first.
- * It also ignores transactions of unknown outcome, though one whose write was read did take place.
+ * It also ignores transactions of unknown outcome, though such a transaction took place if its write was read.
  *
  * The search begins with the order in which the writes ended. If this makes a cycle, one of the assumptions in it must
- * be wrong. The search remembers that, chooses another order that agrees with all it remembers, and looks for cycles
- * again. If no order is left, the remembered cycles prove it. Solvers for databases work in the same way (Tan et al.,
- * "Cobra: Making Transactional Key-Value Stores Verifiably Serializable", 2020; Huang et al., "Efficient Black-box
+ * be wrong. The search records this constraint, chooses an order that satisfies all constraints so far, and looks for
+ * cycles again. If no order is left, the recorded cycles prove it. Solvers for databases work in the same way (Tan et
+ * al., "Cobra: Making Transactional Key-Value Stores Verifiably Serializable", 2020; Huang et al., "Efficient Black-box
  * Checking of Snapshot Isolation in Databases", 2023).
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
@@ -26,12 +26,13 @@ import {
   nameOf,
   nonadjacentProduct
 } from "./Cycles.ts"
-import { type Dependency, Relation } from "./DependencyGraph.ts"
+import { type Dependency, Relation, type RelationName } from "./DependencyGraph.ts"
 import * as Digraph from "./Digraph.ts"
 import { among, entries, valueOf, versionOf } from "./Explanation.ts"
 import {
   type Accesses,
   allAccesses,
+  endOf,
   externalAccesses,
   precedence,
   type Transaction,
@@ -43,8 +44,7 @@ import { listOrder, readersOf } from "./Versions.ts"
  * Reports if no order of writes satisfies the models that forbid the given anomalies, under the name of the weakest of
  * these models. If there are too many orders to decide, it reports `undecided`.
  *
- * Only models that restrict what transactions may miss are considered, from snapshot isolation on. Values must have
- * been written once.
+ * Only models that restrict which writes transactions may miss are considered, from snapshot isolation on.
  */
 export const impossibleOrders = (
   history: TransactionHistory,
@@ -56,15 +56,12 @@ export const impossibleOrders = (
   for (const part of acyclicParts.toReversed()) {
     const isAsked =
       forbidden.has(nameOf(part.model)) && (part.antiDependencyHops || (part.relations & Relation.rw) !== 0)
-    if (!isAsked || allowed.has(part.model)) {
-      continue
-    }
-    const outcome = search(history, part)
+    const outcome = isAsked && !allowed.has(part.model) ? search(history, part) : undefined
     if (outcome === "possible") {
       weakerModels([part.model]).forEach((weaker) => allowed.add(weaker))
     } else if (outcome === "unknown") {
       found = [Finding.found({ kind: "undecided-writes", model: friendlyName(part.model) })]
-    } else {
+    } else if (outcome !== undefined) {
       found = [explain(history, part, outcome)]
     }
   }
@@ -99,10 +96,9 @@ const search = (
   { antiDependencyHops, relations }: AcyclicPart
 ): "possible" | "unknown" | ReadonlyArray<Cycle> => {
   const { initial, transactions, versions } = history
-  const isOverLists = history.over === "lists"
-  const accesses = isOverLists ? allAccesses : externalAccesses
+  const accesses = history.over === "lists" ? allAccesses : externalAccesses
   const readers = readersOf(history, accesses)
-  const known = isOverLists ? listOrder(history).versions : new Map<number, ReadonlyArray<number>>()
+  const known = listOrder(history).versions
   const certain = new Set([...known.values()].flat())
   /** The transaction that wrote each version, or -1 if it did not take place. */
   const writerOf = new Int32Array(versions.size).fill(-1)
@@ -118,7 +114,7 @@ const search = (
       }
     }
   }
-  /** The assumed order of the versions of each key. The first ones are certain if they are in `certain`. */
+  /** The assumed order of the versions of each key. The `certain` versions come first. */
   const orders = new Map<number, ReadonlyArray<number>>()
   for (const key of new Set([...known.keys(), ...others.keys()])) {
     const written = (known.get(key) ?? []).filter((version) => writerOf[version] !== -1)
@@ -180,18 +176,13 @@ const search = (
 
   /** Why one transaction precedes another by some of these relations, if possible without an assumption. */
   const stepBetween = (from: Transaction, to: Transaction, relations: number): Step => {
-    const read =
-      (relations & Relation.wr) === 0
-        ? undefined
-        : accesses.reads(to).find(({ version }) => writerOf[version] === from.index)
-    if (read !== undefined) {
+    const has = (name: RelationName): boolean => (relations & Relation[name]) !== 0
+    const read = accesses.reads(to).find(({ version }) => writerOf[version] === from.index)
+    if (has("wr") && read !== undefined) {
       return { relation: "wr", from, to, version: read.version }
     }
-    const found = (["ww", "rw"] as const).flatMap((name) =>
-      (relations & Relation[name]) === 0 ? [] : replaced(name, from, to)
-    )
-    const isOrdered = (relations & Relation[relation]) !== 0
-    return found.find(({ assumes }) => assumes === undefined) ?? (isOrdered ? { relation, from, to } : found[0]!)
+    const found = (["ww", "rw"] as const).filter(has).flatMap((name) => replaced(name, from, to))
+    return found.find(({ assumes }) => assumes === undefined) ?? (has(relation) ? { relation, from, to } : found[0]!)
   }
 
   /** Some short cycles of a component. Every cycle has a step back in time. */
@@ -233,7 +224,7 @@ const search = (
     const [from, to] = [version, next].map((written) => transactions[writerOf[written]!]!)
     return { relation: "ww", from: from!, to: to!, version, next, assumes: [version, next] }
   }
-  /** Moves versions of a key behind those that were chosen to come before them. */
+  /** Moves versions of a key behind the versions that were chosen to precede them. */
   const sort = (key: number, before: ReadonlyMap<number, ReadonlyArray<number>>): void => {
     const sorted = new Set<number>()
     const path: Array<number> = []
@@ -257,18 +248,15 @@ const search = (
   }
   /** Chooses an order that agrees with all lessons. If there is none, returns the cycles that contradict each other. */
   const reorder = (): ReadonlyArray<Cycle> | "unknown" | undefined => {
-    const certain = lessons.get("")
-    if (certain !== undefined) {
-      return [certain.cycle]
+    const unconditional = lessons.get("")
+    if (unconditional !== undefined) {
+      return [unconditional.cycle]
     }
     const before = new Map<number, Array<number>>()
     for (const group of independent([...lessons.values()])) {
       const chosen = choose(group.map(({ constraint }) => constraint))
-      if (chosen === "impossible") {
-        return contradiction(group).map(({ cycle }) => cycle)
-      }
-      if (chosen === "unknown") {
-        return chosen
+      if (typeof chosen === "string") {
+        return chosen === "unknown" ? chosen : contradiction(group).map(({ cycle }) => cycle)
       }
       for (const choice of chosen) {
         const pair = Math.abs(choice) - 1
@@ -303,32 +291,28 @@ const search = (
   return "unknown"
 }
 
-/** Committed transactions, and those of unknown outcome of which a write was read, in the order of their ends. */
+/** Committed transactions, and transactions of unknown outcome whose writes were read, sorted by their ends. */
 const thatTookPlace = (
   { transactions }: TransactionHistory,
   accesses: Accesses,
   readers: Groups,
   certain: ReadonlySet<number>
 ): ReadonlyArray<Transaction> => {
-  const ends = new Map<Transaction, number>()
-  for (const transaction of transactions) {
-    if (transaction.status === "ok") {
-      ends.set(transaction, transaction.completion!.index)
-      continue
-    }
-    for (const { version } of transaction.status === "fail" ? [] : accesses.writes(transaction)) {
-      const [reader] = readers.of(version)
-      if (reader !== undefined || certain.has(version)) {
-        const read = transactions[reader ?? transaction.index]!
-        ends.set(transaction, Math.min(ends.get(transaction) ?? Infinity, read.invocation.index))
-      }
-    }
+  // A transaction of unknown outcome is taken to end when its first reader began.
+  const inferredEnd = (writer: Transaction): number => {
+    const read = accesses.writes(writer).filter(({ version }) => readers.of(version).length > 0 || certain.has(version))
+    return Math.min(
+      ...read.map(({ version }) => transactions[readers.of(version)[0] ?? writer.index]!.invocation.index)
+    )
   }
-  return [...ends].toSorted(([, left], [, right]) => left - right).map(([transaction]) => transaction)
+  const ends = transactions.map((each) => (each.status === "ok" ? endOf(each) : inferredEnd(each)))
+  return transactions
+    .filter(({ index, status }) => status !== "fail" && ends[index]! < Infinity)
+    .toSorted((left, right) => ends[left.index]! - ends[right.index]!)
 }
 
 /** The number of cycles to learn from in each component at a time. */
 const maxCycles = 100
 
-/** The number of edges to visit. This takes some seconds. */
+/** The maximum number of edges to visit. This takes some seconds. */
 const maxEffort = 50_000_000

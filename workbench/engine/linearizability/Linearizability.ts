@@ -4,10 +4,10 @@
  *
  * This is the search of Wing and Gong ("Testing and Verifying Concurrent Objects", 1993), with Lowe's memory of
  * configurations, as in Porcupine. It takes any operation that began before the earliest pending end and that the
- * object could have answered this way, and continues from there. If none fits, it takes the last operation back.
+ * object could have answered this way, and continues from there. If no operation fits, it backtracks.
  *
- * An operation of unknown outcome has no end. It is tried last, since most histories can do without it. Of several with
- * the same input only the one that began first is tried, since it can replace the others.
+ * An operation of unknown outcome has no end. It is tried last, since most histories can do without it. Of several such
+ * operations with the same input, only the earliest is tried, since it can replace the others.
  */
 import { MutableHashMap, Option } from "effect"
 import type { ObjectOperation, SequentialObject } from "./SequentialObject.ts"
@@ -80,7 +80,7 @@ export const linearize = <State, Input, Output, Operation extends ObjectOperatio
     }
   }
 
-  // Tries the operations that can be next: those that begin before the earliest end, then the groups of uncertain ones.
+  // Tries the operations that begin before the earliest end, then the groups of uncertain operations.
   let event = events.first
   let group = 0
   while (events.first !== 0) {
@@ -189,7 +189,7 @@ const numbering = <A>(): ((value: A) => number) => {
  * The configurations that the search has visited: the set of operations that have taken place, and the state they led
  * to.
  *
- * This is Lowe's improvement of the search ("Testing for Linearizability", 2017). What can follow a configuration does
+ * This is Lowe's improvement of the search ("Testing for Linearizability", 2017). The future of a configuration does
  * not depend on the order that led to it.
  */
 export class Configurations<State> {
@@ -236,7 +236,6 @@ export class Configurations<State> {
 /** The memory that a string in a set takes besides its characters. */
 const overhead = 48
 
-/** Where an operation is in time. */
 interface Interval {
   readonly began: number
   readonly endedAt: number

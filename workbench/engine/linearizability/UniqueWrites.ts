@@ -1,18 +1,18 @@
 /**
- * Decides at once whether a register is linearizable if every write has a value of its own.
+ * Decides without a search whether a register is linearizable, if every write has a unique value.
  *
  * A read then shows which write it saw. All operations on one value take place in a row, so only the order of the
- * values is open. Value v must come before value w if an operation on v ended before one on w began. The register is
- * linearizable unless two values would each have to come before the other (Gibbons, Korach, "Testing Shared Memories",
- * 1997). This takes time for sorting only, however many operations are concurrent.
+ * values is open. Value v must come before value w if an operation on v ended before an operation on w began. The
+ * register is linearizable unless two values would each have to come before the other (Gibbons, Korach, "Testing
+ * Shared Memories", 1997). The only cost is sorting, however many operations are concurrent.
  */
 import { firstWhere } from "../collections/Sorted.ts"
 import type { Content, Input, ObjectOperation, Output } from "./SequentialObject.ts"
 
 /**
- * Selects the operations that decide whether a register is linearizable: a few that contradict each other, or none if
- * no operations do. If a value was written twice, or set by a compare-and-set, the result is all operations, since only
- * a search can decide then.
+ * Selects the operations that decide whether a register is linearizable: a few contradictory operations, or none if
+ * it is linearizable. If a value was written twice, or set by a compare-and-set, the result is all operations, since
+ * only a search can decide then.
  */
 export const decisive = <Operation extends ObjectOperation<Input, Output>>(
   operations: ReadonlyArray<Operation>
@@ -34,8 +34,8 @@ export const decisive = <Operation extends ObjectOperation<Input, Output>>(
  * All operations on one value.
  *
  * - `isInitial`: whether it is the initial content of the register, which was in place before all operations.
- * - `ended`: when the first of them ended, which is `first`.
- * - `began`: when the last of them began, which is `last`.
+ * - `ended`: when the `first` operation ended.
+ * - `began`: when the `last` operation began.
  */
 interface Use<Operation> {
   readonly isInitial: boolean
@@ -82,8 +82,8 @@ const conflictAmong = <Operation>(uses: ReadonlyArray<Use<Operation>>): Readonly
   if (overlapping !== -1) {
     return held.slice(overlapping - 1, overlapping + 1)
   }
-  // All operations on any other value are concurrent, so it needs a moment between the last beginning and the first
-  // end.
+  // All operations on any other value are concurrent, so that value needs a moment between the last beginning and the
+  // first end.
   for (const use of uses.filter(({ began, ended }) => began < ended)) {
     const around = held[firstWhere(held, ({ ended }) => ended >= use.began) - 1]
     if (around !== undefined && use.ended < around.began) {

@@ -1,4 +1,4 @@
-/** The parts that both transactional workloads share: what clients send, and the final reads of all keys. */
+/** The parts that both transactional workloads share: the requests of clients, and the final reads of all keys. */
 import { Array as Arrays } from "effect"
 import * as Draw from "../simulation/Draw.ts"
 import { withErrors } from "./Completions.ts"
@@ -74,13 +74,12 @@ export const transactions = <const Write extends string>(
   onError: withErrors(new Set())
 })
 
-/** The completion by a reply. Null stands for an empty list. */
+/** Turns a reply into a completion. Null stands for an empty list. */
 export const committed = ({ txn }: { readonly txn: ReadonlyArray<unknown> | null }): Completion => ({
   type: "ok",
   value: txn ?? []
 })
 
-/** A transaction that only reads. */
 interface Reads extends Invocation {
   readonly f: "txn"
   readonly value: ReadonlyArray<readonly ["r", number, null]>

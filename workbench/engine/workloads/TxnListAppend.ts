@@ -2,8 +2,8 @@
  * The `txn-list-append` workload: transactions of reads and appends over lists, checked against consistency models.
  *
  * After `maelstrom.workload.txn-list-append` and `elle.list-append`. Elements are unique per key, and a list that was
- * read shows in which order they were appended. So the order of versions is known, while registers leave most of it
- * open; everything else is as for registers, see `elle/Elle.ts`.
+ * read shows in which order they were appended. So the order of versions is known, which registers mostly leave
+ * open. The rest of the check is the same as for registers, see `elle/Elle.ts`.
  */
 import { Effect, Schema } from "effect"
 import { ListAppend } from "../../../src/protocol/WorkloadCalls.ts"
@@ -15,8 +15,14 @@ import * as Elle from "../elle/Elle.ts"
 import { among, content, valueOf, versionOf } from "../elle/Explanation.ts"
 import { isProvedStrictlySerializable } from "../elle/StrictSerializability.ts"
 import { listAnomalies } from "../elle/ReadAnomalies.ts"
-import { allAccesses, type Transaction, transactionHistory, type TransactionHistory } from "../elle/Transaction.ts"
-import { duplicateAppend, lastWriters, type ListOrder, listOrder, listReads, versionGraph } from "../elle/Versions.ts"
+import {
+  allAccesses,
+  ownWriteBefore,
+  type MicroOperation,
+  transactionHistory,
+  type TransactionHistory
+} from "../elle/Transaction.ts"
+import { lastWriters, type ListOrder, listOrder, requestedWriters, versionGraph } from "../elle/Versions.ts"
 import { visibilityAnomalies } from "../elle/Visibility.ts"
 import { impossibleOrders } from "../elle/WriteOrders.ts"
 import { changedTransactions, impossibleReads } from "../elle/Warnings.ts"
@@ -46,7 +52,7 @@ const calls = {
   })
 }
 
-/** It completes with the reply's micro-operations, in which reads have their lists. */
+/** A transaction completes with the reply's micro-operations, in which reads have their lists. */
 export const workload: Workload<ClientTransaction<"append">, TransactionGenerator<"append">, Elle.Results> = {
   ...transactions("append"),
   name: "txn-list-append",
@@ -77,8 +83,15 @@ export const check = (
     return Elle.flawless(inTheEnd)
   }
   const order = listOrder(transactions)
-  const warnings = [...warningsOf(transactions, order, options), ...inTheEnd]
-  const ambiguous = duplicateAppend(transactions)
+  // Bugs that Maelstrom does not report.
+  const warnings = [
+    ...changedTransactions(transactions),
+    ...impossibleReads(transactions),
+    ...tornTransactions(transactions, order),
+    ...lostAppends(transactions, options),
+    ...inTheEnd
+  ]
+  const [ambiguous] = requestedWriters(transactions).ambiguous
   if (ambiguous !== undefined) {
     return Elle.undecided(transactions, ambiguous, warnings)
   }
@@ -100,46 +113,24 @@ export const check = (
   return Elle.verdict(judgement, [...warnings, ...orders])
 }
 
-/**
- * Bugs that Maelstrom does not report. Final reads that disagree or did not succeed are warnings too, even where a
- * proof makes these searches unnecessary.
- */
-const warningsOf = (
-  transactions: TransactionHistory,
-  order: ListOrder,
-  options: CheckOptions
-): ReadonlyArray<Anomaly> => [
-  ...changedTransactions(transactions),
-  ...impossibleReads(transactions),
-  ...tornTransactions(transactions, order),
-  ...lostAppends(transactions, options)
-]
-
-/** Lists in which an append does not come after the previous one of its transaction. There is one case for each key. */
+/** Lists in which an append does not follow the previous append of its transaction. Each key has at most one case. */
 const tornTransactions = (history: TransactionHistory, { versions }: ListOrder): ReadonlyArray<Anomaly> => {
-  const previous = new Map<number, readonly [earlier: number, appender: Transaction]>()
-  for (const transaction of history.transactions) {
-    const latest = new Map<number, number>()
-    for (const { key, version } of transaction.isExternal ? [] : allAccesses.writes(transaction)) {
-      const earlier = latest.get(key)
-      if (earlier !== undefined) {
-        previous.set(version, [earlier, transaction])
-      }
-      latest.set(key, version)
+  const previous = new Map<number, MicroOperation>()
+  for (const write of history.transactions.flatMap(allAccesses.writes)) {
+    const earlier = ownWriteBefore(write)
+    if (earlier !== undefined) {
+      previous.set(write.version, earlier)
     }
   }
-  return (previous.size === 0 ? [] : [...versions.values()]).flatMap((ofKey) => {
+  return [...versions.values()].flatMap((list) => {
     const seen = new Set<number>()
-    const torn = ofKey.find((version) => {
-      seen.add(version)
-      return previous.has(version) && !seen.has(previous.get(version)![0])
-    })
+    const torn = list.find((version) => !seen.add(version).has(previous.get(version)?.version ?? version))
     if (torn === undefined) {
       return []
     }
-    const [earlier, appender] = previous.get(torn)!
-    const { read, reader } = Array.from(listReads(history)).find(({ elements }) => elements.includes(torn))!
-    const facts = { ...versionOf(history, earlier), next: valueOf(history, torn), read: content(history, read) }
-    return among([appender, reader], { kind: "torn-transaction", ...facts })
+    const { transaction, version } = previous.get(torn)!
+    const read = history.reads.find(({ elements }) => elements!.includes(torn))!
+    const facts = { ...versionOf(history, version), next: valueOf(history, torn), read: content(history, read) }
+    return among([transaction, read.transaction], { kind: "torn-transaction", ...facts })
   })
 }

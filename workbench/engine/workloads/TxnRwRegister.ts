@@ -41,7 +41,7 @@ export const calls = {
   })
 }
 
-/** It completes with the reply's micro-operations, in which reads have their values. */
+/** A transaction completes with the reply's micro-operations, in which reads have their values. */
 export const workload: Workload<Transaction<"w">, TransactionGenerator<"w">, Elle.Results> = {
   ...transactions("w"),
   name: "txn-rw-register",
@@ -102,8 +102,8 @@ export const check = (
 }
 
 /**
- * If versions are cyclic, or a transaction depends on itself, because it read a later write, that read explains it best
- * and comes first.
+ * A read of a later write can make versions cyclic, or make a transaction depend on itself. That read is the best
+ * explanation, so it is reported first.
  */
 const withCauses = (verdict: Verdict<Elle.Results>): Verdict<Elle.Results> => {
   if (!verdict.anomalies.some(isConsequence)) {
@@ -139,8 +139,8 @@ const casesOf = (
 }
 
 /**
- * Whether there is no anomaly even with all inferences. They include what Maelstrom infers, if it is clear which
- * transaction wrote each value. So most histories are searched only once.
+ * Whether there is no anomaly even with all inferences. They include Maelstrom's inferences if each value has a
+ * single writer. So most histories are searched only once.
  */
 const isFlawless = (
   history: TransactionHistory,
@@ -166,7 +166,7 @@ const further = (
   // Reuses the same set if possible, since its anomalies are memoized.
   const visibility =
     promised.size === 0 ? forbidden : new Set([...forbidden].filter((anomaly) => !promised.has(anomaly)))
-  // A transaction that contradicts itself shows no order.
+  // A transaction that contradicts itself reveals no order of versions.
   return known.has("internal")
     ? []
     : casesOf(history, forbidden, inferringAll(models), visibility)
@@ -194,7 +194,7 @@ const withUsualName = (anomaly: Anomaly): Anomaly =>
 
 /**
  * Bugs that Maelstrom does not report. `forbidden` are the anomalies that the consistency models forbid; `binding`
- * tells which node each client talks to.
+ * maps each client to its node.
  *
  * - `internal`: a transaction did not see its own write, whatever the models; or a key that it had read as null had a
  *   value later in the same transaction, though the consistency models forbid it.
@@ -209,7 +209,7 @@ const warnings = (
   ...impossibleReads(history),
   ...(forbidden.has("internal")
     ? internalInconsistencies(history, { afterInitial: true }).filter(
-        ({ expected }) => expected.value === history.initial
+        ({ previous }) => previous?.value === history.initial
       )
     : unseenOwnWrites(history)
   ).map((found) => explainInternal(history, found)),
