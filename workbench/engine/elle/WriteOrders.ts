@@ -107,10 +107,15 @@ const search = (
   const others = new Map<number, Array<number>>()
   for (const [place, transaction] of thatTookPlace(history, accesses, readers, certain).entries()) {
     places[transaction.index] = place
-    for (const { key, version } of accesses.writes(transaction)) {
-      writerOf[version] = transaction.index
-      if (!certain.has(version)) {
-        append(others, key, version)
+    for (const { key, value, version } of accesses.writes(transaction)) {
+      if (writerOf[version] === -1 && value !== initial) {
+        writerOf[version] = transaction.index
+        if (!certain.has(version)) {
+          append(others, key, version)
+        }
+      } else if (readers.of(version).length > 0) {
+        // A key had this value twice, and its readers may have seen either version. No cycle is certain then.
+        return "possible"
       }
     }
   }
@@ -166,7 +171,8 @@ const search = (
     (relation === "ww" ? accesses.writes(from) : accesses.reads(from)).flatMap(({ key, version }) => {
       const order = orders.get(key) ?? []
       const next = order[order.indexOf(version) + 1]
-      if (next === undefined || writerOf[next] !== to.index || !order.includes(version)) {
+      const isOrdered = relation === "ww" ? writerOf[version] === from.index : order.includes(version)
+      if (next === undefined || writerOf[next] !== to.index || !isOrdered) {
         return []
       }
       const step = { relation, from, to, version, next }

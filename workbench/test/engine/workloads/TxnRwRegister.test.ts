@@ -630,6 +630,11 @@ describe("the order of writes", () => {
     ])
   })
 
+  it("is searched without an error if a key gets the same value twice", () => {
+    const history = serial("w x _", "w x 1, w y 1", "w y 2, w x _")
+    assert.deepStrictEqual(warningsOf("repeatable-read", history), [])
+  })
+
   it("includes writes of unknown outcome that were read", () => {
     const history = registerHistory(
       "1 begins r x",
