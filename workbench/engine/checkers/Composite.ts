@@ -138,12 +138,11 @@ const isRefusedCas = ({ error, type }: ClientOperation): boolean => type === "fa
  * because of the values of keys, or while the nodes elected their first leader.
  */
 const excuseFor = (undisturbed: ReadonlyArray<ClientOperation>): "disturbed" | "few" | undefined => {
-  const isConditional = (operation: ClientOperation) => conditions.has(refusalIn(operation) ?? "")
   // A node that checks the values of keys does execute such operations, and may answer other operations late.
   const isExcused = (operation: ClientOperation) =>
     refusalIn(operation) === "temporarily-unavailable"
       ? operation.time < startNanos
-      : isConditional(operation) || (operation.type === "info" && undisturbed.some(isConditional))
+      : failedCondition(operation) || (operation.type === "info" && undisturbed.some(failedCondition))
   const areFew = undisturbed.length < 30 && undisturbed.every(isExcused)
   return undisturbed.length === 0 ? "disturbed" : areFew ? "few" : undefined
 }
@@ -294,7 +293,7 @@ export const refusals = (
   const loaded = refusedUnderLoad(history)
   return withoutCause(history, "refused", ({ completion, invocation }) => {
     const error = refusalIn(completion)
-    const isRight = loaded.has(completion) || (isConditional && error !== undefined && conditions.has(error))
+    const isRight = loaded.has(completion) || (isConditional && failedCondition(completion))
     return isRight || !(isPunctual || completion.time - invocation.time < promptNanos) ? undefined : error
   })
 }
@@ -373,6 +372,8 @@ const refusalIn = (operation: ClientOperation): string | undefined => {
 }
 
 const definite: ReadonlySet<string> = new Set(catalogue().flatMap(({ definite, name }) => (definite ? [name] : [])))
+
+const failedCondition = (operation: ClientOperation): boolean => conditions.has(refusalIn(operation) ?? "")
 
 /** Errors that depend on the content of a request. */
 const conditions: ReadonlySet<string> = new Set([

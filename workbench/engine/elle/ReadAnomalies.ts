@@ -220,9 +220,9 @@ const duplicateElements = (history: TransactionHistory): ReadonlyArray<AnomalyCa
 /** A committed append after an aborted append. Of several aborted appends in a row, the first is reported. */
 const dirtyUpdates = (history: TransactionHistory, { versions }: ListOrder): ReadonlyArray<AnomalyCase> => {
   const writers = lastWriters(history, ["ok", "fail", "info"])
+  const isCommitted = (version: number): boolean => writers[version]!.status === "ok"
   return [...versions.values()].flatMap((list) => {
     const decided = list.filter((version) => (writers[version]?.status ?? "info") !== "info")
-    const isCommitted = (version: number): boolean => writers[version]!.status === "ok"
     const changes = decided.filter((version, at) => at === 0 || isCommitted(version) !== isCommitted(decided[at - 1]!))
     return changes.flatMap((after, at) => {
       const aborted = changes[at - 1]

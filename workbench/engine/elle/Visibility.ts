@@ -156,7 +156,6 @@ const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyAr
     const transactions = [...cycle.map(({ source }) => at(source)), ...traced.flatMap(({ path }) => path)]
     return { transactions, misses: traced }
   }
-  const stepTo = (target: number, miss: Miss): Step => ({ source: miss.before.vertex, target, miss })
   const steps = misses
     .filter(({ after }) => writers[after.version])
     .map((miss) => stepTo(writers[miss.after.version]!.index, miss))
@@ -173,6 +172,8 @@ const fracturedReads = (history: TransactionHistory, extent: Extent): ReadonlyAr
 interface Step extends Digraph.Edge {
   readonly miss?: Miss
 }
+
+const stepTo = (target: number, miss: Miss): Step => ({ source: miss.before.vertex, target, miss })
 
 /** All accesses of a transaction share one vertex, since they become visible together. */
 const accessOf = (operation: MicroOperation): Access => ({ vertex: operation.transaction.index, ...operation })
