@@ -21,29 +21,19 @@ import type { parameters } from "./command.ts"
 /** Prints a topic as text or as a JSON Schema. Fails with `CannotRun` if the topic is unknown. */
 export const printTopics = Effect.fn("printTopics")(function* ({ jsonSchema, topic }: Input<typeof parameters>) {
   if (Option.isNone(topic)) {
-    return yield* jsonSchema
-      ? cannotRun("--json-schema requires a topic")
-      : Console.log(
-          `${Text.table(["topic", "", "what it is"], all())}\n\nThe id of a challenge works too: glomers doc 3b`
-        )
+    const index = `${Text.table(["topic", "", "what it is"], all())}\n\nThe id of a challenge works too: glomers doc 3b`
+    return yield* jsonSchema ? cannotRun("--json-schema requires a topic") : Console.log(index)
   }
   const topics = named(topic.value)
   if (topics.length === 0) {
-    const names = all().map(([name]) => name)
-    return yield* cannotRun(
-      `unknown topic ${topic.value}; choose a challenge's id or one of: ${[...new Set(names)].join(", ")}`
-    )
+    const names = [...new Set(all().map(([name]) => name))].join(", ")
+    return yield* cannotRun(`unknown topic ${topic.value}; choose a challenge's id or one of: ${names}`)
   }
   // A service and a workload of the same name have the same calls.
   const calls = [...new Set(topics.flatMap((each) => each.calls))]
-  return yield* Console.log(
-    jsonSchema
-      ? JSON.stringify(document(calls), null, 2)
-      : [
-          ...topics.flatMap(({ summary, text, title }) => [`${title}: ${summary}`].concat(text)).map(wrapped),
-          ...calls.map(described)
-        ].join("\n\n")
-  )
+  const paragraphs = topics.flatMap((each) => [`${each.title}: ${each.summary}`].concat(each.text)).map(wrapped)
+  const text = [...paragraphs, ...calls.map(described)].join("\n\n")
+  return yield* Console.log(jsonSchema ? JSON.stringify(document(calls), null, 2) : text)
 })
 
 const described = (rpc: AnyRpc): string =>
@@ -59,9 +49,8 @@ const wrapped = (text: string): string => (/^[ {]|\n/.test(text) ? text : Text.w
 
 export interface Topic {
   readonly title: string
-  /** One or two sentences. */
   readonly summary: string
-  /** Further paragraphs. */
+  /** The paragraphs after the summary. */
   readonly text: ReadonlyArray<string>
   readonly calls: ReadonlyArray<AnyRpc>
 }
@@ -85,17 +74,13 @@ export const reply = ({ documentation, replyType }: AnyRpc): object => ({
 /** A JSON Schema with `$defs` for the requests, their replies, and the error reply. */
 const document = (calls: ReadonlyArray<AnyRpc>): object => {
   const $defs = Object.fromEntries([
-    ...calls.flatMap((rpc) => [
-      [
-        rpc.type,
-        {
-          ...(rpc.documentation && { description: rpc.documentation.description }),
-          ...body(rpc.type, "msg_id", rpc.request),
-          examples: [request(rpc)]
-        }
-      ],
-      [rpc.replyType, { ...body(rpc.replyType, "in_reply_to", rpc.reply), examples: [reply(rpc)] }]
-    ]),
+    ...calls.flatMap((rpc) => {
+      const description = rpc.documentation && { description: rpc.documentation.description }
+      return [
+        [rpc.type, { ...description, ...body(rpc.type, "msg_id", rpc.request), examples: [request(rpc)] }],
+        [rpc.replyType, { ...body(rpc.replyType, "in_reply_to", rpc.reply), examples: [reply(rpc)] }]
+      ]
+    }),
     ["error", error]
   ])
   return {
@@ -191,7 +176,7 @@ const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
   })
 ]
 
-/** The topics with a name, the challenge with this id, or the anomalies with this name; else empty. */
+/** The topics with this name, else the challenge with this id, else the anomalies with this name. */
 const named = (name: string): ReadonlyArray<Topic> => {
   const challenge = find(name)
   const own = topics.filter(([each]) => each === name).map(([, topic]) => topic)

@@ -20,10 +20,7 @@ export interface FaultyDisk {
   /** Whether the node has opened anything on the disk. */
   isUsed(): boolean
 
-  /**
-   * Makes all operations fail or hang from now on, until it is called with `undefined`. Operations that hang then
-   * return.
-   */
+  /** Makes all operations fail or hang from now on, until a call with `undefined` ends the fault. */
   setFault(fault: DiskFault | undefined): void
 
   /** Calls back once, in the middle of the next sync: the moment at which a crash may do the most harm. */
@@ -33,7 +30,7 @@ export interface FaultyDisk {
   readonly crashes?: ReadonlyArray<Crash>
 }
 
-/** A crash, with the files that lost changes which were not synced, or even synced data that was being overwritten. */
+/** A crash, with the files that lost unsynced changes, or even synced data that was being overwritten. */
 export interface Crash {
   readonly timeNanos: number
   readonly files: ReadonlyArray<{ readonly file: string; readonly lost: "synced" | "unsynced" }>
@@ -55,7 +52,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
     (files, change) => change(files),
     (files) => new Map(files)
   )
-  /** For each sync that a program has run ahead of, the last change before it. */
+  /** For each sync that a program has run ahead of, the number of the last change before that sync. */
   let ahead: Array<number> = []
   let fault: DiskFault | undefined
   let mounts = 0
@@ -105,10 +102,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
     }
   }
 
-  /**
-   * Like {@link mount}, for a program that makes system calls, and so has folders. A result is undefined if the disk
-   * fails.
-   */
+  /** Like {@link mount}, for system calls, which also know folders. Results are undefined if the disk fails. */
   const attach = (gate: (wake: () => void) => void) => {
     const operate = makeOperate(gate)
     return {
@@ -130,8 +124,8 @@ export const make = (timeline: Timeline, random: Random.Random) => {
 
       /**
        * `operate` and `sync` for a program that cannot be suspended, and so runs ahead of its disk. They return the
-       * result at once. `wait` is given the operation itself, and has to begin it when all earlier ones are done. If
-       * the machine crashes before the end of a sync, nothing that the program did after it has happened.
+       * result at once. `wait` is given the operation itself, and must begin it after all earlier operations. If
+       * the machine crashes before the end of a sync, all changes after that sync are lost.
        */
       immediately: {
         operate: <A>(perform: () => A, wait: Wait): A | undefined => {
@@ -145,7 +139,7 @@ export const make = (timeline: Timeline, random: Random.Random) => {
           }
           const last = latestChange
           ahead.push(last)
-          // The program has been told that it succeeded, so a fault that begins meanwhile does not change that.
+          // The program was told that the sync succeeded, so a fault that begins meanwhile does not fail it.
           const finish = () => {
             ahead.shift()
             return syncTo(file, last)()
@@ -276,7 +270,7 @@ const noFile: FileSystem.File = {
   writeAll: () => notSimulated
 }
 
-/** Numbers the changes of all disks in their order, so that a sync covers those before it. */
+/** Numbers the changes of all disks in their order, so that a sync covers all earlier changes. */
 export let latestChange = 0
 
 /** A state as readers see it, and as it is on the platter: changes are only in the page cache until they are synced. */
@@ -299,7 +293,7 @@ class Cached<State, Change> {
     this.#apply(this.seen, change)
   }
 
-  /** Writes the changes up to the {@link latestChange} of some moment to the platter. */
+  /** Writes the changes up to number `last` to the platter, see {@link latestChange}. */
   sync(last: number): void {
     const after = this.#changes.findIndex(({ number }) => number > last)
     for (const { change } of this.#changes.splice(0, after < 0 ? this.#changes.length : after)) {
@@ -308,8 +302,8 @@ class Cached<State, Change> {
   }
 
   /**
-   * Loses the page cache. By chance, some of the first changes are on the platter, a part of the next one, and nothing
-   * of the rest. No change after `last` is there.
+   * Loses the page cache. A random number of the unsynced changes survive, the next change is torn, and the rest are
+   * lost. No change after `last` survives.
    */
   lose(random: Random.Random, last: number, partOf?: (change: Change, platter: State) => Change): void {
     const kept = this.#changes.filter(({ number }) => number <= last)
@@ -326,9 +320,9 @@ class Cached<State, Change> {
   }
 }
 
-/** A file. Its changes are only in the page cache until they are synced. */
+/** A file whose changes are only in the page cache until they are synced. */
 export class SimulatedFile {
-  /** In nanoseconds since 1970. System calls keep them up to date, see `guest/Folders.ts`. */
+  /** In nanoseconds since 1970. System calls update these times, see `guest/Folders.ts`. */
   readonly times = { accessed: 0n, modified: 0n, changed: 0n, created: 0n }
   readonly #content = new Cached<Bytes, Write>(
     new Bytes(),
@@ -353,7 +347,7 @@ export class SimulatedFile {
     this.writeAt(this.size, bytes)
   }
 
-  /** Overwrites the bytes at a position, and writes beyond the end. */
+  /** Overwrites the bytes at a position, and extends the file if necessary. */
   writeAt(at: number, bytes: Uint8Array): void {
     this.#content.change({ at, bytes: bytes.slice(), size: Math.max(this.size, at + bytes.length) })
   }
@@ -387,7 +381,7 @@ interface Write {
   readonly size: number
 }
 
-/** A part of a change to a file of this length. The file may already have its new size, and then ends in zeros. */
+/** A torn write to a file of this length. The file may already have its new size, and then ends in zeros. */
 const torn = ({ at, bytes, size }: Write, length: number, random: Random.Random): Write => {
   const part = bytes.subarray(0, Draw.integerBelow(random, bytes.length + 1))
   // A partial overwrite does not cut off the bytes after it.
@@ -399,12 +393,12 @@ class Bytes {
   length = 0
   #buffer = new Uint8Array(0)
 
-  /** A part of the bytes, as far as there are any, without a copy. */
+  /** A range of the bytes, clipped to their length, without a copy. */
   view(at: number, length: number): Uint8Array {
     return this.#buffer.subarray(Math.min(at, this.length), Math.min(at + length, this.length))
   }
 
-  /** Changes the number of bytes, and then some of them. New ones are zeros. */
+  /** Resizes the content, filling it with zeros, and then overwrites a range. */
   write({ at, bytes, size }: Write): void {
     if (size > this.#buffer.length) {
       const grown = new Uint8Array(Math.max(size, 2 * this.#buffer.length))

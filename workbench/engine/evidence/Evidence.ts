@@ -8,18 +8,11 @@ import { FaultInForce } from "../nemesis/FaultsInForce.ts"
 import { isClient } from "../network/Network.ts"
 import { reasonFor } from "./Reason.ts"
 import { index, type Reason, type Run, type Setting } from "./Run.ts"
-import {
-  isAnsweredBy,
-  isBetweenServers,
-  parsed,
-  type RawTransfer,
-  requestsToPeers,
-  type Role,
-  Transfer
-} from "./Transfers.ts"
+import * as Transfers from "./Transfers.ts"
+import { isBetweenServers, isLost, type RawTransfer, type Role, Transfer } from "./Transfers.ts"
 import * as ValueLife from "./ValueLife.ts"
 
-/** A fault with the time that it lasted, and the number of values whose first lost message was lost to it. */
+/** A fault with its duration, and the number of values whose first lost message it dropped. */
 export const Cause = Schema.Struct({
   fault: Schema.String,
   from: Schema.Number,
@@ -32,17 +25,17 @@ export interface Cause extends Schema.Schema.Type<typeof Cause> {}
  * The proof of one kind of anomaly. Anomalies are of the same kind if they have the same name and, if they are about a
  * value, that value had the same fate.
  *
- * - `count`: the number of anomalies of this kind. The one shown has the fewest operations.
+ * - `count`: the number of anomalies of this kind. The anomaly shown has the fewest operations.
  * - `causes`: if messages were lost, the faults that caused the first losses.
  * - `faults`: the faults in force between the first operation and the last. If all operations belong to the final
- *   phase, earlier ones are included. They may or may not be the cause, but a partition is named only if it took a
+ *   phase, earlier faults are included. They may or may not be the cause, but a partition is named only if it dropped a
  *   message that matters. If there are too many, those that affected the nodes concerned are preferred.
- * - `faultsLeftOut`: the number of further faults.
- * - `life`: what became of the value, if the anomaly is about a single one.
+ * - `faultsLeftOut`: the number of omitted faults.
+ * - `life`: the fate of the value, if the anomaly is about a single value.
  * - `messages`: the messages that carried the values concerned, the requests and replies of the operations, and the
  *   calls that their nodes made to stores meanwhile.
- * - `messagesLeftOut`: the number of further messages.
- * - `decisive`: the id of the message that decided: that of the cause, the first lost one, or the wrong reply.
+ * - `messagesLeftOut`: the number of omitted messages.
+ * - `decisive`: the id of the decisive message: the last of the cause, the first lost message, or the wrong reply.
  */
 export const Evidence = Schema.Struct({
   ...Anomaly.fields,
@@ -65,22 +58,16 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
     return []
   }
   const run = index(setting)
-  const single = anomalies.flatMap((anomaly) => {
-    const values = valuesOf(run, anomaly)
-    return values.length === 1 ? [{ anomaly, value: values[0]! }] : []
-  })
-  const told = ValueLife.tell(
-    single.map(({ value }) => value),
-    run
-  )
-  const lives = new Map(single.map(({ anomaly }, place) => [anomaly, told[place]!]))
+  const single = anomalies
+    .map((anomaly) => ({ anomaly, values: valuesOf(run, anomaly) }))
+    .filter(({ values }) => values.length === 1)
+  const values = single.flatMap((each) => each.values)
+  const lives = new Map(ValueLife.tell(values, run).map((life, place) => [single[place]!.anomaly, life]))
   const kinds = Map.groupBy(anomalies, (anomaly) => `${anomaly.name} ${lives.get(anomaly)?.fate}`)
   const proofs = Array.from(kinds.values(), (alike): Evidence => {
     const smallest = alike.reduce((least, next) => (next.operations.length < least.operations.length ? next : least))
-    const causes = firstLosses(
-      run,
-      alike.flatMap((anomaly) => lives.get(anomaly) ?? [])
-    )
+    const losses = alike.flatMap((anomaly) => lives.get(anomaly)?.carriers.find(isLost) ?? [])
+    const causes = causesOf(run, losses)
     return { ...proofOf(run, smallest), count: alike.length, ...(causes.length > 0 && { causes }) }
   })
   // An anomaly without operations, such as "nothing was tested", is usually a consequence of the others.
@@ -104,21 +91,14 @@ const valuesOf = (run: Run, anomaly: Anomaly): ReadonlyArray<ValueLife.Born> => 
   })
 }
 
-/** The faults that caused the first loss of each value, with the number of values. */
-const firstLosses = ({ culpritOf }: Run, lives: ReadonlyArray<ValueLife.Told>): ReadonlyArray<Cause> => {
-  const faults = lives.flatMap(({ carriers }) =>
-    carriers
-      .filter(isLost)
-      .slice(0, 1)
-      .flatMap((lost) => culpritOf(lost) ?? [])
-  )
+/** The faults that dropped these messages, each with the number of messages. */
+const causesOf = ({ culpritOf }: Run, losses: ReadonlyArray<RawTransfer>): ReadonlyArray<Cause> => {
+  const faults = losses.flatMap((lost) => culpritOf(lost) ?? [])
   return Array.from(Map.groupBy(faults, ({ from, name }) => `${name} ${from}`).values(), (alike) => {
     const { from, name, to } = alike[0]!
     return { fault: name, from, ...(to !== undefined && { to }), count: alike.length }
   })
 }
-
-const isLost = ({ received }: RawTransfer): boolean => received === undefined
 
 const maxMessages = 30
 
@@ -130,7 +110,7 @@ const proofOf = (run: Run, anomaly: Anomaly): Omit<Evidence, "count"> => {
   const isLarge = anomaly.operations.length > maxOperations
   const values = isLarge ? [] : valuesOf(run, anomaly)
   const wrong = blamed(anomaly, concerned)
-  const until = wrong.length === 1 ? (wrong[0]!.completion?.time ?? Infinity) : Infinity
+  const until = wrong.length === 1 ? Transfers.endOf(wrong[0]!) : Infinity
   const lives = anomaly.message === "" ? ValueLife.tell(values, run) : ValueLife.verified(values, run, until)
   const life = values.length === 1 ? lives[0] : undefined
   const reason = anomaly.cause === undefined ? reasonFor(run, anomaly, concerned, lives) : undefined
@@ -150,17 +130,12 @@ const proofOf = (run: Run, anomaly: Anomaly): Omit<Evidence, "count"> => {
     reason?.messages.at(-1) ??
     losses.find((each) => roles.get(each) === "carrier") ??
     shown.findLast((each) => roles.get(each) === "wrong")
-  const transactions = (anomaly.finding?.transactions ?? [])
-    .flatMap((entry) => run.callAt(entry) ?? [])
-    .map(run.exchange)
-  const inOrder = shown.toSorted((left, right) => left.message.id - right.message.id)
-  const messages = Array.from(inOrder, (transfer): Transfer => {
+  const transactions =
+    anomaly.finding?.transactions?.flatMap((entry) => run.callAt(entry) ?? []).map(run.exchange) ?? []
+  const messages = shown.toSorted(Transfers.inOrder).map((transfer): Transfer => {
     const transaction = isBetweenServers(transfer) ? 0 : transactions.findIndex((all) => all.includes(transfer)) + 1
-    return {
-      ...parsed(transfer, run.culpritOf(transfer)?.description),
-      role: roles.get(transfer)!,
-      ...(transaction > 0 && { transaction })
-    }
+    const stored = Transfers.parsed(transfer, run.culpritOf(transfer)?.description)
+    return Object.assign(stored, { role: roles.get(transfer)! }, transaction > 0 && { transaction })
   })
   return {
     ...(reason === undefined ? anomaly : Finding.because(anomaly, reason.cause)),
@@ -197,46 +172,54 @@ const rolesOf = (
       roles.set(transfer, role)
     }
   }
-  // Calls to stores and peers may explain a wrong result, unless the cause is known or they may be about other keys.
-  const callsOf = (call: Call): Role =>
-    !reason && wrong.includes(call) && finding?.key === undefined ? "call" : "context"
+  const { calls: types } = Finding.description(anomaly)
   for (const call of new Set([...concerned, ...(reason?.calls ?? [])])) {
     const exchanged = run.exchange(call)
     const ofClient = exchanged.filter((each) => !isBetweenServers(each))
-    const { calls = [call.invocation.f] } = Finding.description(anomaly)
     const requests = ofClient.filter(({ message }) => isClient(message.src))
-    const named = requests.filter(({ message }) => calls.includes(message.body.type))
+    const named = requests.filter(({ message }) => (types ?? [call.invocation.f]).includes(message.body.type))
     const own = named.length > 0 ? named : requests
+    const replies = ofClient.filter((reply) => own.includes(run.counterpart(reply)!))
     assign("request", own)
-    assign(
-      wrong.includes(call) ? "wrong" : "reply",
-      ofClient.filter((reply) => own.some((each) => isAnsweredBy(each, reply)))
-    )
+    assign(wrong.includes(call) ? "wrong" : "reply", replies)
     assign("context", ofClient)
-    // The calls of nodes that never stop sending would be all that is shown.
-    assign(
-      callsOf(call),
-      finding?.kind === "endless-messages" || !concerned.includes(call) ? [] : exchanged.filter(isBetweenServers)
-    )
+    // The calls of nodes that never stop sending would crowd out all other messages.
+    if (finding?.kind !== "endless-messages" && concerned.includes(call)) {
+      // Calls to stores may explain a wrong result, unless the cause is known or they may be about other keys.
+      assign(
+        !reason && wrong.includes(call) && finding?.key === undefined ? "call" : "context",
+        exchanged.filter(isBetweenServers)
+      )
+    }
   }
   assign("cause", reason?.messages ?? [])
+  concerned.forEach((call) => assign("carrier", firstCarriers(run, call)))
   const isOfAnswer = finding?.kind === "final-read-unacceptable" || run.workload.rewritten !== undefined
-  assign(
-    "carrier",
-    concerned.flatMap((call) => firstCarriers(run, call))
-  )
   for (const call of concerned.filter(({ completion }) => isOfAnswer || completion?.type !== "ok")) {
-    assign(reason ? "context" : "call", requestsToPeers(call, run))
+    assign(reason ? "context" : "call", requestsToPeers(run, call))
   }
-  assign(
-    "request",
-    carriers.filter((each) => !isBetweenServers(each))
-  )
+  const writes = carriers.filter((each) => !isBetweenServers(each))
+  assign("request", writes)
   assign("carrier", [...carriers.filter(isLost), ...carriers])
   return roles
 }
 
-/** The messages that first carried a value to each node, if clients write it again and again. */
+/**
+ * The requests that the node of an operation sent to other nodes meanwhile, each with its reply. If the operation
+ * succeeded, those that were answered in time. Otherwise the first three without an answer, for which the node probably
+ * waited; it may have repeated them often.
+ */
+const requestsToPeers = ({ counterpart, nodeOf, nodes, transfers }: Run, call: Call): ReadonlyArray<RawTransfer> => {
+  const peers = new Set(nodes.filter((peer) => peer !== nodeOf(call)))
+  const pairs = Transfers.sentDuring(call, transfers)
+    .filter((each) => each.message.src === nodeOf(call) && peers.has(each.message.dest) && Transfers.isRequest(each))
+    .map((request) => [request, counterpart(request)] as const)
+  const answered = pairs.filter(([, reply]) => reply && Transfers.arrival(reply) <= Transfers.endOf(call))
+  const unanswered = pairs.filter(([, reply]) => reply === undefined || isLost(reply)).slice(0, 3)
+  return (call.completion?.type === "ok" ? answered : unanswered).flat().filter((each) => each !== undefined)
+}
+
+/** The messages that first carried a value to each node, if clients write the same value repeatedly. */
 const firstCarriers = (run: Run, call: Call): ReadonlyArray<RawTransfer> => {
   const { rewritten = () => [] } = run.workload
   const values = rewritten(call.invocation)
@@ -246,12 +229,10 @@ const firstCarriers = (run: Run, call: Call): ReadonlyArray<RawTransfer> => {
   }
   const isSame = ({ invocation }: Call) => canonical(rewritten(invocation)) === canonical(values)
   const again = run.calls.find((other) => other.invocation.time > call.invocation.time && isSame(other))
-  const carriers = ValueLife.tell(
-    values.map(({ key, value }) => ({ key, value, request })),
-    run
-  )
+  const born = values.map(({ key, value }) => ({ key, value, request }))
+  const carriers = ValueLife.tell(born, run)
     .flatMap((life) => life.carriers)
-    .filter((carrier) => carrier !== request && carrier.sent < (again?.invocation.time ?? Number.POSITIVE_INFINITY))
+    .filter((carrier) => carrier !== request && carrier.sent < (again?.invocation.time ?? Infinity))
   return [...Map.groupBy(carriers, ({ message }) => message.dest).values()].flatMap((alike) => alike.slice(0, 1))
 }
 
@@ -259,7 +240,7 @@ const maxFaults = 6
 
 /**
  * The faults that were in force during the operations of an anomaly. All faults are healed before the final phase, but
- * what it reveals may have happened at any earlier time. A partition counts only if it took one of the `losses`; if the
+ * a loss that this phase reveals may be much older. A partition counts only if it dropped one of the `losses`; if the
  * messages that matter are not known and it was not healed long ago, any message will do. Pauses that were over count
  * only if these messages are not known.
  */
@@ -281,7 +262,7 @@ const faultsOf = (
     effect === "isolated"
       ? run.journal === undefined || hasTaken(fault)
       : effect !== "paused" || !areKnown || !(isOver || anomaly.finding?.kind === "endless-messages")
-  const from = isOver ? Number.NEGATIVE_INFINITY : Math.min(...times)
+  const from = isOver ? -Infinity : Math.min(...times)
   const faults = times.length === 0 ? [] : run.faultsIn({ from, to: Math.max(...times), nodes, mayMatter })
   const concerns = (fault: FaultInForce) => fault.nodes.length === 0 || fault.nodes.some((node) => nodes.has(node))
   const shown = [...faults.filter(concerns), ...faults.filter((fault) => !concerns(fault))]

@@ -7,8 +7,8 @@ import type { Evidence } from "./Evidence.ts"
 import type { Transfer } from "./Transfers.ts"
 
 /**
- * The lines for one problem: what is wrong, the operations that prove it, the faults in force, the messages that led to
- * it, and what became of the value concerned.
+ * The lines for one problem: its sentence, the operations that prove it, the faults in force, the messages that led to
+ * it, and the fate of the value concerned.
  */
 export const lines = (evidence: Evidence): Array<string> => {
   const { faults = [], faultsLeftOut = 0, life, messages, messagesLeftOut, operations } = evidence
@@ -21,7 +21,7 @@ export const lines = (evidence: Evidence): Array<string> => {
     ...leftOut(faultsLeftOut, "faults"),
     ...(messages.length > 0 ? [`    Messages about it${without(messagesLeftOut)}:`] : []),
     ...messages.map((transfer) => `      ${transferLine(transfer)}`),
-    ...(life === undefined ? [] : [`    ${fate(life, messages)}`])
+    ...(life === undefined ? [] : [`    ${fate(evidence)}`])
   ]
 }
 
@@ -36,14 +36,14 @@ export const sentence = ({ message }: Evidence): string =>
 
 const longestLine = 1000
 
-/** How many more anomalies of this kind there are. */
+/** The number of further anomalies of this kind, as a suffix. */
 export const more = ({ count, life }: Evidence): string =>
   count === 1 ? "" : ` (and ${count - 1} more ${life === undefined ? "of the kind" : "the same way"})`
 
-/** What became of a value that nodes lack, if that is known, and the first fault of each kind that was in force. */
+/** The fate of a value that nodes lack, if known, and the first fault of each kind that was in force. */
 export const background = (evidence: Evidence): string => {
-  const { faults = [], faultsLeftOut = 0, life, messages } = evidence
-  const lack = life === undefined || life.fate === "everywhere" ? "" : ` ${fate(life, messages)}`
+  const { faults = [], faultsLeftOut = 0, life } = evidence
+  const lack = life === undefined || life.fate === "everywhere" ? "" : ` ${fate(evidence)}`
   const named = [...Map.groupBy(faults, ({ name }) => name).values()].map(([first]) => first!)
   const more = faults.length - named.length + faultsLeftOut
   const said = named.map((fault) => `${fault.description} (${when(fault)})`)
@@ -62,29 +62,16 @@ const leftOut = (count: number, what: string): Array<string> => (count > 0 ? [` 
 
 const without = (count: number): string => (count > 0 ? `, ${count} more messages left out` : "")
 
-const operationLine = ({ error, f, index, process, time, type, value }: Operation): string =>
-  brief(
-    [
-      `[${index}]`,
-      seconds(time),
-      `${process}`.padStart(4),
-      type.padEnd(6),
-      f,
-      json(value),
-      ...(error === undefined ? [] : [`error ${json(error)}`])
-    ].join(" ")
-  )
+const operationLine = ({ error, f, index, process, time, type, value }: Operation): string => {
+  const result = error === undefined ? json(value) : `${json(value)} error ${json(error)}`
+  return brief(`[${index}] ${seconds(time)} ${`${process}`.padStart(4)} ${type.padEnd(6)} ${f} ${result}`)
+}
 
-export const transferLine = ({ lostTo, message: { body, dest, src }, received, sent }: Transfer): string =>
-  brief(
-    [
-      seconds(sent),
-      `${src} → ${dest}`.padEnd(11),
-      (received === undefined ? "did not arrive" : `${((received - sent) / 1e6).toFixed(0)} ms`).padStart(7),
-      ...(lostTo === undefined ? [] : [`(${lostTo})`]),
-      json(body)
-    ].join(" ")
-  )
+export const transferLine = ({ lostTo, message: { body, dest, src }, received, sent }: Transfer): string => {
+  const took = received === undefined ? "did not arrive" : `${((received - sent) / 1e6).toFixed(0)} ms`.padStart(7)
+  const fault = lostTo === undefined ? "" : ` (${lostTo})`
+  return brief(`${seconds(sent)} ${`${src} → ${dest}`.padEnd(11)} ${took}${fault} ${json(body)}`)
+}
 
 export const faultLine = ({ description, from, to }: FaultInForce): string =>
   brief(`${seconds(from)} to ${to === undefined ? "the end".padStart(9) : seconds(to)}  ${description}`)

@@ -1,21 +1,15 @@
 /** A finished test, indexed for the search for evidence. */
 import type { Crash } from "../disk/SimulatedDisk.ts"
 import type { Cause } from "../findings/Cause.ts"
-import {
-  allNodes,
-  type Call,
-  calls as callsOf,
-  type ClientBinding,
-  type History,
-  nodeName
-} from "../history/History.ts"
+import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../history/History.ts"
 import { canonical } from "../json/JsonValue.ts"
 import * as FaultsInForce from "../nemesis/FaultsInForce.ts"
 import type { Faults } from "../network/Fate.ts"
 import type { Journal } from "../network/Journal.ts"
 import { isClient } from "../network/Network.ts"
+import type { Access } from "../services/Accesses.ts"
 import type { AnyWorkload, Written } from "../workloads/Workload.ts"
-import { exchanges, pair, type RawTransfer } from "./Transfers.ts"
+import { counterparts, exchanges, pair, type RawTransfer } from "./Transfers.ts"
 
 /** The test in which the anomalies were found. */
 export interface Setting extends ClientBinding {
@@ -27,14 +21,14 @@ export interface Setting extends ClientBinding {
   readonly originNanos?: number
   /** Faults of the network during the whole test, which no entry of the history names. */
   readonly faults?: Faults
-  /** What simulated disks and stores recorded, see `TestRecord`. */
+  /** The records of simulated disks and stores, see `TestRecord`. */
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
-  readonly unapplied?: ReadonlySet<number>
+  readonly accesses?: ReadonlyArray<Access>
 }
 
 /**
- * A cause with its proof: messages, of which the last one decided, and further operations. If it `explainsAll`, the
- * other messages about the values concerned are beside the point.
+ * A cause with its proof: messages, the decisive one last, and further operations. If the reason `explainsAll`,
+ * other messages about the values concerned are irrelevant.
  */
 export interface Reason {
   readonly cause: Cause
@@ -48,13 +42,12 @@ export type Run = ReturnType<typeof index>
 export const index = (setting: Setting) => {
   const { faults, history, journal = [], originNanos = 0, workload } = setting
   const transfers = pair(journal, originNanos)
-  const nodes = allNodes(setting)
-  const calls = callsOf(history)
-  const exchange = exchanges({ ...setting, transfers, calls, nodes, setup: workload.setup?.call.type })
+  const all = calls(history)
+  const exchange = exchanges(setting, transfers, all)
   const culprits = FaultsInForce.culprits(history, faults)
   const byEntry = new Map<number, Call>()
   const byValue = new Map<string, Call>()
-  for (const call of calls) {
+  for (const call of all) {
     byEntry.set(call.invocation.index, call).set(call.completion?.index ?? -1, call)
     for (const { key, value } of workload.written?.(call.invocation) ?? []) {
       byValue.set(canonical([key, value]), call)
@@ -64,16 +57,17 @@ export const index = (setting: Setting) => {
     ...setting,
     /** In order of sending. */
     transfers,
-    nodes,
-    calls,
+    nodes: allNodes(setting),
+    calls: all,
     exchange,
+    counterpart: counterparts(transfers),
     crashes: FaultsInForce.crashes(history),
     faultsIn: FaultsInForce.make(history, faults),
     callAt: (entry: number): Call | undefined => byEntry.get(entry),
     writerOf: ({ key, value }: Written): Call | undefined => byValue.get(canonical([key, value])),
     nodeOf: ({ invocation }: Call): string => nodeName(invocation, setting),
     requestOf: (call: Call): RawTransfer | undefined => exchange(call).find(({ message }) => isClient(message.src)),
-    /** The fault that took a message, if it was lost to one. */
+    /** The fault that dropped a message, if any. */
     culpritOf: ({ message: { dest, src }, loss, received, sent }: RawTransfer) =>
       received === undefined ? culprits(src, dest, sent, loss) : undefined
   }

@@ -1,103 +1,113 @@
 /** Explains a wrong total of a counter: the addition that is missing or counted twice, if the run proves it. */
-import { append } from "../collections/MultiMap.ts"
 import { firstWhere } from "../collections/Sorted.ts"
-import type { Addition } from "../findings/Cause.ts"
+import { type Addition, payload } from "../findings/Cause.ts"
 import type { Call } from "../history/History.ts"
 import type { Reason, Run } from "./Run.ts"
 import * as Stores from "./Stores.ts"
-import { isBetweenServers, type RawTransfer, sentOf } from "./Transfers.ts"
-
-/** An operation that succeeded or may have, with the amount that it added or the total that it returned. */
-interface Counted extends Addition {
-  readonly call: Call
-  readonly ended: number
-}
-
-/** The additions other than 0, and the successful reads. */
-type Counter = Record<"acknowledged" | "unknown" | "reads", ReadonlyArray<Counted>>
+import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
 
 export const wrongTotal = (run: Run, read: Call): Reason | undefined => {
-  const counter = counterOf(run)
-  const node = run.nodeOf(read)
-  const lack = sum(counter.acknowledged) - Number(read.completion?.value)
-  const { overwrites, stale, writes } = Stores.follow(run)
+  const counter = counterOf(run, read)
+  const { lack, reader } = counter
+  const { overwrites, stale } = Stores.follow(run)
   const inStores = [
-    ...stale.filter(({ asked }) => asked.message.src === node && asked.sent >= read.invocation.time),
+    ...stale.filter(({ asked }) => asked.message.src === reader && asked.sent >= read.invocation.time),
     ...overwrites.filter(({ isSeen }) => isSeen)
   ].filter(({ lost }) => lost > 0 && lost <= lack)
   return (
     inStores.find(({ lost }) => lost === lack) ??
     inStores[0] ??
-    countedTwice(counter, writes, -lack) ??
+    takenBack(counter) ??
     (lack > 0
-      ? (crashed(run, counter, lack) ?? uncounted(run, counter, lack) ?? lostMessages(run, node, lack))
-      : undefined) ??
-    missing(counter, node, lack) ??
-    (lack < 0 ? surplus(counter) : undefined)
+      ? (refused(counter) ?? crashed(counter) ?? uncounted(counter) ?? lostMessages(counter) ?? missing(counter))
+      : (countedTwice(counter) ?? resent(counter) ?? missing(counter) ?? surplus(counter)))
   )
 }
 
-const counterOf = ({ calls, nodeOf, workload }: Run): Counter => {
-  const counter: Record<keyof Counter, Array<Counted>> = { acknowledged: [], unknown: [], reads: [] }
-  for (const call of calls) {
+/** An operation with the amount that it added or the total that it returned. */
+type Counted = Addition & { readonly call: Call; readonly ended: number }
+
+type Counter = ReturnType<typeof counterOf>
+
+/** A run with its operations by outcome, and the amount by which a read is below the acknowledged additions. */
+const counterOf = (run: Run, read: Call) => {
+  const counted: Record<"ok" | "info" | "fail" | "reads", Array<Counted>> = { ok: [], info: [], fail: [], reads: [] }
+  for (const call of run.calls) {
     const { completion, invocation } = call
-    const amount = workload.added?.(invocation)
-    const facts = { call, node: nodeOf(call), at: invocation.time, ended: completion?.time ?? Number.POSITIVE_INFINITY }
+    const amount = run.workload.added?.(invocation)
+    const facts = { call, node: run.nodeOf(call), at: invocation.time, ended: endOf(call) }
     if (amount === undefined && completion?.type === "ok") {
-      counter.reads.push({ ...facts, amount: Number(completion.value) })
-    } else if (amount !== undefined && amount !== 0 && completion?.type !== "fail") {
-      counter[completion?.type === "ok" ? "acknowledged" : "unknown"].push({ ...facts, amount })
+      counted.reads.push({ ...facts, amount: Number(completion.value) })
+    } else if (amount !== undefined && amount !== 0) {
+      counted[completion?.type === "ok" || completion?.type === "fail" ? completion.type : "info"].push({
+        ...facts,
+        amount
+      })
     }
   }
-  return counter
+  const { fail: failed, info: unknown, ok: acknowledged, reads } = counted
+  const lack = sum(acknowledged) - Number(read.completion?.value)
+  const writes = Map.groupBy(Stores.follow(run).writes, ({ asked, by }) => `${asked.message.src} ${by}`)
+  /** The writes by which a node added an amount in a store before it answered, even if the client had given up. */
+  const writesOf = ({ amount, at, call, ended, node }: Counted) => {
+    const until = run.counterpart(run.requestOf(call))?.sent ?? ended
+    return writes.get(`${node} ${amount}`)?.filter(({ asked }) => at <= asked.sent && asked.sent <= until) ?? []
+  }
+  const traffic = run.transfers.filter(isBetweenServers)
+  return { ...run, acknowledged, unknown, failed, reads, reader: run.nodeOf(read), lack, writesOf, traffic }
 }
 
-const sum = (all: ReadonlyArray<Counted>): number => all.reduce((total, { amount }) => total + amount, 0)
+const sum = (all: ReadonlyArray<{ readonly amount: number }>): number =>
+  all.reduce((total, { amount }) => total + amount, 0)
 
 const factsOf = ({ amount, at, node }: Counted): Addition => ({ node, amount, at })
 
-/** The rest of a reason whose proof is a few operations. */
-const provedBy = (...operations: ReadonlyArray<Counted>) =>
-  ({ messages: [], calls: operations.map(({ call }) => call), explainsAll: true }) as const
+/** A reason whose proof is a few operations, and perhaps some messages. */
+const proved = (cause: Reason["cause"], operations: ReadonlyArray<Counted>, ...messages: Array<RawTransfer>): Reason =>
+  ({ cause, messages, calls: operations.map(({ call }) => call), explainsAll: true }) as const
 
 /** An addition that its node made twice in a store, while only one client asked for it. */
-const countedTwice = (
-  { acknowledged, unknown }: Counter,
-  writes: ReturnType<typeof Stores.follow>["writes"],
-  surplus: number
-): Reason | undefined => {
-  for (const addition of acknowledged.filter(({ amount }) => amount > 0 && amount <= surplus)) {
-    const { amount, at, ended, node } = addition
-    const [first, second] = writes.filter(
-      ({ asked, by }) => by === amount && asked.message.src === node && asked.sent >= at && asked.sent <= ended
-    )
-    const isAlike = (other: Counted) => other.at <= ended && other.ended >= at && other.amount === amount
-    if (first && second && [...acknowledged, ...unknown].filter(isAlike).length === 1) {
-      const { answer, asked, key } = first
+const countedTwice = ({ acknowledged, lack, unknown, writesOf }: Counter): Reason | undefined => {
+  const all = [...acknowledged, ...unknown]
+  for (const addition of all.filter(({ amount }) => amount > 0 && amount <= -lack)) {
+    const { amount, at, node } = addition
+    const [first, second] = writesOf(addition)
+    // Another addition of this amount may explain the second write, unless another node wrote that addition.
+    const isAlike = (other: Counted) =>
+      other.amount === amount &&
+      other.at <= second!.asked.sent &&
+      other.ended >= at &&
+      (other.node === node || writesOf(other).length === 0)
+    if (first && second && first.asked !== second.asked && all.filter(isAlike).length === 1) {
+      const { answer, asked, place } = first
       const times = { at: answer.sent, answered: answer.received ?? null, again: second.answer.sent }
-      return {
-        ...provedBy(addition),
-        cause: { kind: "counted-twice", node, amount, store: asked.message.dest, key, ...times },
-        messages: [asked, answer, second.answer, second.asked]
-      }
+      const cause = { kind: "counted-twice", node, amount, ...place, ...times } as const
+      return proved(cause, [addition], asked, answer, second.answer, second.asked)
     }
   }
   return undefined
 }
 
-/** An addition whose node crashed before any later message of it reached a server, if that node uses no disk. */
-const crashed = ({ crashes, disks, transfers }: Run, { acknowledged }: Counter, lack: number): Reason | undefined => {
-  const sent = Map.groupBy(
-    transfers.filter((each) => isBetweenServers(each) && each.received !== undefined),
-    ({ message }): string => message.src
+/** An addition that its node acknowledged after a store had refused it, if the total lacks all unwritten additions. */
+const refused = ({ acknowledged, counterpart, exchange, lack, writesOf }: Counter): Reason | undefined => {
+  const unwritten = acknowledged.filter((addition) => writesOf(addition).length === 0)
+  const [addition] = sum(unwritten) <= lack ? unwritten : []
+  const refusal = addition && exchange(addition.call).findLast(({ message }) => message.body["code"] === 22)
+  const asked = counterpart(refusal)
+  return (
+    asked && proved({ kind: "refused-addition", ...factsOf(addition!), ...sentOf(asked) }, [addition!], asked, refusal!)
   )
-  for (const addition of acknowledged.filter(
-    ({ amount, node }) => amount > 0 && amount <= lack && disks?.[node]?.length === 0
-  )) {
-    const crash = crashes.get(addition.node)?.find((time) => time >= addition.ended)
-    const own = sent.get(addition.node) ?? []
-    if (crash !== undefined && (own[firstWhere(own, ({ sent }) => sent >= addition.at)]?.sent ?? Infinity) > crash) {
-      return { cause: { kind: "crashed-with-addition", ...factsOf(addition), crashed: crash }, ...provedBy(addition) }
+}
+
+/** An addition whose node crashed before any later message of it reached a server, if that node uses no disk. */
+const crashed = ({ acknowledged, crashes, disks, lack, traffic }: Counter): Reason | undefined => {
+  const sent = Map.groupBy(traffic, (each): string => (isLost(each) ? "" : each.message.src))
+  for (const addition of acknowledged.filter(({ amount }) => amount > 0 && amount <= lack)) {
+    const { at, ended, node } = addition
+    const crash = disks?.[node]?.length === 0 ? crashes.get(node)?.find((time) => time >= ended) : undefined
+    const own = sent.get(node) ?? []
+    if (crash !== undefined && (own[firstWhere(own, ({ sent }) => sent >= at)]?.sent ?? Infinity) > crash) {
+      return proved({ kind: "crashed-with-addition", ...factsOf(addition), crashed: crash }, [addition])
     }
   }
   return undefined
@@ -107,81 +117,110 @@ const crashed = ({ crashes, disks, transfers }: Run, { acknowledged }: Counter, 
  * Two reads of a node between which only its own additions can have changed its total, and did not. This counts only
  * if nodes usually show their own additions at once, and the final total lacks all that they failed to show.
  */
-const uncounted = (
-  { crashes, transfers }: Run,
-  { acknowledged, reads, unknown }: Counter,
-  lack: number
-): Reason | undefined => {
+const uncounted = ({ acknowledged, crashes, lack, reads, traffic, unknown }: Counter): Reason | undefined => {
   const spans = [...Map.groupBy(reads, ({ node }) => node)].flatMap(([node, own]) => {
     const additions = [...acknowledged, ...unknown].filter((each) => each.node === node)
-    const disturbances = transfers
-      .flatMap((each) => (each.message.dest === node && isBetweenServers(each) ? (each.received ?? []) : []))
-      .concat(crashes.get(node) ?? [])
-      .toSorted((left, right) => left - right)
+    const arrivals = traffic.filter(({ message }) => message.dest === node).map(arrival)
+    const disturbances = [...arrivals, ...(crashes.get(node) ?? [])].toSorted((left, right) => left - right)
     return own.slice(1).flatMap((after, index) => {
       const before = own[index]!
       const between = additions.filter(({ at, ended }) => at <= after.ended && ended >= before.at)
       const isQuiet = (disturbances[firstWhere(disturbances, (at) => at >= before.at)] ?? Infinity) > after.ended
+      const [from, to] = [before.call.completion!.index, after.call.invocation.index]
       const isInOrder = between.every(
         ({ call: { completion, invocation } }) =>
-          completion?.type === "ok" &&
-          invocation.index > before.call.completion!.index &&
-          completion.index < after.call.invocation.index
+          completion?.type === "ok" && invocation.index > from && completion.index < to
       )
-      return isQuiet && isInOrder && between.length > 0
-        ? { before, after, between, lost: before.amount + sum(between) - after.amount }
-        : []
+      const amount = before.amount + sum(between) - after.amount
+      return isQuiet && isInOrder && between.length > 0 ? { before, after, between, amount } : []
     })
   })
-  const wrong = spans.filter(({ lost }) => lost !== 0)
+  const wrong = spans.filter(({ amount }) => amount !== 0)
   const [shortest] = wrong.toSorted((left, right) => left.between.length - right.between.length)
-  const isLasting = wrong.every(({ lost }) => lost > 0) && wrong.reduce((all, { lost }) => all + lost, 0) <= lack
-  if (shortest === undefined || !isLasting || 2 * wrong.length > spans.length) {
+  if (!shortest || wrong.some(({ amount }) => amount < 0) || sum(wrong) > lack || 2 * wrong.length > spans.length) {
     return undefined
   }
   const { after, before, between } = shortest
-  const totals = { node: after.node, before: before.amount, after: after.amount }
-  return {
-    cause: { kind: "uncounted-additions", ...totals, additions: between.map(factsOf) },
-    ...provedBy(before, ...between.slice(0, 3), after)
-  }
+  const facts = { node: after.node, before: before.amount, after: after.amount, additions: between.map(factsOf) }
+  return proved({ kind: "uncounted-additions", ...facts }, [before, ...between.slice(0, 3), after])
 }
 
-/** Messages to a node that were lost, if the numbers in one of their fields add up to what its total lacks. */
-const lostMessages = ({ transfers }: Run, node: string, lack: number): Reason | undefined => {
-  const byField = new Map<string, Array<readonly [RawTransfer, number]>>()
-  for (const transfer of transfers) {
-    if (transfer.received === undefined && transfer.message.dest === node && isBetweenServers(transfer)) {
-      const { in_reply_to: _answered, msg_id: _id, type, ...fields } = transfer.message.body
-      for (const [name, value] of Object.entries(fields).filter(([, value]) => Number(value) !== 0)) {
-        append(byField, `${type} ${name}`, [transfer, Number(value)])
-      }
-    }
-  }
-  const lost = [...byField.values()].find((all) => all.reduce((total, [, value]) => total + value, 0) === lack)
-  const [first] = lost?.[0] ?? []
+/** The numbers other than 0 in the fields of messages. */
+const numbersIn = (transfers: ReadonlyArray<RawTransfer>) =>
+  transfers.flatMap((transfer) => {
+    const { in_reply_to: _answered, msg_id: _id, type, ...fields } = transfer.message.body
+    return Object.entries(fields)
+      .map(([name, value]) => ({ transfer, field: `${type} ${name}`, amount: Number(value) }))
+      .filter(({ amount }) => amount !== 0)
+  })
+
+/** The messages whose numbers in one field add up to an amount, if there is such a field. */
+const addingUpTo = (amount: number, transfers: ReadonlyArray<RawTransfer>): ReadonlyArray<RawTransfer> => {
+  const byField = [...Map.groupBy(numbersIn(transfers), ({ field }) => field).values()]
+  return byField.find((numbers) => sum(numbers) === amount)?.map(({ transfer }) => transfer) ?? []
+}
+
+/** Lost messages to the reader that add up to what its total lacks. */
+const lostMessages = ({ lack, reader, traffic }: Counter): Reason | undefined => {
+  const suspects = traffic.filter((each) => each.message.dest === reader && isLost(each))
+  const lost = addingUpTo(lack, suspects)
+  const facts = lost[0] && { ...sentOf(lost[0]), at: lost[0].sent, amount: lack, count: lost.length }
+  return facts && proved({ kind: "lost-messages", ...facts }, [], ...lost.slice(0, 3).toReversed())
+}
+
+const textOf = ({ message }: RawTransfer): string => `${message.src} ${message.dest} ${payload(message.body)}`
+
+/** Requests that reached the reader again after its reply was lost, if they add up to its surplus. */
+const resent = ({ counterpart, lack, reader, traffic }: Counter): Reason | undefined => {
+  const lostReplies = traffic.filter((each) => each.message.src === reader && isLost(each))
+  const repeated = addingUpTo(
+    -lack,
+    lostReplies.flatMap((reply) => counterpart(reply) ?? [])
+  )
+  const [first] = repeated
+  const again =
+    first && traffic.find((each) => each.sent > first.sent && !isLost(each) && textOf(each) === textOf(first))
+  const facts = again && { ...sentOf(again), at: again.sent, amount: -lack, count: repeated.length }
+  return facts && proved({ kind: "resent-messages", ...facts }, [], first!, counterpart(first)!, again!)
+}
+
+/** Unacknowledged additions whose message was lost and whose negation arrived, if the total is off by their sum. */
+const takenBack = ({ failed, lack, traffic, unknown }: Counter): Reason | undefined => {
+  const numbers = numbersIn(traffic)
+  // Ids and counts are never negative.
+  const signed = new Set(numbers.filter(({ amount }) => amount < 0).map(({ field }) => field))
+  const changes = numbers.filter(({ field }) => signed.has(field))
+  const undone = [...failed, ...unknown].flatMap((addition) => {
+    const { amount, at, node } = addition
+    const own = changes.filter(({ transfer }) => transfer.message.src === node && transfer.sent >= at)
+    const lost = own.find((each) => each.amount === amount)?.transfer
+    const back = own.find((each) => each.amount === -amount && !isLost(each.transfer))?.transfer
+    return lost && back && isLost(lost) ? { addition, amount, lost, back } : []
+  })
+  const [first] = sum(undone) === lack ? undone : []
   return (
-    first && {
-      cause: { kind: "lost-messages", ...sentOf(first), at: first.sent, amount: lack, count: lost!.length },
-      messages: lost!
-        .slice(0, 3)
-        .map(([transfer]) => transfer)
-        .toReversed(),
-      explainsAll: true
-    }
+    first &&
+    proved(
+      { kind: "taken-back", ...factsOf(first.addition), ...sentOf(first.back) },
+      [first.addition],
+      first.lost,
+      first.back
+    )
   )
 }
 
-/** The additions that make up the lack: all that are small enough, or all that other nodes acknowledged. */
-const missing = ({ acknowledged, unknown }: Counter, node: string, lack: number): Reason | undefined => {
+/** The additions that make up the lack: all before a crash of their node, all small enough, or all of other nodes. */
+const missing = ({ acknowledged, crashes, lack, reader, unknown }: Counter): Reason | undefined => {
+  const forgotten = acknowledged.filter(({ ended, node }) => crashes.get(node)?.some((at) => at >= ended))
   const onlyGrows = acknowledged.every(({ amount }) => amount > 0)
-  const absent = [
-    acknowledged.filter(({ amount }) => !onlyGrows || amount <= lack),
-    onlyGrows ? acknowledged.filter((each) => each.node !== node) : []
-  ].find((some) => some.length > 0 && sum(some) === lack)
-  return absent === undefined || unknown.length > 0
-    ? undefined
-    : { cause: { kind: "missing-additions", additions: absent.map(factsOf) }, ...provedBy(...absent.slice(0, 3)) }
+  const small = acknowledged.filter(({ amount }) => !onlyGrows || amount <= lack)
+  const foreign = onlyGrows ? acknowledged.filter(({ node }) => node !== reader) : []
+  const suspects = unknown.length > 0 ? [] : [small, foreign]
+  const absent = [forgotten, forgotten.filter(({ node }) => node === reader), ...suspects].find(
+    (some) => some.length > 0 && sum(some) === lack
+  )
+  const kind = absent?.every((each) => forgotten.includes(each)) ? "forgotten-additions" : "missing-additions"
+  return absent && proved({ kind, additions: absent.map(factsOf) }, absent.slice(0, 3))
 }
 
 /** The first total that is higher than all additions until then, and the last addition of the surplus amount. */
@@ -194,11 +233,8 @@ const surplus = ({ acknowledged, reads, unknown }: Counter): Reason | undefined 
     }
     if (read.amount > total) {
       const amount = read.amount - total
-      const last = additions
-        .slice(0, begun)
-        .filter((each) => each.amount === amount)
-        .slice(-1)
-      return { cause: { kind: "surplus", ...factsOf(read), amount, total: read.amount }, ...provedBy(...last, read) }
+      const alike = additions.slice(0, begun).filter((each) => each.amount === amount)
+      return proved({ kind: "surplus", ...factsOf(read), amount, total: read.amount }, [...alike.slice(-1), read])
     }
   }
   return undefined

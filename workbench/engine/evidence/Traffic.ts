@@ -1,15 +1,14 @@
-/** Finds out which messages make up the traffic of nodes that send too many. */
-import { append, getOrInsert } from "../collections/MultiMap.ts"
+/** Explains excess traffic: which messages make up most of it. */
+import { getOrInsert } from "../collections/MultiMap.ts"
 import { payload, type Use } from "../findings/Cause.ts"
 import { isClient } from "../network/Network.ts"
 import type { Reason, Run } from "./Run.ts"
-import { isAnsweredBy, isBetweenServers, type RawTransfer, sentOf } from "./Transfers.ts"
+import { arrival, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
 import { valueFinder } from "./ValueLife.ts"
 
-/** The message that was sent most often at the end, without its ids, and what its receiver sent back. */
-export const repetition = ({ culpritOf, transfers }: Run): Reason | undefined => {
+/** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
+export const repetition = ({ counterpart, culpritOf, transfers }: Run): Reason | undefined => {
   const last = transfers.slice(-10_000).filter(isBetweenServers)
-  const arrived = last.filter(({ received }) => received !== undefined)
   // A message that was still in flight when the test was stopped has no culprit, and is not lost.
   const lost = last.filter((transfer) => culpritOf(transfer) !== undefined)
   const suspects = 2 * lost.length > last.length ? lost : last
@@ -17,19 +16,18 @@ export const repetition = ({ culpritOf, transfers }: Run): Reason | undefined =>
   const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
   const [first] = onLink
   const fault = first && culpritOf(first)?.description
-  if (first && fault && onLink.length >= 3 && onLink.every(({ received }) => received === undefined)) {
+  if (first && fault && onLink.length >= 3 && onLink.every(isLost)) {
     const cause = { kind: "repeated-in-vain", ...sentOf(first), count: onLink.length, fault } as const
     return { cause, messages: onLink.slice(0, 3), explainsAll: true }
   }
   if (first === undefined || alike.length < fewest) {
-    const end = arrived.at(-1)
+    const messages = lastArrived(last, 3)
     return (
-      end && { cause: { kind: "distinct-messages", ...sentOf(end) }, messages: arrived.slice(-3), explainsAll: true }
+      messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages, explainsAll: true }
     )
   }
-  const asked =
-    first.message.body.in_reply_to === undefined ? undefined : transfers.find((each) => isAnsweredBy(each, first))
-  const returned = lastReturned(alike, last)
+  const asked = first.message.body.in_reply_to === undefined ? undefined : counterpart(first)
+  const returned = lastReturned(alike, last, counterpart)
   return {
     cause: {
       kind: "repeated-message",
@@ -41,30 +39,31 @@ export const repetition = ({ culpritOf, transfers }: Run): Reason | undefined =>
       ...(asked && { asked: asked.message.body }),
       ...(returned && { returned: sentOf(returned[1]) })
     },
-    messages: returned ?? alike.filter(({ received }) => received !== undefined).slice(-2),
+    messages: returned ?? lastArrived(alike, 2),
     explainsAll: true
   }
 }
 
+const lastArrived = (all: ReadonlyArray<RawTransfer>, count: number) =>
+  all.filter((each) => !isLost(each)).slice(-count)
+
 /** The fewest equal messages that count as a repetition. */
 const fewest = 100
 
-/** The last of these messages that arrived and was answered, with the answer and the next one of its sender. */
-const lastReturned = (alike: ReadonlyArray<RawTransfer>, all: ReadonlyArray<RawTransfer>) => {
+/** Whether `next` was sent after `first`, in the opposite direction. */
+const turnsBack = ({ message: first }: RawTransfer, { message: next }: RawTransfer): boolean =>
+  next.id > first.id && next.src === first.dest && next.dest === first.src
+
+/** The last of these messages that arrived and was answered, with the answer and the sender's next repetition. */
+const lastReturned = (
+  alike: ReadonlyArray<RawTransfer>,
+  all: ReadonlyArray<RawTransfer>,
+  replyTo: Run["counterpart"]
+) => {
   for (const asked of alike.toReversed().slice(0, fewest)) {
-    const { body, dest, id, src } = asked.message
-    const answer = all.find(
-      ({ message, received, sent }) =>
-        message.id > id &&
-        message.src === dest &&
-        message.dest === src &&
-        received !== undefined &&
-        sent >= (asked.received ?? Number.POSITIVE_INFINITY) &&
-        (body.msg_id === undefined || JSON.stringify(message.body.in_reply_to) === JSON.stringify(body.msg_id))
-    )
-    const again =
-      answer &&
-      alike.find(({ message }) => message.id > answer.message.id && message.src === src && message.dest === dest)
+    const answers = asked.message.body.msg_id === undefined ? all : [replyTo(asked) ?? asked]
+    const answer = answers.find((each) => turnsBack(asked, each) && !isLost(each) && each.sent >= arrival(asked))
+    const again = answer && alike.find((each) => turnsBack(answer, each))
     if (again !== undefined) {
       return [asked, answer!, again] as const
     }
@@ -73,58 +72,44 @@ const lastReturned = (alike: ReadonlyArray<RawTransfer>, all: ReadonlyArray<RawT
 }
 
 /** The most frequent use of the messages between servers. A reply that adds nothing counts like its request. */
-export const waste = ({ calls, transfers, workload }: Run): Reason | undefined => {
+export const waste = ({ calls, counterpart, transfers, workload }: Run): Reason | undefined => {
   const written = calls.flatMap(({ invocation }) => workload.written?.(invocation) ?? [])
   const valuesIn = valueFinder(written, transfers)
-  /** Since when a node has had each value, and since when a sender has known that its receiver has it. */
-  const [known, acknowledged] = [new Map<string, Map<number, number>>(), new Map<string, Map<number, number>>()]
-  const open = new Map<string, Array<{ readonly values: ReadonlyArray<number>; readonly use: Use }>>()
-  const byUse = new Map<Use, Array<RawTransfer>>()
+  /** The time from which a node had a value, and from which the sender on a link knew that the receiver had it. */
+  const since = new Map<string, Map<number, number>>()
+  const told = new Map<RawTransfer | undefined, { readonly values: ReadonlyArray<number>; readonly use: Use }>()
   let replies = 0
   for (const transfer of transfers.filter(({ message }) => !isClient(message.dest))) {
-    const { message, received = Number.POSITIVE_INFINITY, sent } = transfer
-    const { body, dest, src } = message
+    const { body, dest, src } = transfer.message
     const values = valuesIn(body)
-    const note = (times: typeof known, name: string, some: ReadonlyArray<number>) => {
-      const since = getOrInsert(times, name, () => new Map())
-      some.forEach((value) => since.set(value, Math.min(received, since.get(value) ?? received)))
+    const note = (name: string, some: ReadonlyArray<number>) => {
+      const times = getOrInsert(since, name, () => new Map())
+      some.forEach((value) => times.set(value, Math.min(arrival(transfer), times.get(value) ?? Infinity)))
     }
-    const hasAll = (times: typeof known, name: string, at: number) =>
-      values.every((value) => (times.get(name)?.get(value) ?? Number.POSITIVE_INFINITY) <= at)
-    const isOld = hasAll(known, dest, transfer.received ?? sent)
-    const own =
-      values.length === 0
-        ? "empty"
-        : hasAll(acknowledged, `${src} ${dest}`, sent)
-          ? "acknowledged"
-          : isOld
-            ? "known"
-            : "new"
-    const request = open.get(`${dest} ${src} ${JSON.stringify(body.in_reply_to)}`)?.shift()
-    const use = own === "new" ? own : (request?.use ?? own)
-    note(known, dest, values)
-    if (request !== undefined) {
-      replies++
-      note(acknowledged, `${dest} ${src}`, body.type === "error" ? [] : request.values)
-    } else if (body.msg_id !== undefined && transfer.received !== undefined) {
-      append(open, `${src} ${dest} ${JSON.stringify(body.msg_id)}`, { values, use })
-    }
-    if (!isClient(src)) {
-      append(byUse, use, transfer)
-    }
+    const hasAll = (name: string, at: number) =>
+      values.every((value) => (since.get(name)?.get(value) ?? Infinity) <= at)
+    const novelty = hasAll(dest, transfer.received ?? transfer.sent) ? "known" : "new"
+    const own = values.length === 0 ? "empty" : hasAll(`${src} ${dest}`, transfer.sent) ? "acknowledged" : novelty
+    const request = body.in_reply_to === undefined ? undefined : told.get(counterpart(transfer))
+    told.set(transfer, { values, use: own === "new" ? own : (request?.use ?? own) })
+    note(dest, values)
+    note(`${dest} ${src}`, body.type === "error" ? [] : (request?.values ?? []))
+    replies += request === undefined ? 0 : 1
   }
-  const all = [...byUse.values()].reduce((sum, { length }) => sum + length, 0)
+  const all = transfers.filter(isBetweenServers)
+  const byUse = Map.groupBy(all, (each) => told.get(each)!.use)
   const most = largest(byUse.values())
-  const [use] = [...byUse].find(([, each]) => each === most) ?? []
-  const example = most.findLast(
-    ({ message, received }) => received !== undefined && message.body.in_reply_to === undefined
-  )
+  const example = most.findLast((each) => !isLost(each) && each.message.body.in_reply_to === undefined)
   // If no message seems to bring a new value, the values are in a form that is not recognised.
-  if (use === undefined || example === undefined || !byUse.has("new")) {
+  if (example === undefined || !byUse.has("new")) {
     return undefined
   }
-  const shares = { share: percent(most.length, all), replies: percent(replies, all) }
-  return { cause: { kind: "traffic", use, ...shares, ...sentOf(example) }, messages: [example], explainsAll: true }
+  const shares = {
+    use: told.get(example)!.use,
+    share: percent(most.length, all.length),
+    replies: percent(replies, all.length)
+  }
+  return { cause: { kind: "traffic", ...shares, ...sentOf(example) }, messages: [example], explainsAll: true }
 }
 
 const percent = (part: number, whole: number): number => Math.round((100 * part) / whole)

@@ -2,33 +2,33 @@
  * The life of a value: which messages carried it, which of these were lost and why, and which nodes ever had it.
  *
  * This works for all kinds of nodes, without knowledge of their messages. A message carries a value if it contains the
- * value anywhere and its sender had it by then.
+ * value anywhere and its sender had the value by then.
  */
 import { Function, Predicate, Schema } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
-import { append, getOrInsert } from "../collections/MultiMap.ts"
+import { getOrInsert } from "../collections/MultiMap.ts"
 import { isExactNumber } from "../json/ExactNumber.ts"
 import { untyped } from "../json/JsonValue.ts"
 import { isClient } from "../network/Network.ts"
 import type { Written } from "../workloads/Workload.ts"
-import { isBetweenServers, type RawTransfer } from "./Transfers.ts"
+import type { Run } from "./Run.ts"
+import { arrival, isBetweenServers, isLost, type RawTransfer } from "./Transfers.ts"
 
 /**
  * Why nodes lacked a value in the end:
  *
- * - `kept`: no message to another node carried it.
- * - `lost`: a message that carried it was lost, and no later one made up for it.
- * - `forgotten`: all nodes that had it crashed.
- * - `partial`: it was never sent to some nodes.
- * - `everywhere`: it was sent to every node.
+ * - `kept`: no message to another node carried the value.
+ * - `lost`: a message with the value was lost, and no later message made up for the loss.
+ * - `forgotten`: all nodes that had the value crashed.
+ * - `partial`: the value was never sent to some nodes.
+ * - `everywhere`: the value reached every node.
  */
 const Fate = Schema.Literals(["kept", "lost", "forgotten", "partial", "everywhere"])
-type Fate = typeof Fate.Type
 
 /**
  * - `key`, `value`: the value, and the key that it was written to, if there are keys.
- * - `had`: the nodes that had it, each with the time since when, in nanoseconds of the history's time.
- * - `lacked`: the nodes that it never reached, or that lost it in a crash.
+ * - `had`: the nodes that had the value, each with the time of arrival in nanoseconds of the history's time.
+ * - `lacked`: the nodes that the value never reached, or that lost it in a crash.
  */
 export const ValueLife = Schema.Struct({
   key: Schema.optionalKey(Schema.Unknown),
@@ -41,7 +41,7 @@ export interface ValueLife extends Schema.Schema.Type<typeof ValueLife> {}
 
 /**
  * A life with the messages that show it, in order of sending: `carriers` to servers, and `replies` to clients. `forgot`
- * has the nodes that crashed between the last time that they showed the value and the end of the life.
+ * lists the nodes that crashed after they last showed the value.
  */
 export interface Told extends ValueLife {
   readonly carriers: ReadonlyArray<RawTransfer>
@@ -56,115 +56,69 @@ export interface Born extends Written {
   readonly request: RawTransfer
 }
 
-/** What values went through. */
-export interface Setting {
-  readonly transfers: ReadonlyArray<RawTransfer>
-  readonly nodes: ReadonlyArray<string>
-  /** The times at which each node crashed, in order. */
-  readonly crashes: ReadonlyMap<string, ReadonlyArray<number>>
-}
-
 /** Follows each value through the messages between servers. */
-export const tell = (values: ReadonlyArray<Born>, setting: Setting): ReadonlyArray<Told> => {
-  const carriers = holding(values, setting.transfers, isBetweenServers)
-  return values.map((value, index) => lifeOf(value, carriers.get(index) ?? [], setting, Number.POSITIVE_INFINITY))
-}
+export const tell = (values: ReadonlyArray<Born>, run: Run): ReadonlyArray<Told> =>
+  holding(values, run, isBetweenServers).map((found, index) => lifeOf(values[index]!, found, run, Infinity))
 
 /**
  * Like {@link tell}, but also reads the replies to clients, and ignores crashes after `until`. If a node returned a
  * value that no message seems to have brought it, the value travels in an unknown form, and its life is left out.
  */
-export const verified = (values: ReadonlyArray<Born>, setting: Setting, until: number): ReadonlyArray<Told> => {
-  const carriers = holding(values, setting.transfers, ({ message }) => !isClient(message.src))
-  return values
-    .map((value, index) => lifeOf(value, carriers.get(index) ?? [], setting, until))
+export const verified = (values: ReadonlyArray<Born>, run: Run, until: number): ReadonlyArray<Told> =>
+  holding(values, run, ({ message }) => !isClient(message.src))
+    .map((found, index) => lifeOf(values[index]!, found, run, until))
     .filter(({ had, replies }) => replies.every(({ message }) => had.some(([node]) => node === message.src)))
-}
 
-const lifeOf = (
-  { key, request, value }: Born,
-  candidates: ReadonlyArray<RawTransfer>,
-  { crashes, nodes }: Setting,
-  until: number
-): Told => {
-  const since = new Map<string, number>()
-  const learn = ({ message: { dest }, received }: RawTransfer) => {
-    if (received !== undefined && received < (since.get(dest) ?? Number.POSITIVE_INFINITY)) {
-      since.set(dest, received)
+const lifeOf = (born: Born, found: ReadonlyArray<RawTransfer>, { crashes, nodes }: Run, until: number): Told => {
+  const { key, request, value } = born
+  const since = new Map<string, number>([[request.message.dest, arrival(request)]])
+  const sinceOf = (node: string) => since.get(node) ?? Infinity
+  const carriers = [request]
+  for (const transfer of found.filter(isBetweenServers)) {
+    const { dest, src } = transfer.message
+    if (sinceOf(src) <= transfer.sent) {
+      carriers.push(transfer)
+      since.set(dest, Math.min(sinceOf(dest), arrival(transfer)))
     }
   }
-  learn(request)
-  const carriers = candidates.filter(isBetweenServers).filter((transfer) => {
-    const isCarrier = (since.get(transfer.message.src) ?? Number.POSITIVE_INFINITY) <= transfer.sent
-    if (isCarrier) {
-      learn(transfer)
-    }
-    return isCarrier
-  })
-  const replies = candidates.filter((transfer) => !isBetweenServers(transfer))
+  const replies = found.filter((transfer) => !isBetweenServers(transfer))
   // A node that sent or received the value only before a crash may have lost it.
   const last = new Map<string, number>()
-  for (const { message, received = 0, sent } of [
-    request,
-    ...carriers,
-    ...replies.filter(({ sent }) => sent <= until)
-  ]) {
+  for (const { message, received = 0, sent } of [...carriers, ...replies.filter(({ sent }) => sent <= until)]) {
     last.set(message.dest, Math.max(received, last.get(message.dest) ?? 0))
     last.set(message.src, Math.max(sent, last.get(message.src) ?? 0))
   }
-  const had = nodes.filter((node) => since.has(node))
+  const had = nodes.filter((node) => sinceOf(node) < Infinity)
   const forgot = had.filter((node) => crashes.get(node)?.some((at) => last.get(node)! < at && at <= until))
-  const lacked = nodes.filter((node) => !since.has(node) || forgot.includes(node))
+  const lacked = nodes.filter((node) => !had.includes(node) || forgot.includes(node))
+  const wasLost = carriers.some((each) => isLost(each) && lacked.includes(each.message.dest))
+  const spread = carriers.length === 1 ? "kept" : wasLost ? "lost" : "partial"
   return {
     ...(key !== undefined && { key }),
     value,
-    had: had.map((node) => [node, since.get(node)!] as const),
+    had: had.map((node) => [node, sinceOf(node)] as const),
     lacked,
-    fate: fateOf(carriers, { forgot, had, lacked }),
-    carriers: [request, ...carriers],
+    fate: lacked.length === 0 ? "everywhere" : forgot.length === had.length ? "forgotten" : spread,
+    carriers,
     replies,
     forgot: forgot.map((node) => ({ node, since: last.get(node)!, until }))
   }
 }
 
-const fateOf = (
-  carriers: ReadonlyArray<RawTransfer>,
-  { forgot, had, lacked }: { readonly [group in "forgot" | "had" | "lacked"]: ReadonlyArray<string> }
-): Fate => {
-  if (lacked.length === 0) {
-    return "everywhere"
-  }
-  if (forgot.length === had.length) {
-    return "forgotten"
-  }
-  if (carriers.length === 0) {
-    return "kept"
-  }
-  return carriers.some(({ message, received }) => received === undefined && lacked.includes(message.dest))
-    ? "lost"
-    : "partial"
-}
-
-/** The messages that contain each value, by its index. */
-const holding = (
-  values: ReadonlyArray<Born>,
-  transfers: ReadonlyArray<RawTransfer>,
-  isExamined: (transfer: RawTransfer) => boolean
-): ReadonlyMap<number, ReadonlyArray<RawTransfer>> => {
-  const from = values.reduce((first, { request }) => Math.min(first, request.sent), Number.POSITIVE_INFINITY)
-  const valuesIn = valueFinder(values, transfers)
-  const found = new Map<number, Array<RawTransfer>>()
-  /** The key of each request, which is also that of its reply. */
-  const asked = new Map<string, unknown>()
-  for (const transfer of values.length === 0 ? [] : transfers.filter(isExamined)) {
-    const { body, dest, src } = transfer.message
-    const key = body["key"] ?? asked.get(`${dest} ${src} ${JSON.stringify(body.in_reply_to)}`)
-    if (key !== undefined && body.msg_id !== undefined) {
-      asked.set(`${src} ${dest} ${JSON.stringify(body.msg_id)}`, key)
-    }
-    for (const index of transfer.sent < from || body.type === "error" ? [] : valuesIn(body, key)) {
+/** For each value, the examined messages that contain it and were not sent before its request. */
+const holding = (values: ReadonlyArray<Born>, run: Run, isExamined: (transfer: RawTransfer) => boolean) => {
+  const from = values.reduce((first, { request }) => Math.min(first, request.sent), Infinity)
+  const valuesIn = valueFinder(values, run.transfers)
+  const hasKeys = values.some(({ key }) => key !== undefined)
+  const found = values.map((): Array<RawTransfer> => [])
+  for (const transfer of run.transfers.filter((each) => each.sent >= from && isExamined(each))) {
+    const { body } = transfer.message
+    // A reply is about the key of its request.
+    const isReply = hasKeys && body.in_reply_to !== undefined && isBetweenServers(transfer)
+    const key = body["key"] ?? (isReply ? run.counterpart(transfer)?.message.body["key"] : undefined)
+    for (const index of body.type === "error" ? [] : valuesIn(body, key)) {
       if (transfer.sent >= values[index]!.request.sent) {
-        append(found, index, transfer)
+        found[index]!.push(transfer)
       }
     }
   }
@@ -191,17 +145,14 @@ export const valueFinder = (values: ReadonlyArray<Written>, transfers: ReadonlyA
 }
 
 /**
- * The fields with numbers that are no values, such as the number of a round or the length of a list. Nodes sent them
- * without having received them.
+ * The fields with numbers that are not values, such as the number of a round or the length of a list. Nodes sent these
+ * numbers without having received them.
  */
 const fieldsWithoutValues = Function.memoize((transfers: ReadonlyArray<RawTransfer>): ReadonlySet<string> => {
   const invented = new Map<string, Set<number>>()
   const since = new Map<string, Map<number, number>>()
-  for (const { message, received = Number.POSITIVE_INFINITY, sent } of transfers) {
+  for (const { message, received = Infinity, sent } of transfers.filter((each) => !isClient(each.message.dest))) {
     const { body, dest, src } = message
-    if (isClient(dest)) {
-      continue
-    }
     const known = since.get(src)
     const told = getOrInsert(since, dest, () => new Map<number, number>())
     let list: object | undefined
@@ -210,17 +161,17 @@ const fieldsWithoutValues = Function.memoize((transfers: ReadonlyArray<RawTransf
       if (!Predicate.isNumber(value)) {
         return
       }
-      // All elements of a list are of the same field, and there may be thousands.
+      // All elements of a list belong to the same field, and there may be thousands.
       const { within } = path.at(-1)!
       if (within !== list) {
         own = getOrInsert(invented, fieldOf(body, path), () => new Set())
         list = Array.isArray(within) ? within : undefined
       }
-      if (!isClient(src) && (known?.get(value) ?? Number.POSITIVE_INFINITY) > sent) {
+      if (!isClient(src) && (known?.get(value) ?? Infinity) > sent) {
         own.add(value)
       }
       // A node that received a number in such a field need not have the value.
-      if (own.size <= fewInvented && received < (told.get(value) ?? Number.POSITIVE_INFINITY)) {
+      if (own.size <= fewInvented && received < (told.get(value) ?? Infinity)) {
         told.set(value, received)
       }
     })
@@ -228,7 +179,7 @@ const fieldsWithoutValues = Function.memoize((transfers: ReadonlyArray<RawTransf
   return new Set([...invented].flatMap(([field, { size }]) => (size > fewInvented ? [field] : [])))
 })
 
-/** A field with more such numbers does not hold values. */
+/** A field with more invented numbers than this does not hold values. */
 const fewInvented = 2
 
 /** The place of a value in messages of its type. All elements of a list have the same place. */
@@ -236,37 +187,23 @@ const fieldOf = ({ type }: Body, path: ReadonlyArray<Step>): string =>
   [type, ...path.map(({ name, within }) => (Array.isArray(within) ? "" : name))].join(".")
 
 /** A list or object on the path to a value, and the key or index at which the path continues. */
-interface Step {
-  readonly within: object
-  readonly name: string | number
-}
+type Step = { readonly within: object; name: string | number }
 
 /**
- * Visits all primitive values in a body, except for the fields that every message has. Messages have thousands of them,
- * so the path changes in place.
+ * Visits all primitive values in a body, except for the fields that every message has. A message can have thousands of
+ * values, so the path changes in place.
  */
-const visit = (
-  { in_reply_to: _answered, msg_id: _id, type: _type, ...rest }: Body,
-  see: (value: unknown, path: ReadonlyArray<Step>) => void
-) => {
+const visit = (body: Body, see: (value: unknown, path: ReadonlyArray<Step>) => void) => {
+  const { in_reply_to: _answered, msg_id: _id, type: _type, ...rest } = body
   const path: Array<Step> = []
-  const enter = (json: unknown) => {
+  const enter = (json: unknown): void => {
     if (!Predicate.isObjectOrArray(json) || isExactNumber(json)) {
-      see(json, path)
-      return
+      return see(json, path)
     }
-    const step: { within: object; name: string | number } = { within: json, name: 0 }
+    const step: Step = { within: json, name: 0 }
     path.push(step)
-    if (Array.isArray(json)) {
-      for (let index = 0; index < json.length; index++) {
-        step.name = index
-        enter(json[index])
-      }
-    } else {
-      for (const [name, field] of Object.entries(json)) {
-        step.name = name
-        enter(field)
-      }
+    for (step.name of Array.isArray(json) ? json.keys() : Object.keys(json)) {
+      enter((json as Record<string, unknown>)[step.name])
     }
     path.pop()
   }

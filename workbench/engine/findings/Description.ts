@@ -1,16 +1,16 @@
 /** The description of a kind of anomaly, and the phrases that descriptions share. */
 
 /**
- * Everything that is said about one kind of anomaly. The parameter of `sentence` declares the facts of the kind.
+ * The texts for one kind of anomaly. The parameter of `sentence` declares the facts of the kind.
  *
- * - `name`: its name in results, if that is not its key. Kinds of different workloads can have the same name.
- * - `meaning`: its definition, for `glomers doc`.
+ * - `name`: the kind's name in results, if that is not its key. Kinds of different workloads can have the same name.
+ * - `meaning`: the definition, for `glomers doc`.
  * - `sentence`: one case in words, without the full stop.
  * - `remark`: a caption for the wrong reply.
  * - `questions`: hints for the author of the node, from a question to the usual solution.
  * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
- * - `blames`: the replies that are wrong, if not the one at `entry` or the last one.
- * - `calls`: the requests that show the anomaly, if not those that the operations are named after.
+ * - `blames`: the replies that are wrong, instead of the reply at `entry` or the last reply.
+ * - `calls`: the requests that show the anomaly, instead of those that the operations are named after.
  */
 export interface Description<Facts = never> {
   readonly name?: string
@@ -33,7 +33,7 @@ export type Descriptions = { readonly [kind: string]: Description }
  * - `node`, `entry`: the node that answered wrongly, and the index of its answer in the history.
  * - `key`, `value`: the log or register, and the value in question.
  * - `transactions`: the last history entries of T1, T2, …
- * - `cases`: the number of cases of which this is the shortest.
+ * - `cases`: the number of cases, of which this case is the shortest.
  * - `log`: lines that the node logged.
  */
 export interface Common {

@@ -1,23 +1,18 @@
 /**
- * Findings: what a checker found, as data, and all words about it.
+ * Findings: the result of a checker as data, and the functions that put it into words.
  *
  * A checker states a kind and its facts with {@link found}. The terminal, `results.json`, pages and `glomers doc` get
  * their text from the functions here, and nothing reads that text again. To add a kind, describe it in the file of its
  * family.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
-import type { Transfer } from "../evidence/Transfers.ts"
-import type { ValueLife } from "../evidence/ValueLife.ts"
 import type { Operation } from "../history/History.ts"
 import * as Cause from "./Cause.ts"
 import type { Description } from "./Description.ts"
-import { fate, questionsOn } from "./fates.ts"
+import { fate, type Proof, questionsOn } from "./fates.ts"
 import { type Finding, kinds } from "./kinds.ts"
 
 export type { Finding }
-
-/** An anomaly with the part of its `Evidence` that is put into words. */
-type Proof = Anomaly & { readonly life?: ValueLife; readonly messages: ReadonlyArray<Transfer> }
 
 /** The anomaly of a finding, with the operations that prove it. */
 export const found = (
@@ -62,7 +57,7 @@ export const named = (name: string): ReadonlyArray<Description> =>
     ["", "-process", "-realtime"].some((order) => `${description.name ?? kind}${order}` === name) ? [description] : []
   )
 
-/** The description of an anomaly. Those of custom workloads and of old runs have no facts, only a name. */
+/** The description of an anomaly. Anomalies of custom workloads and old runs have no facts, only a name. */
 export const description = ({ finding, name }: Pick<Anomaly, "finding" | "name">): Partial<Description<Finding>> => {
   const [only, ...others] = finding === undefined ? named(name) : [described(finding)]
   return others.length === 0 ? { ...(only as Description<Finding> | undefined) } : {}
@@ -78,7 +73,7 @@ export const first = <A extends Anomaly>({
   anomalies[0] ??
   warnings[0]
 
-/** What an anomaly means, in a few words. */
+/** The meaning of an anomaly in a few words. */
 export const headline = (anomaly: Anomaly): string => {
   const { headline } = description(anomaly)
   return (typeof headline === "function" ? anomaly.finding && headline(anomaly.finding) : headline) ?? unknown
@@ -90,21 +85,22 @@ const unknown = "The checker found an anomaly."
 export const lead = ({ cause, finding, message }: Proof): string =>
   finding === undefined ? `${message}` : [sentence(finding, false), ...(cause ? [Cause.sentence(cause)] : [])].join(" ")
 
-/** The cause, or else what became of the value in question. */
-export const explanation = ({ cause, life, messages }: Proof): string | undefined =>
-  cause === undefined ? life && fate(life, messages) : Cause.sentence(cause)
+/** The cause, or else the fate of the value in question. */
+export const explanation = (proof: Proof): string | undefined =>
+  proof.cause ? Cause.sentence(proof.cause) : fate(proof)
 
 /** A caption for the wrong reply. */
 export const remark = ({ finding }: Anomaly): string | undefined => finding && described(finding).remark?.(finding)
 
-/** Hints for the author of the node, from a question to the usual solution. A known cause has its own. */
+/** Hints for the author of the node, from a question to the usual solution. A known cause replaces them. */
 export const questions = (evidence: Proof): ReadonlyArray<string> => {
   const { cause, life } = evidence
   const own = life?.fate === "forgotten" ? undefined : description(evidence).questions
-  return (cause && Cause.questions(cause)) ?? own ?? (life ? questionsOn(life) : [])
+  const ofCause = cause ? Cause.questions(cause) : []
+  return ofCause.length > 0 ? ofCause : (own ?? (life ? questionsOn(life) : []))
 }
 
-/** What a valid run has shown, by an operation that its clients had. `shown` is part of a sentence. */
+/** The property that a valid run has shown, chosen by its operations. `shown` is part of a sentence. */
 export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {
   const [, headline = "Every answer was right.", shown = "every answer was right"] =
     proofs.find(([f]) => operations.has(f)) ?? []

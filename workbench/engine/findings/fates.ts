@@ -1,14 +1,23 @@
 /** The fate of a value in words, and the hints that follow from it. */
+import type { Anomaly } from "../checkers/Verdict.ts"
 import type { Transfer } from "../evidence/Transfers.ts"
 import type { ValueLife } from "../evidence/ValueLife.ts"
 import { canonical, label } from "../json/JsonValue.ts"
 import { onlyMemory, resend } from "./Cause.ts"
 import { list, seconds } from "./Description.ts"
+import { logs } from "./logs.ts"
 
-/** What became of a value, given the messages that carried it. */
-export const fate = (life: ValueLife, messages: ReadonlyArray<Transfer>): string => {
+/** An anomaly with the part of its `Evidence` that is put into words. */
+export type Proof = Anomaly & { readonly life?: ValueLife; readonly messages: ReadonlyArray<Transfer> }
+
+/** The fate of the value that an anomaly is about, if there is one. */
+export const fate = ({ finding, life, messages }: Proof): string | undefined => {
+  if (life === undefined) {
+    return undefined
+  }
   const { had, key, lacked, value } = life
-  const what = key === undefined ? canonical(value) : `${canonical(value)} of key ${label(key)}`
+  const place = finding !== undefined && finding.kind in logs ? "log" : "key"
+  const what = key === undefined ? canonical(value) : `${canonical(value)} of ${place} ${label(key)}`
   const holders = had.map(([node]) => node)
   const [crashed, without] = [true, false].map((held) => lacked.filter((node) => holders.includes(node) === held))
   const lack = (never: string): string =>
@@ -35,10 +44,8 @@ export const fate = (life: ValueLife, messages: ReadonlyArray<Transfer>): string
     case "partial":
       return `${lack("never received")}.`
     case "everywhere": {
-      const last = `${seconds(Math.max(...had.map(([, since]) => since)))} after the test began`
-      return holders.length === 1
-        ? `${list(holders)} was sent ${what} ${last}.`
-        : `Every node was sent ${what}, the last one ${last}.`
+      const last = seconds(Math.max(...had.map(([, since]) => since)))
+      return had.length === 1 ? `${list(holders)} received ${what} at ${last}.` : `Every node had ${what} by ${last}.`
     }
   }
 }

@@ -3,26 +3,26 @@ import { canonical, kind } from "../json/JsonValue.ts"
 import { type Citations, type Descriptions, list } from "./Description.ts"
 
 type Log = { key: string }
-type Message = Log & { value: unknown }
-type Messages = Log & { values: ReadonlyArray<unknown> }
+type OneRecord = Log & { value: unknown }
+type Records = Log & { values: ReadonlyArray<unknown> }
 
 /** The client's process, and the entry at which its wrong operation ended. */
 type Client = { process: number; entry: number }
 
-/** A client went from one message to another. */
+/** A client went from one record to another. */
 type Step = Log & Client & { from: unknown; to: unknown }
-type Skip = Messages & Client & { offsets: ReadonlyArray<string> }
+type Skip = Records & Client & { offsets: ReadonlyArray<string> }
 
 /** `committed` was acknowledged or listed at the entry `since`. `listed` is undefined if the node lists no offset. */
 type Commit = Log & { node: string; entry: number; listed?: string | undefined; committed: string; since: number }
 
-const log = ({ key }: Log): string => `key ${canonical(key)}`
+const log = ({ key }: Log): string => `log ${canonical(key)}`
 
 /** At most eight values: `4, 5 and 6`. */
-const some = ({ values }: Messages): string =>
+const some = ({ values }: Records): string =>
   list([...values.slice(0, 8).map(canonical), ...(values.length > 8 ? [`${values.length - 8} more`] : [])])
 
-const polled = (facts: Message & Client, { by }: Citations): string =>
+const polled = (facts: OneRecord & Client, { by }: Citations): string =>
   `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
 
 const skip = {
@@ -59,7 +59,7 @@ const lostCommit = {
   headline: "A commit is forgotten.",
   remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
   questions: [
-    "A client tells how far it has read. Does the node that is asked later know that, even if another client is not as far?",
+    "A client commits how far it has read. Does the node that is asked later know that offset, even if another client has committed a lower one?",
     "Let one node keep the commits of a log, or a store that always returns the latest value, such as lin-kv. Keep the greatest offset."
   ],
   calls: ofCommits
@@ -69,7 +69,7 @@ export const logs = {
   "inconsistent-offsets": {
     headline: "One offset, several records.",
     meaning: "One offset of a log holds different records.",
-    sentence: (facts: Messages & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
+    sentence: (facts: Records & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
     questions: [
       "Which node assigns the offsets of a log? Could two nodes assign the same one?",
       "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
@@ -79,8 +79,8 @@ export const logs = {
   duplicate: {
     headline: "One record, several offsets.",
     meaning: "One record has several offsets.",
-    sentence: (facts: Message & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
-      `Message ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
+    sentence: (facts: OneRecord & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
+      `Record ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
       (facts.sent === undefined ? "" : `: its send returned ${facts.sent}`),
     questions: ["A client polls from offset 5. Which offset does the first record of the reply have?"],
     blames: "all"
@@ -116,7 +116,7 @@ export const logs = {
     name: "nonmonotonic-poll",
     headline: "A log was read twice.",
     meaning: "With --strict, an empty poll may lie between the two.",
-    sentence: (facts: Message & Client & { offset: string; reached: string }, { by }) =>
+    sentence: (facts: OneRecord & Client & { offset: string; reached: string }, { by }) =>
       `A poll of ${log(facts)}${by(facts.process)} went back to ${canonical(facts.value)} at offset ${facts.offset}, ` +
       `though the client had read up to offset ${facts.reached}`
   },
@@ -137,7 +137,7 @@ export const logs = {
     name: "garbage-read",
     headline: "No client sent that.",
     meaning: "A poll returned a record that no client sent. Maelstrom's checker throws an exception.",
-    sentence: (facts: Message & Client & { alike: unknown }, cite) =>
+    sentence: (facts: OneRecord & Client & { alike: unknown }, cite) =>
       `${polled(facts, cite)}, which no client sent` +
       (facts.alike === undefined
         ? ""
@@ -148,27 +148,27 @@ export const logs = {
     name: "G1a",
     headline: "That was never written.",
     meaning: "A poll returned a record whose send had failed.",
-    sentence: (facts: Message & Client, cite) => `${polled(facts, cite)}, whose send failed`,
+    sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)}, whose send failed`,
     questions: ["A client was told that its send failed. Can the node append a record and still answer with an error?"]
   },
   "future-record": {
     name: "G1c-realtime",
     headline: "A record was read before it was sent.",
     meaning: "A poll returned a record before its send began.",
-    sentence: (facts: Message & Client, cite) => `${polled(facts, cite)} before its send began`
+    sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)} before its send began`
   },
   "precommitted-read": {
     headline: "A transaction read its own record.",
     meaning: "A transaction polled a record that it was sending.",
-    sentence: (facts: Message & Client, { by }) =>
+    sentence: (facts: OneRecord & Client, { by }) =>
       `A transaction${by(facts.process)} polled ${canonical(facts.value)} from ${log(facts)}, which it sent itself`
   },
   "lost-record": {
     name: "lost-write",
     headline: "A write is gone.",
     meaning: "A record was acknowledged and never polled, though later records of its log were.",
-    sentence: (facts: Message) =>
-      `Message ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later messages of that key were`,
+    sentence: (facts: OneRecord) =>
+      `Record ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later records of that log were`,
     questions: [
       "An acknowledged offset must never be assigned again. Which node assigns offsets, and what does it know after a restart?"
     ]
@@ -176,8 +176,8 @@ export const logs = {
   unseen: {
     headline: "A record was never seen.",
     meaning: "A record was acknowledged, and no poll returned it.",
-    sentence: (facts: Message) =>
-      `Message ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
+    sentence: (facts: OneRecord) =>
+      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
     remark: () => "No reader ever gets it.",
     questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
     blames: "none"
@@ -185,7 +185,7 @@ export const logs = {
   "hidden-records": {
     headline: "A record is hidden.",
     meaning: "At the end a node does not show all acknowledged records, though another node does.",
-    sentence: (facts: Messages & Client & { node: string }, { at }) =>
+    sentence: (facts: Records & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
       `the beginning until it got nothing${at(facts.entry)}`,
     questions: ["Where does a node look for the records of a log, and do all records get there?"]
@@ -228,6 +228,6 @@ export const logs = {
     meaning: "A history of an older Maelstrom lacks what polls returned. The verdict is unknown.",
     sentence: () =>
       "The history lacks what successful polls returned, as those of older versions of Maelstrom do. So it does not " +
-      "tell whether all acknowledged messages were polled"
+      "tell whether all acknowledged records were polled"
   }
 } satisfies Descriptions

@@ -5,7 +5,7 @@ import type { Descriptions } from "./Description.ts"
 /**
  * - `disturbed`: a fault was in force during each operation.
  * - `few`: so few operations failed that a correct node may have refused them all.
- * - `problem`: what was wrong with the first reply, if all replies were malformed.
+ * - `problem`: the flaw of the first reply, if all replies were malformed.
  */
 type NeverSucceeded = {
   f: string

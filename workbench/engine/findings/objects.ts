@@ -6,8 +6,8 @@ import { type Citations, type Descriptions, list } from "./Description.ts"
  * An operation on a register that fits nowhere.
  *
  * - `value`: its argument or result; for a compare-and-set, the old and the new value.
- * - `held`: the values that the key may have had before it, each in a list that is empty for no value.
- * - `before`: the number of operations before it. If `isShort`, only those in the proof count.
+ * - `held`: the values that the key may have had before the operation, each in a list that is empty for no value.
+ * - `before`: the number of earlier operations. If `isShort`, only the operations in the proof count.
  */
 type Misfit = {
   key: unknown
@@ -18,7 +18,7 @@ type Misfit = {
   held: ReadonlyArray<ReadonlyArray<unknown>>
   before: number
   isShort: boolean
-  /** Whether it found 0, which no operation wrote. */
+  /** Whether the operation found 0, which no operation wrote. */
   isUnwrittenZero?: true
 }
 
@@ -46,7 +46,7 @@ const misfit = (facts: Misfit, { at }: Citations): string => {
   )
 }
 
-/** `object` is empty if there is only one. */
+/** `object` is empty if the workload has only one object. */
 type ObjectMisfit = { object: string; f: string; input: unknown; output: unknown; states: ReadonlyArray<unknown> }
 
 const of = ({ object }: { object: string }): string => (object === "" ? "" : ` of ${object}`)

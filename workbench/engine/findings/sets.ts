@@ -1,4 +1,4 @@
-/** Anomalies of growing sets. Their hints depend on what became of the value, see `fates.ts`. */
+/** Anomalies of growing sets. Their hints depend on the fate of the value, see `fates.ts`. */
 import { canonical, kind } from "../json/JsonValue.ts"
 import type { Descriptions } from "./Description.ts"
 

@@ -1,4 +1,4 @@
-/** Anomalies of transactions over registers or lists. A number in their facts, such as `from`, is the 1 of T1. */
+/** Anomalies of transactions over registers or lists. In their facts, transaction 1 is shown as T1. */
 import { canonical, label } from "../json/JsonValue.ts"
 import type { Citations, Common, Descriptions } from "./Description.ts"
 
@@ -15,7 +15,7 @@ export type Dependency = { from: number; to: number } & (
   | { relation: "realtime" }
 )
 
-/** `reader` read or wrote a version, though it had seen the value `written` of `writer`, `through` others. */
+/** `reader` read or wrote a version, though it had seen `written` of `writer`, `through` other transactions. */
 export type Miss = Version & {
   reader: number
   verb: "read" | "wrote"
@@ -167,7 +167,7 @@ export const transactions = {
   internal: {
     headline: "A transaction contradicts itself.",
     meaning: "A read does not return what its own transaction last wrote or read there.",
-    // `before` is what the transaction had read, if it did not write the version.
+    // `before` is the transaction's earlier read, if it did not write the version.
     sentence: (facts: Read & { before: unknown }, { T }) =>
       `${T(1)} ${facts.before === undefined ? wrote(facts) : `read key ${label(facts.key)} = ${content({ ...facts, read: facts.before })}`}` +
       `, but then read ${content(facts)} there`,

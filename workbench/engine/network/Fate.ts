@@ -12,7 +12,7 @@ export const Faults = Schema.Struct({
   loss: Schema.Finite,
   /** The probability that a message arrives twice. The second copy has a latency of its own. */
   duplicate: Schema.Finite,
-  /** The probability that a message is delayed by up to another `reorderMillis`, so later ones can overtake it. */
+  /** The probability that a message is delayed by up to another `reorderMillis`, so that others overtake it. */
   reorder: Schema.Finite
 })
 
@@ -25,7 +25,7 @@ export const reorderMillis = 200
 export const distributions = ["constant", "uniform", "exponential"] as const
 export type Distribution = (typeof distributions)[number]
 
-/** Draws as many random numbers as the faults and the distribution need, so none if nothing is random. */
+/** Draws only the random numbers that the faults and the distribution need, and none if nothing is random. */
 export const draw = (random: Random.Random, faults: Faults, distribution: Distribution, meanMillis: number): Fate => {
   const happens = (probability: number, source = random) => probability > 0 && source.nextDoubleUnsafe() < probability
   const copy = () =>

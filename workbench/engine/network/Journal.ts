@@ -2,7 +2,7 @@
  * The journal of the simulated network: every message sent and received, in order.
  *
  * Large clusters exchange millions of messages, so a message keeps its body as text, in a tenth of the memory that the
- * object takes, and texts share what repeats.
+ * object takes, and texts share their repeated parts.
  */
 import { Predicate } from "effect"
 import type { Body, Message } from "../../../src/protocol/Message.ts"
@@ -11,10 +11,10 @@ import { GrowingLists, ListText, type Prefix } from "../collections/GrowingList.
 import { getOrInsert } from "../collections/MultiMap.ts"
 import * as ExactNumber from "../json/ExactNumber.ts"
 
-/** The entries of one test in the order in which they happened. */
+/** The entries of one test, in order of time. */
 export type Journal = ReadonlyArray<JournalEntry>
 
-/** A message was sent by a node, or received by one. Nanoseconds on the test's timeline. */
+/** A node sent or received a message. The time is in nanoseconds on the test's timeline. */
 export interface JournalEntry {
   readonly timeNanos: number
   readonly event: "send" | "recv"
@@ -51,7 +51,7 @@ export class SentMessage implements NumberedMessage {
     this.content = content
   }
 
-  /** What the network recorded if it lost the message. Stored journals do not have it. */
+  /** How the network lost the message, if it did. Stored journals do not record losses. */
   get loss(): Loss | undefined {
     return this.#loss
   }
@@ -87,7 +87,7 @@ export class SentMessage implements NumberedMessage {
 
 /**
  * Formats entries as lines of `messages.jsonl`, see `JournalFile`. The history began at `originNanos` of the journal. A
- * body that is text is copied unparsed, since parsing takes longer than everything else.
+ * body that is text is copied unparsed, since parsing would take most of the time.
  */
 export const lineOf = (originNanos: number) => {
   const quoted = new Map<NodeId, string>()
@@ -115,8 +115,8 @@ export const bodyTexts = () => {
     },
 
     /**
-     * The text of a node's reply, if it has a list that continues the one in the node's previous reply. Such a list may
-     * be everything that the node knows.
+     * The text of a node's reply, if its list continues the list of the node's previous reply. Such a list may hold
+     * all values of the node.
      */
     repeated: (src: NodeId, body: Body): ListText | undefined => {
       for (const [key, value] of Object.entries(body)) {
@@ -141,8 +141,8 @@ export const bodyTexts = () => {
 const minSharedLength = 10_000
 
 /**
- * Parses the bodies of clients' messages, and a long text that repeats only once. Clients send the same topology to
- * every node, and with thousands of nodes it is long. From the second time on all receivers get one frozen object.
+ * Parses the bodies of clients' messages, and shares the result for a long text that repeats. Clients send every node
+ * the same topology, which is long for thousands of nodes. All receivers after the first get one frozen object.
  */
 export const bodyParser = () => {
   let text = ""
@@ -150,15 +150,13 @@ export const bodyParser = () => {
 
   return (message: SentMessage): Body => {
     const { content } = message
-    if (content.length < minSharedLength || typeof content !== "string") {
-      return message.body
-    }
-    if (content !== text) {
+    const isLong = typeof content === "string" && content.length >= minSharedLength
+    if (isLong && content !== text) {
       text = content
       shared = undefined
       return message.body
     }
-    return (shared ??= freeze(message.body))
+    return isLong ? (shared ??= freeze(message.body)) : message.body
   }
 }
 
@@ -171,8 +169,8 @@ const freeze = <A>(value: A): A => {
 }
 
 /**
- * Numbers messages separately for each link, from 1, so a message keeps its number if messages on other links come or
- * go. Returns the number of the next message from `src` to `dest`.
+ * Numbers messages separately for each link, from 1, so a message keeps its number if messages on other links are added
+ * or removed. Returns the number of the next message from `src` to `dest`.
  */
 export const linkNumbers = (): ((src: NodeId, dest: NodeId) => number) => {
   const sent = new Map<string, number>()

@@ -30,12 +30,8 @@ export const load = Effect.fn("JournalFile.load")(function* (file: string) {
       if (first !== undefined && repeated === undefined) {
         return Result.fail("a list that does not go on as it began")
       }
-      journal.push({
-        timeNanos: time,
-        event,
-        message: repeated === undefined ? message : new SentMessage(id, src, dest, repeated),
-        size: text.length + (first?.textLength ?? 0)
-      })
+      const kept = repeated === undefined ? message : new SentMessage(id, src, dest, repeated)
+      journal.push({ timeNanos: time, event, message: kept, size: text.length + (first?.textLength ?? 0) })
       return Result.succeed(repeated?.elements)
     })
   yield* Stream.runForEachWhile(LineFile.lines(LineFile.read(file)), (lines) =>

@@ -19,8 +19,8 @@ import { bodyParser, bodyTexts, type Journal, type JournalEntry, SentMessage } f
  *
  * - `maelstrom`: each node, service and client takes one message at a time, as in Maelstrom, and waits until it is due.
  *   All other messages wait behind it. So a client's request, which has no latency itself, may wait for up to one
- *   latency. A partition drops a message when it is taken, up to one latency before it is due. Figures compare with
- *   those measured under Maelstrom. Measured latencies of values are shorter than with `ideal`, since a delayed read
+ *   latency. A partition drops a message when it is taken, up to one latency before it is due. Figures are
+ *   comparable with Maelstrom's. Measured latencies of values are shorter than with `ideal`, since a delayed read
  *   shows values that arrived in the meantime.
  * - `ideal`: each message is independent. It is delivered when it is due, unless its link is cut at that moment.
  *
@@ -31,13 +31,13 @@ export type Model = (typeof models)[number]
 
 /** The latency of messages between servers. Messages to and from clients take no time. */
 export interface NetworkOptions {
-  /** Default: `maelstrom`. With `tcp`, whatever one node sends to another arrives in order, see {@link makeStream}. */
+  /** Default: `maelstrom`. With `tcp`, the messages of each link arrive in order, see {@link makeStream}. */
   readonly model?: Model | "tcp" | undefined
   readonly latency: Duration.Input
   readonly latencyDistribution: Fate.Distribution
   /** Chooses the order in which messages between servers are delivered. They then have no latencies. */
   readonly order?: Pick<DeliveryOrder, "carry"> | undefined
-  /** Draws how long a message between servers takes if the mean latency is 0. Only for the model `maelstrom`. */
+  /** Draws the transit time of a message between servers if the mean latency is 0. Only for the model `maelstrom`. */
   readonly transitNanos?: (() => number) | undefined
 }
 
@@ -56,7 +56,7 @@ export class InvalidMessage extends Schema.TaggedError<InvalidMessage>()("Invali
 export interface Network {
   /**
    * Delivers messages for `id` to `receive` from now on, and no longer to the previous receiver. This includes messages
-   * in flight: a restarted node receives those that were sent before the crash, unless they arrive while it is down.
+   * in flight: a restarted node receives messages sent before its crash, unless they arrive while it is down.
    * Messages for a paused node are delivered as usual, and wait in its stdin.
    */
   attach(id: NodeId, receive: (message: Message) => void): void
@@ -102,7 +102,7 @@ export interface Interference {
 
 export const reliable: Fate.Faults = { loss: 0, duplicate: 0, reorder: 0 }
 
-/** A network without partitions or receivers. */
+/** Creates a network without partitions or receivers. */
 export const make = (
   timeline: Timeline,
   random: Random.Random,
@@ -197,8 +197,8 @@ export const make = (
 export const isClient = (id: NodeId): boolean => id.startsWith("c")
 
 /**
- * Delivers what one node sends to another as TCP does: in order, and after a cut rather than not at all. The sender
- * tries again after 200 ms, and then after ever longer times of up to 10 s.
+ * Delivers the messages from one node to another as TCP does: in order, and a cut link only delays them. The sender
+ * retries after 200 ms, and then doubles the wait up to 10 s.
  */
 const makeStream = (timeline: Timeline, isCut: () => boolean) => {
   const arrived: Array<() => void> = []
@@ -233,7 +233,7 @@ const makeStream = (timeline: Timeline, isCut: () => boolean) => {
  */
 const makeInbox = (timeline: Timeline, drops: (message: SentMessage) => boolean) => {
   const queue = EventQueue.make()
-  /** The number of messages in the queue, plus the one being waited for. */
+  /** The number of messages in the queue, plus the message that the inbox is waiting for. */
   let inFlight = 0
 
   const take = () => queue.take()!.run!()

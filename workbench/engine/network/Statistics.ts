@@ -32,31 +32,25 @@ export interface Statistics {
 
 /** Counts the traffic in a test's journal. Operations of the nemesis do not count. */
 export const statistics = (journal: Journal, history: History): Statistics => {
-  const [all, clients, servers] = [none(), none(), none()]
+  const [clients, servers] = [none(), none()]
   for (const { event, message, size } of journal) {
-    for (const traffic of [all, isClient(message.src) || isClient(message.dest) ? clients : servers]) {
-      if (event === "recv") {
-        traffic.recvCount += 1
-      } else {
-        traffic.sendCount += 1
-        // A duplicated message is sent once.
-        traffic.msgCount += 1
-        traffic.sendChars += size
-      }
-    }
+    const counts = isClient(message.src) || isClient(message.dest) ? clients : servers
+    counts[event] += 1
+    counts.chars += event === "send" ? size : 0
+  }
+  const all = {
+    send: clients.send + servers.send,
+    recv: clients.recv + servers.recv,
+    chars: clients.chars + servers.chars
   }
   const operations = history.filter(({ process, type }) => type === "invoke" && process !== "nemesis").length
-  return { all: perOperation(all, operations), clients, servers: perOperation(servers, operations) }
+  return { all: traffic(all, operations), clients: traffic(clients), servers: traffic(servers, operations) }
 }
 
-const none = () => ({ sendCount: 0, recvCount: 0, msgCount: 0, sendChars: 0 })
+const none = () => ({ send: 0, recv: 0, chars: 0 })
 
-/** Single precision, as Maelstrom prints it. */
-const perOperation = (traffic: ReturnType<typeof none>, operations: number): Traffic =>
-  operations === 0
-    ? traffic
-    : {
-        ...traffic,
-        msgsPerOp: Math.fround(traffic.sendCount / operations),
-        charsPerOp: Math.fround(traffic.sendChars / operations)
-      }
+/** A duplicated message is sent once. Ratios have single precision, as Maelstrom prints them. */
+const traffic = ({ chars, recv, send }: ReturnType<typeof none>, operations = 0): Traffic => {
+  const ratios = { msgsPerOp: Math.fround(send / operations), charsPerOp: Math.fround(chars / operations) }
+  return { sendCount: send, recvCount: recv, msgCount: send, sendChars: chars, ...(operations > 0 && ratios) }
+}

@@ -11,10 +11,10 @@ export interface Neighbours {
 
 type Arrangement = (nodes: ReadonlyArray<NodeId>) => Neighbours
 
-/** The neighbours are the nodes before and after. A single node has no entry at all, as in Maelstrom. */
+/** The neighbours are the previous and the next node. A single node has no entry at all, as in Maelstrom. */
 const line: Arrangement = (nodes) => (nodes.length < 2 ? {} : arrange(nodes, (index) => [index - 1, index + 1]))
 
-/** Rows of a square as full as possible. The neighbours are below, above, right and left. */
+/** The nodes fill the rows of a square. The neighbours are below, above, right and left. */
 const grid: Arrangement = (nodes) => {
   const side = Math.ceil(Math.sqrt(nodes.length))
   return arrange(nodes, (index) => {
@@ -39,15 +39,7 @@ const tree =
 
 const total: Arrangement = (nodes) => arrange(nodes, (index) => [...nodes.keys()].filter((other) => other !== index))
 
-export const topologies = {
-  line,
-  grid,
-  tree: tree(2),
-  tree2: tree(2),
-  tree3: tree(3),
-  tree4: tree(4),
-  total
-} as const
+export const topologies = { line, grid, tree: tree(2), tree2: tree(2), tree3: tree(3), tree4: tree(4), total } as const
 export type Topology = keyof typeof topologies
 
 /** Converts indexes of neighbours to nodes, leaving out indexes without a node. */

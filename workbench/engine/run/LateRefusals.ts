@@ -5,9 +5,9 @@
 import type { Body } from "../../../src/protocol/Message.ts"
 import { fromBody } from "../../../src/protocol/RpcError.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
-import { exchanges, pair } from "../evidence/Transfers.ts"
+import { index as indexed, type Setting } from "../evidence/Run.ts"
 import { because } from "../findings/Finding.ts"
-import { allNodes, type Call, calls, entries, type History, nodeName } from "../history/History.ts"
+import { type Call, calls, entries, type History, nodeName } from "../history/History.ts"
 import { isClient } from "../network/Network.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import type { TestOptions } from "./TestOptions.ts"
@@ -15,13 +15,13 @@ import type { TestRecord } from "./TestProgram.ts"
 
 /** The first anomaly that a valid history would have if clients had waited for every refusal. */
 export const anomalies = (
-  { check, setup }: Pick<AnyWorkload, "check" | "setup">,
+  workload: Pick<AnyWorkload, "check" | "setup">,
   record: TestRecord,
   options: TestOptions
 ): ReadonlyArray<Anomaly> => {
-  const refused = find(record, setup?.call.type, options)
+  const refused = find({ ...record, ...options, workload })
   const anomalyWithout = (calls: ReadonlyArray<Call>): Anomaly | undefined =>
-    calls.length === 0 ? undefined : check(failed(record.history, calls), options).anomalies[0]
+    calls.length === 0 ? undefined : workload.check(failed(record.history, calls), options).anomalies[0]
   const anomaly = anomalyWithout(refused)
   if (anomaly === undefined) {
     return []
@@ -37,25 +37,20 @@ export const anomalies = (
 }
 
 /** The operations that timed out and whose only reply was a definite error. */
-const find = (
-  { history, journal, originNanos }: TestRecord,
-  setup: string | undefined,
-  options: TestOptions
-): ReadonlyArray<Call> => {
-  const unanswered = calls(history).filter(
+const find = (setting: Setting): ReadonlyArray<Call> => {
+  const unanswered = calls(setting.history).filter(
     ({ completion }) => completion?.type === "info" && completion.error === "net-timeout"
   )
   if (unanswered.length === 0) {
     return []
   }
-  const transfers = pair(journal, originNanos)
-  const exchange = exchanges({ ...options, transfers, calls: calls(history), nodes: allNodes(options), setup })
+  const { requestOf, transfers } = indexed(setting)
   const replies = Map.groupBy(
     transfers.filter(({ message: { dest } }) => isClient(dest)),
     ({ message: { body, dest } }) => `${dest} ${JSON.stringify(body.in_reply_to)}`
   )
   return unanswered.filter((call) => {
-    const request = exchange(call).find(({ message: { src } }) => isClient(src))?.message
+    const request = requestOf(call)?.message
     const answers = replies.get(`${request?.src} ${request?.body.msg_id}`) ?? []
     return answers.length > 0 && answers.every(({ message: { body } }) => isDefinite(body))
   })

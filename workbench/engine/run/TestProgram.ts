@@ -44,8 +44,8 @@ export interface TestRecord {
   readonly drawnFaults?: ReadonlyArray<Intervention>
   /** The effect of each crash on a node's disk, if the disk is simulated. */
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
-  /** The ids of the writes that a simulated store acknowledged without applying them to its newest state. */
-  readonly unapplied?: ReadonlySet<number>
+  /** The reads and writes of the simulated stores, each with the write before it. */
+  readonly accesses?: ReadonlyArray<Services.Access>
   /** Why the test ended early, if it did. The run is then judged by this alone. */
   readonly stopped?: Anomaly
   /** The duration of the quiet time before the final operations. Missing without final operations. */
@@ -99,7 +99,7 @@ export const make = (parts: TestParts) => {
   const settings = { ...options, nodeIds: ids, topology: topologies[options.topology](ids) }
   const disconnect = (id: NodeId) => Effect.sync(() => connect.disconnect(id))
   const restarted = new Set<NodeId>()
-  let unapplied: ReadonlySet<number> = new Set()
+  let accesses: ReadonlyArray<Services.Access> = []
   let begun: Recorder.Recorder | undefined
   let soFar: Effect.Effect<Option.Option<TestRecord>> = Effect.succeedNone
   const chosen = options.interventions ?? []
@@ -169,7 +169,7 @@ export const make = (parts: TestParts) => {
         originNanos,
         drawnFaults: nemesis.done,
         disks: Object.fromEntries(nodes.flatMap(({ disk, id }) => (disk?.crashes ? [[id, disk.crashes]] : []))),
-        unapplied,
+        accesses,
         logs,
         complaints: Object.fromEntries(complaints.flat())
       }
@@ -222,7 +222,7 @@ export const make = (parts: TestParts) => {
      * stops everything. Fails like {@link Cluster.run}, except that a node's failure after a crash is an anomaly.
      */
     run: Effect.suspend((): Effect.Effect<TestRecord, NodeFailed> => {
-      unapplied = Services.attach(network, random, options)
+      accesses = Services.attach(network, random, options)
       network.faults = options.faults
       return Cluster.run({ ids, host: nodeHost, network, connect }, testOf).pipe(
         Effect.catch(

@@ -3,40 +3,72 @@
  *
  * After `maelstrom.service`. Each service is a state machine behind a consistency model, which decides which of the
  * machine's states a client sees. As in Maelstrom, requests are not checked: a missing field is null, and a request
- * without `msg_id` gets a reply whose `in_reply_to` is null. Only for a request of unknown type we differ: Maelstrom's
- * service throws an exception and its sender waits in vain; ours answers with an error that says what is wrong.
+ * without `msg_id` gets a reply whose `in_reply_to` is null. Only requests of unknown type differ: Maelstrom's
+ * service throws an exception and never replies, whereas this service replies with an error.
  */
 import { HashMap, Option, Predicate, type Random, Record, type Schema } from "effect"
-import type { Body, Message } from "../../../src/protocol/Message.ts"
+import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { KeyDoesNotExist, NotSupported, PreconditionFailed, toBody } from "../../../src/protocol/RpcError.ts"
 import { KeyValue, type ServiceName, services, Timestamp } from "../../../src/protocol/Services.ts"
 import * as Edn from "../json/Edn.ts"
 import { canonical, same } from "../json/JsonValue.ts"
 import type { Network } from "../network/Network.ts"
+import { type Access, makeLog } from "./Accesses.ts"
+
+export type { Access }
 
 export const names: ReadonlyArray<ServiceName> = Record.keys(services)
 
 /**
- * Which state `seq-kv` shows of those that sequential consistency allows: `maelstrom`, a random recent one, as
- * Maelstrom does; `stale`, the oldest.
+ * The state that `seq-kv` shows, among those that sequential consistency allows: a random recent state for `maelstrom`,
+ * and the oldest for `stale`.
  */
 export const staleness = ["maelstrom", "stale"] as const
 export type Staleness = (typeof staleness)[number]
 
 /**
  * Attaches the services to the network, all of them empty. `random` returns a separate source for each service. Returns
- * the ids of the writes that were acknowledged and took place in the past, where they changed nothing.
+ * the growing log of the stores.
  */
 export const attach = (
   network: Network,
   random: (service: ServiceName) => Random.Random,
   { kv = "maelstrom" }: { readonly kv?: Staleness } = {}
-): ReadonlySet<number> => {
-  serve(network, "lin-kv", linearizable(keyValueStore))
-  serve(network, "lww-kv", lastWriteWins(random("lww-kv")))
-  serve(network, "lin-tso", linearizable(timestampOracle))
-  return serve(network, "seq-kv", kv === "stale" ? stalest(keyValueStore) : sequential(keyValueStore, random("seq-kv")))
+): ReadonlyArray<Access> => {
+  const { accesses, record } = makeLog()
+  const all: Record<ServiceName, Service> = {
+    "lin-kv": linearizable(keyValueStore),
+    "lww-kv": lastWriteWins(random("lww-kv")),
+    "lin-tso": linearizable(timestampOracle),
+    "seq-kv": kv === "stale" ? stalest(keyValueStore) : sequential(keyValueStore, random("seq-kv"))
+  }
+  for (const name of names) {
+    const types: ReadonlyArray<string> = services[name].calls.map(({ type }) => type)
+    network.attach(NodeId.make(name), (request) => {
+      const { body, dest, src } = request
+      const isKnown = types.includes(body.type)
+      // A write that takes place in the past changes nothing, and is left out of the log.
+      let isApplied = isKnown
+      const answer = isKnown
+        ? all[name].handle(src, body, () => (isApplied = body.type === KeyValue.read.type))
+        : notSupported(name, body, types)
+      // The id is returned unchanged, even if it is not an integer: only the sender uses it.
+      const in_reply_to = (body.msg_id ?? null) as NonNullable<Body["in_reply_to"]>
+      // Sending cannot fail, since the sender of the request is on the network.
+      network.send({ src: dest, dest: src, body: { ...answer, in_reply_to } })
+      if (isApplied) {
+        record(request, answer, network.journal.at(-1)!.message.id)
+      }
+    })
+  }
+  return accesses
+}
+
+const notSupported = (name: ServiceName, body: Body, types: ReadonlyArray<string>): Answer => {
+  // A node may send anything, even a body without a type.
+  const requested = Predicate.hasProperty(body, "type") ? String(body.type) : "request without a type"
+  return toBody(new NotSupported({ text: `${name} knows no ${requested}, only ${types.join(", ")}` }))
 }
 
 export interface Service {
@@ -45,35 +77,10 @@ export interface Service {
 }
 
 /**
- * A reply's body without `in_reply_to`. An error is a body as well and not an `RpcError`: a failed cas is an everyday
- * answer, and creating an error with its stack trace takes longer than everything else.
+ * A reply's body without `in_reply_to`. An error is a body as well and not an `RpcError`: failed cas requests are
+ * common, and creating a stack trace would take most of the time.
  */
 export type Answer = Body
-
-const serve = (network: Network, name: ServiceName, service: Service) => {
-  const id = NodeId.make(name)
-  const types: ReadonlyArray<string> = services[name].calls.map(({ type }) => type)
-
-  const unapplied = new Set<number>()
-
-  const answer = ({ body, id = -1, src }: Message): Answer => {
-    if (types.includes(body.type)) {
-      return service.handle(src, body, () => body.type === KeyValue.read.type || unapplied.add(id))
-    }
-    // A node may send anything, even a body without a type.
-    const requested = Predicate.hasProperty(body, "type") ? String(body.type) : "request without a type"
-    return toBody(new NotSupported({ text: `${name} knows no ${requested}, only ${types.join(", ")}` }))
-  }
-
-  network.attach(id, (request) => {
-    const { body, src } = request
-    // The id is returned unchanged, even if it is no integer: only the sender uses it.
-    const in_reply_to = (body.msg_id ?? null) as NonNullable<Body["in_reply_to"]>
-    // Sending cannot fail, since the sender of the request is on the network.
-    network.send({ src: id, dest: src, body: { ...answer(request), in_reply_to } })
-  })
-  return unapplied
-}
 
 /**
  * A service without a consistency model: the state after a request, and the answer. A request that changes nothing must
@@ -100,11 +107,11 @@ export const linearizable = <State>(machine: StateMachine<State>): Service => {
 const rememberedStates = 32
 
 /**
- * Sequentially consistent: a request that changes nothing may see any remembered state that is not older than the one
- * its client saw last. Requests that change the state take place on the newest. `random` chooses the state.
+ * Sequentially consistent: a request that changes nothing may see any remembered state that is not older than the last
+ * state that its client saw. Changes apply to the newest state. `random` chooses the state.
  *
- * So all requests have one order, in which each client's own are as it sent them. But only a change of its own
- * guarantees that a client sees the changes of others, however old these are. A request may even take place in the past
+ * So all requests have one order, which preserves each client's order. But only its own change
+ * guarantees that a client sees the changes of others, however old they are. A request may even take place in the past
  * although it would change the newest state: writing the value that the key had *then* changes nothing, and the client
  * is told that it succeeded.
  *
@@ -156,7 +163,7 @@ export const timestampOracle: StateMachine<number> = {
   step: (ts) => [ts + 1, { type: Timestamp.replyType, ts }]
 }
 
-/** The value of each key, under the key's {@link canonical} text. States share what they have in common. */
+/** The value of each key, under the key's {@link canonical} text. States share their unchanged entries. */
 type KeyValueState = HashMap.HashMap<string, Schema.Json>
 
 /**
@@ -244,7 +251,7 @@ const emptyReplica = () => ({
   /** Greater than the timestamp of every entry. */
   clock: 0,
   entries: new Map<string, { readonly timestamp: number; readonly value: Schema.Json }>(),
-  /** The keys written here since this replica was last merged into the other. A merge only needs these. */
+  /** The keys written here since this replica was last merged into the other. A merge needs only these keys. */
   written: new Set<string>()
 })
 

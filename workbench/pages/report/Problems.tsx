@@ -64,7 +64,7 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
           {messagesLeftOut > 0 && <p class="muted">{messagesLeftOut} more messages are left out.</p>}
         </>
       )}
-      {life !== undefined && <p class="last-word">{fate(life, messages)}</p>}
+      {life !== undefined && <p class="last-word">{fate(evidence)}</p>}
       {count > 1 && causes.length > 0 && <p>First lost to {lostTo.join("; to ")}.</p>}
       {faults.length > 0 && (
         <details>

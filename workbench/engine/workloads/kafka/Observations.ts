@@ -223,7 +223,7 @@ export const visitRecords = (
       return { offset: Integer.fromJson(offset), value }
     }
     if (!Predicate.isNullish(offset)) {
-      reject(`${canonical(offset)} is not an offset of key ${canonical(key)}`)
+      reject(`${canonical(offset)} is not an offset of log ${canonical(key)}`)
     }
     return { offset: undefined, value }
   }

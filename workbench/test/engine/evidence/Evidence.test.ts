@@ -211,6 +211,19 @@ describe("the evidence of an anomaly", () => {
     assert.deepStrictEqual(shownOf({ ...readOk, time: 40 }), ["c3 n1 read arrived"])
   })
 
+  it("includes the request of an operation whose client sent a second request in the same instant", () => {
+    const calls = ["assign", "poll"].flatMap((f, at) => [
+      operation(2 * at, 20, "invoke", 1, f),
+      operation(2 * at + 1, 20, "ok", 1, f)
+    ])
+    const requests = ["poll", "commit_offsets"].flatMap((type, msg_id) =>
+      message("c3", "n1", type, 30, true, { msg_id })
+    )
+    const skip = { name: "skip", message: "A poll skipped a record.", operations: calls.slice(-1) }
+    const [evidence] = Evidence.select([skip], { ...setting, history: calls, journal: requests })
+    assert.strictEqual(evidence!.messages.find(({ role }) => role === "request")?.message.body.type, "poll")
+  })
+
   it("is listed last if it has no operations", () => {
     const untested = { name: "never-read", message: "Nothing was tested.", operations: [] }
     assert.deepStrictEqual(
@@ -271,7 +284,7 @@ describe("the evidence of an anomaly", () => {
 
   it("does not mention every node if there is only one node", () => {
     const [evidence] = Evidence.select([lost], { ...setting, nodeCount: 1 })
-    assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 was sent 0 0.000 s after the test began.")
+    assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 received 0 at 0.000 s.")
   })
 
   it("is a sentence of readable length, whatever values it quotes", () => {

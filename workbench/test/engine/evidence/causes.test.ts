@@ -41,12 +41,14 @@ const script = (workload: WorkloadName) => {
     value: unknown,
     reply: object,
     result = value,
-    more: object = {}
+    more: object = {},
+    during = () => {}
   ): Operation => {
     time += 1e10
     const [f, msg_id] = [request.type, id]
     record({ type: "invoke", process: node, f, value, ...("final" in more && { final: true }) })
     send(`c${node}`, `n${node}`, { ...request, msg_id })
+    during()
     send(`n${node}`, `c${node}`, { type: `${f}_ok`, ...reply, in_reply_to: msg_id })
     return record({ type: "ok", process: node, f, value: result, ...more })
   }
@@ -63,7 +65,17 @@ const script = (workload: WorkloadName) => {
       nodeCount: 2,
       ...more
     })[0]!
-  return { call, explain, fault, send }
+  /** A request and its reply, in one instant. */
+  const ask = (node: string, server: string, request: object, reply: object, isAnswered = true): void => {
+    const msg_id = id
+    send(node, server, { ...request, msg_id }, true, 0)
+    send(server, node, { ...reply, in_reply_to: msg_id }, isAnswered, 0)
+  }
+  const read = (node: string, key: string, value: unknown) =>
+    ask(node, "lin-kv", { type: "read", key }, { type: "read_ok", value })
+  const write = (node: string, key: string, value: unknown, isAnswered = true) =>
+    ask(node, "lin-kv", { type: "write", key, value }, { type: "write_ok" }, isAnswered)
+  return { ask, call, explain, fault, send, store: { read, write } }
 }
 
 const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
@@ -75,7 +87,8 @@ const counter = () => {
   return {
     ...run,
     read,
-    add: (node: number, delta: number) => run.call(node, { type: "add", delta }, delta, {}),
+    add: (node: number, delta: number, during = () => {}, more = {}) =>
+      run.call(node, { type: "add", delta }, delta, {}, delta, more, during),
     end: (returned: number, more = {}) =>
       run.explain(
         { kind: "final-read-unacceptable", node: "n0", returned, expected: [] },
@@ -142,6 +155,73 @@ describe("the cause of a wrong total", () => {
     })
   })
 
+  it("lists the additions that a node forgot in a crash, even if other nodes had them", () => {
+    const { add, end, fault, send } = counter()
+    add(0, 3)
+    send("n0", "n1", { type: "count", count: 3 })
+    fault("crash", ["crashed", ["n0"]])
+    add(0, 1)
+    add(1, 1)
+    assert.strictEqual(
+      Finding.explanation(end(2, { disks: { n0: [], n1: [] } })),
+      "That total lacks exactly the addition of 3 at n0 (10.000 s), acknowledged before a crash of the same node."
+    )
+  })
+
+  it("is the refused compare-and-set that a node ignored, and no overwritten key that no node reads", () => {
+    const { add, ask, end, store } = counter()
+    const cas = { type: "cas", key: "sum", from: 0 }
+    add(0, 2, () => ask("n0", "lin-kv", { ...cas, to: 2 }, { type: "cas_ok" }))
+    add(1, 4, () => ask("n1", "lin-kv", { ...cas, to: 4 }, { type: "error", code: 22 }))
+    store.write("n0", "sync", 1)
+    store.write("n1", "sync", 2)
+    assert.deepInclude(end(2).cause, { kind: "refused-addition", node: "n1", amount: 4 })
+  })
+
+  it("is the write of a handler that read the key before another handler of its node wrote it", () => {
+    const { add, end, send, store } = counter()
+    add(0, 2)
+    add(0, 3)
+    store.read("n0", "sum", 0)
+    store.read("n0", "sum", 0)
+    ;[2, 3].forEach((value) => send("n0", "lin-kv", { type: "write", key: "sum", value, msg_id: -value }, true, 0))
+    ;[2, 3].forEach((value) => send("lin-kv", "n0", { type: "write_ok", in_reply_to: -value }, true, 0))
+    assert.match(Finding.explanation(end(3))!, /^n0 undid a change of its own: it wrote "sum" = 3 .* its write of 2 /)
+  })
+
+  it("is an addition that a node wrote again after a lost reply, while another node added the same amount", () => {
+    const { add, end, store } = counter()
+    add(1, 2, () => {
+      store.write("n1", "n1", 2, false)
+      store.read("n1", "n1", 2)
+      add(0, 2, () => store.write("n0", "n0", 2))
+      store.write("n1", "n1", 4)
+    })
+    assert.deepInclude(end(6).cause, { kind: "counted-twice", node: "n1", amount: 2, answered: null })
+  })
+
+  it("is a message that its receiver got again after the reply was lost", () => {
+    const { add, ask, end, send } = counter()
+    add(1, 2)
+    ask("n1", "n0", { type: "delta", delta: 2 }, { type: "delta_ok" }, false)
+    send("n0", "n1", { type: "hello" })
+    ask("n1", "n0", { type: "delta", delta: 2 }, { type: "delta_ok" })
+    assert.strictEqual(
+      Finding.explanation(end(4)),
+      'The extra 2 was in a message that n0 received again after its reply was lost: n1 resent {"type":"delta","delta":2} at 13.000 s.'
+    )
+  })
+
+  it.each([
+    { arrives: false, kind: "taken-back" },
+    { arrives: true, kind: undefined }
+  ])("is a failed addition that its node took back, unless the addition had arrived: $arrives", ({ arrives, kind }) => {
+    const { add, end, send } = counter()
+    add(1, 3, () => send("n1", "n0", { type: "change", id: 3, delta: 3 }, arrives), { type: "fail" })
+    send("n1", "n0", { type: "change", id: 4, delta: -3 })
+    assert.strictEqual(end(-3).cause?.kind, kind)
+  })
+
   it("lists the additions of other nodes if exactly these are missing", () => {
     const { add, end } = counter()
     add(0, 1)
@@ -187,6 +267,26 @@ describe("the cause of a lost value", () => {
       lost: "synced"
     })
     assert.match(Finding.questions(evidence).at(-1)!, /rename it/)
+  })
+
+  it.each([
+    { kept: [], kind: "dropped-value" },
+    { kept: [7], kind: undefined }
+  ])("is the only node that had the value, unless its own read returns it: $kept", ({ kept, kind }) => {
+    const { call, explain, send } = script("broadcast")
+    const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
+    send("n1", "n0", { type: "gossip", all: [] })
+    call(0, { type: "read" }, null, { messages: kept }, kept)
+    const read = call(1, { type: "read" }, null, { messages: [] }, [])
+    const facts = {
+      node: "n1",
+      value: 7,
+      known: sent.index,
+      wasAcknowledged: true,
+      began: read.index,
+      alike: undefined
+    }
+    assert.strictEqual(explain({ kind: "lost", ...facts }, [sent, read]).cause?.kind, kind)
   })
 
   it("is not the disk if that lost nothing", () => {
@@ -238,6 +338,18 @@ describe("the cause of a record that no poll returned", () => {
     )
   })
 
+  it.each([
+    { asksAgain: false, kind: "outdated-copy" },
+    { asksAgain: true, kind: undefined }
+  ])("is a copy from before the send, unless the node asked again: $asksAgain", ({ asksAgain, kind }) => {
+    const { ask, call, explain } = script("kafka")
+    const fetch = () => ask("n1", "n0", { type: "page", key: "1" }, { type: "page_ok", records: [] })
+    fetch()
+    const sent = call(0, { type: "send", key: "1", msg: 2 }, [["send", "1", 2]], { offset: 0 })
+    const poll = call(1, { type: "poll" }, [["poll"]], { msgs: {} }, [["poll", {}]], {}, asksAgain ? fetch : () => {})
+    assert.strictEqual(explain(unseen, [sent, poll]).cause?.kind, kind)
+  })
+
   it("is a reply with the record that its client rejected, and not the crash before it", () => {
     const { call, explain, fault, sent } = log()
     fault("crash", ["crashed", ["n0"]])
@@ -253,6 +365,41 @@ describe("the cause of a record that no poll returned", () => {
       /n0 did return it at .*, but the client rejected that reply: the offset is a string\.$/
     )
     assert.notInclude(evidence.life!.lacked, "n0")
+  })
+})
+
+const cycle = (key: string) => {
+  const { call, explain, store } = script("txn-list-append")
+  const append = (value: number, during = () => {}) => {
+    const txn = [["append", 9, value]]
+    return call(0, { type: "txn", txn }, txn, { txn }, txn, {}, during)
+  }
+  store.read("n1", key, {})
+  const first = append(1, () => store.write("n0", key, { "9": [1] }))
+  store.write("n1", key, {})
+  const second = append(2)
+  return explain({ kind: "G0", steps: [], transactions: [first.index, second.index] }, [first, second])
+}
+
+describe("the cause of an anomaly of transactions", () => {
+  it.each([
+    { key: "root", kind: "blind-write" },
+    { key: "list-9", kind: "blind-write" },
+    { key: "list-8", kind: undefined }
+  ])("is a lost update in a store, unless its key $key belongs to another list", ({ key, kind }) => {
+    assert.strictEqual(cycle(key).cause?.kind, kind)
+  })
+
+  it("is no partition if the write arrived after it had healed", () => {
+    const { call, explain, fault, send } = script("txn-rw-register")
+    const txn = (node: number, ...steps: Array<unknown>) => call(node, { type: "txn", txn: steps } as Body, steps, {})
+    const write = txn(1, ["w", 8, 14], ["w", 9, 15])
+    const copy = { type: "copy", writes: [{ key: 8, value: 14 }] }
+    fault("partition", cut, () => send("n1", "n0", copy, false))
+    send("n1", "n0", copy)
+    const facts = { over: "registers", key: 8, value: 14, read: null, node: "n0", origin: "n1" } as const
+    const { cause, faults } = explain({ kind: "unheard-writes", ...facts }, [write, txn(0, ["r", 8, null])])
+    assert.deepStrictEqual([cause?.kind, faults], ["writes-arrived", undefined])
   })
 })
 

@@ -43,13 +43,13 @@ const find = Effect.fnUntraced(function* (
 /** The messages in the evidence, one per line, and the fate of the value. */
 const tell = (...args: Parameters<typeof find>) => Effect.map(find(...args), linesOf)
 
-const linesOf = ({ life, messages }: Evidence.Evidence) => [
-  ...messages.map(({ lostTo, message: { body, dest, src }, received }) => {
+const linesOf = (evidence: Evidence.Evidence) => [
+  ...evidence.messages.map(({ lostTo, message: { body, dest, src }, received }) => {
     const { in_reply_to: _answered, msg_id: _id, type, ...rest } = body
     const fate = received === undefined ? ` lost: ${lostTo}` : ""
     return `${src} → ${dest} ${type} ${JSON.stringify(rest).slice(0, 60)}${fate}`
   }),
-  ...(life === undefined ? [] : [fate(life, messages)])
+  ...(evidence.life === undefined ? [] : [fate(evidence)])
 ]
 
 describe("the messages that explain an anomaly", () => {
@@ -100,7 +100,7 @@ describe("the messages that explain an anomaly", () => {
         'n2 → c12 poll_ok {"msgs":{"2":[],"4":[],"5":[],"6":[],"7":[],"8":[],"9":[[15,',
         'c12 → n2 commit_offsets {"offsets":{"9":15}}',
         "n2 → c12 commit_offsets_ok {}",
-        "n0 never sent 3 of key 9 to another node."
+        "n0 never sent 3 of log 9 to another node."
       ])
     })
   )

@@ -36,7 +36,7 @@ describe("the lead of a page", () => {
   it("leaves out entries and processes, and keeps a value that looks like them", () => {
     const value = "see (5) by process 7"
     const evidence = proof({ kind: "aborted-record", key: "7", value, process: 4, entry: 1, cases: 2 })
-    const returned = `returned "${value}" from key "7", whose send failed`
+    const returned = `returned "${value}" from log "7", whose send failed`
     assert.strictEqual(evidence.message, `A poll by process 4 ${returned} (the shortest of 2 cases).`)
     assert.strictEqual(Finding.lead(evidence), `A poll ${returned}.`)
   })

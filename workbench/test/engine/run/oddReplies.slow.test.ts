@@ -19,7 +19,7 @@ describe("ProcessTest", () => {
         timeLimit: "4 seconds"
       })
       const { message } = anomalies.find(({ name }) => name === "duplicate")!
-      assert.match(message, /^Message \d+ of key "\d+" has the offsets -1, \d+/)
+      assert.match(message, /^Record \d+ of log "\d+" has the offsets -1, \d+/)
     })
   )
 

@@ -26,15 +26,16 @@ const cluster = (random: (name: string) => Random.Random = (name) => Seeds.rando
     Seeds.random("1", "network"),
     { latency: 0, latencyDistribution: "constant" }
   )
-  Services.attach(network, random)
-  network.attach(client, (message) => void replies.push(message))
-  return (service: string, body: { readonly [key: string]: unknown }) => {
-    assert.isUndefined(network.send({ src: client, dest: NodeId.make(service), body: body as Body }))
+  const accesses = Services.attach(network, random)
+  const call = (service: string, body: { readonly [key: string]: unknown }, src = client) => {
+    network.attach(src, (message) => void replies.push(message))
+    assert.isUndefined(network.send({ src, dest: NodeId.make(service), body: body as Body }))
     for (let event = events.shift(); event !== undefined; event = events.shift()) {
       event()
     }
     return replies.splice(0).map(({ body, src }): Reply => Object.assign({ src }, body))
   }
+  return Object.assign(call, { accesses })
 }
 
 const keyValueServices = ["lin-kv", "seq-kv", "lww-kv"] as const
@@ -46,6 +47,25 @@ describe("Services", () => {
         { src: NodeId.make(service), type: "write_ok", in_reply_to: 7 }
       ])
     }
+  })
+
+  it("record which write each access followed, without refusals and writes that took place in the past", () => {
+    const call = cluster(() => first)
+    call("seq-kv", { type: "write", key: "x", value: 1 })
+    call("lin-kv", { type: "write", key: "x", value: 1 })
+    call("seq-kv", { type: "cas", key: "x", from: 7, to: 8 })
+    call("seq-kv", { type: "cas", key: "x", from: 1, to: 2 })
+    call("seq-kv", { type: "read", key: "x" })
+    call("seq-kv", { type: "write", key: "x", value: 3 }, NodeId.make("c2"))
+    // For the first client, the key still has the value that it writes.
+    call("seq-kv", { type: "write", key: "x", value: 2 })
+    assert.deepStrictEqual(call.accesses, [
+      { request: 0, reply: 1, last: undefined },
+      { request: 2, reply: 3, last: undefined },
+      { request: 6, reply: 7, last: 0 },
+      { request: 8, reply: 9, last: 2 },
+      { request: 10, reply: 11, last: 2 }
+    ])
   })
 
   it("have separate stores", () => {

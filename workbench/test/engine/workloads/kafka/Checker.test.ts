@@ -247,7 +247,7 @@ describe("Kafka", () => {
       })
       assert.deepStrictEqual(verdict.results.errors["unseen"], { time: 7e9, unseen: { k: 1 }, messages: { k: [1] } })
       assert.deepStrictEqual(evidenceFor(verdict, "lost-write"), {
-        message: 'Message 1 was sent to key "k" and never polled, though later messages of that key were.',
+        message: 'Record 1 was sent to log "k" and never polled, though later records of that log were.',
         indexes: [3, 7]
       })
     })
@@ -276,7 +276,7 @@ describe("Kafka", () => {
         errs: [{ key: "k", values: [1, 3], delta: 2, skipped: [2], op: 9 }]
       })
       assert.deepStrictEqual(evidenceFor(verdict, "int-poll-skip"), {
-        message: 'One poll by process 0 went from 1 straight to 3 of key "k" and skipped 2.',
+        message: 'One poll by process 0 went from 1 straight to 3 of log "k" and skipped 2.',
         indexes: [5, 9]
       })
     })
@@ -310,7 +310,7 @@ describe("Kafka", () => {
       assertAnomalies(verdict, ["int-nonmonotonic-poll"])
       assert.strictEqual(
         evidenceFor(verdict, "int-nonmonotonic-poll").message,
-        'One poll by process 0 repeated 1 of key "k".'
+        'One poll by process 0 repeated 1 of log "k".'
       )
     })
 
@@ -328,7 +328,7 @@ describe("Kafka", () => {
         errs: [{ key: "k", delta: 2, skipped: [2], ops: [9, 11] }]
       })
       assert.deepStrictEqual(evidenceFor(verdict, "poll-skip"), {
-        message: 'After one poll of key "k" the next by process 0 skipped 2.',
+        message: 'After one poll of log "k" the next by process 0 skipped 2.',
         indexes: [5, 9, 11]
       })
       assert.isEmpty(verdict.warnings)
@@ -364,7 +364,7 @@ describe("Kafka", () => {
       )
       assertAnomalies(verdict, ["nonmonotonic-send"])
       assert.deepStrictEqual(evidenceFor(verdict, "nonmonotonic-send"), {
-        message: 'To key "k", process 0 sent "a" and then "b", which comes before it in the log.',
+        message: 'To log "k", process 0 sent "a" and then "b", which comes before it in the log.',
         indexes: [3, 5]
       })
     })
@@ -383,7 +383,7 @@ describe("Kafka", () => {
       )
       assert.include(verdict.results.errorTypes, "inconsistent-offsets")
       assert.deepStrictEqual(evidenceFor(verdict, "inconsistent-offsets"), {
-        message: 'Offset 0 of key "k" holds "a" and "b".',
+        message: 'Offset 0 of log "k" holds "a" and "b".',
         indexes: [3, 5]
       })
     })
@@ -402,7 +402,7 @@ describe("Kafka", () => {
         errs: [{ key: "k", value: 1, count: 2, offsets: [0, 1] }]
       })
       assert.deepStrictEqual(evidenceFor(verdict, "duplicate"), {
-        message: 'Message 1 of key "k" has the offsets 0, 1: its send returned 0.',
+        message: 'Record 1 of log "k" has the offsets 0, 1: its send returned 0.',
         indexes: [3, 5]
       })
     })
@@ -416,7 +416,7 @@ describe("Kafka", () => {
       assertAnomalies(verdict, ["duplicate", "int-poll-skip"])
       assert.strictEqual(
         evidenceFor(verdict, "int-poll-skip").message,
-        'One poll by process 0 went from 1 straight to 2 of key "k" and skipped 2, as 2 has several offsets.'
+        'One poll by process 0 went from 1 straight to 2 of log "k" and skipped 2, as 2 has several offsets.'
       )
     })
 
@@ -431,7 +431,7 @@ describe("Kafka", () => {
       assert.include(verdict.results.errorTypes, "inconsistent-offsets")
       assert.strictEqual(
         evidenceFor(verdict, "inconsistent-offsets").message,
-        'Offset 9007199254740993 of key "k" holds 1 and 2.'
+        'Offset 9007199254740993 of log "k" holds 1 and 2.'
       )
       assert.strictEqual(
         JSON.stringify(verdict.results.errors["duplicate"]),
@@ -447,7 +447,7 @@ describe("Kafka", () => {
       const verdict = check(assign(0, "k"), refused, poll(0, { k: [[0, 1]] }))
       assertAnomalies(verdict, ["G1a"])
       assert.deepStrictEqual(evidenceFor(verdict, "G1a"), {
-        message: 'A poll by process 0 returned 1 from key "k", whose send failed.',
+        message: 'A poll by process 0 returned 1 from log "k", whose send failed.',
         indexes: [3, 5]
       })
     })
@@ -456,7 +456,7 @@ describe("Kafka", () => {
       const verdict = check(assign(0, "k"), poll(0, { k: [[0, 1]] }))
       assertAnomalies(verdict, ["garbage-read"])
       assert.deepStrictEqual(evidenceFor(verdict, "garbage-read"), {
-        message: 'A poll by process 0 returned 1 from key "k", which no client sent.',
+        message: 'A poll by process 0 returned 1 from log "k", which no client sent.',
         indexes: [3]
       })
     })
@@ -466,7 +466,7 @@ describe("Kafka", () => {
       assert.include(verdict.results.errorTypes, "garbage-read")
       assert.strictEqual(
         evidenceFor(verdict, "garbage-read").message,
-        'A poll by process 0 returned "1" from key "k", which no client sent; 1 was sent: a string for an integer.'
+        'A poll by process 0 returned "1" from log "k", which no client sent; 1 was sent: a string for an integer.'
       )
     })
 
@@ -492,7 +492,7 @@ describe("Kafka", () => {
       })
       const verdict = check(assign(0, "k"), assign(1, "k"), sends("k", 4), long, short, finalPoll("k", 4))
       assert.deepStrictEqual(evidenceFor(verdict, "int-poll-skip"), {
-        message: 'One poll by process 0 went from 1 straight to 3 of key "k" and skipped 2 (the shortest of 2 cases).',
+        message: 'One poll by process 0 went from 1 straight to 3 of log "k" and skipped 2 (the shortest of 2 cases).',
         indexes: [7, 15]
       })
     })
@@ -556,7 +556,7 @@ describe("Kafka", () => {
       assertWarnings(verdict, ["commit-skip"])
       assert.strictEqual(
         verdict.warnings[0]!.message,
-        'After an assign, process 1 began to read key "k" beyond 2 and 3, though no client had committed more than ' +
+        'After an assign, process 1 began to read log "k" beyond 2 and 3, though no client had committed more than ' +
           "offset 0."
       )
       assert.deepStrictEqual(
@@ -591,7 +591,7 @@ describe("Kafka", () => {
             cases: 1
           },
           name: "lost-commit",
-          message: 'n0 acknowledged a commit of offset 1 of key "k" (7), but n0 lists none later (9).',
+          message: 'n0 acknowledged a commit of offset 1 of log "k" (7), but n0 lists none later (9).',
           operations: verdict.warnings[0]!.operations
         })
         assert.deepStrictEqual(
@@ -606,7 +606,7 @@ describe("Kafka", () => {
         assertWarnings(verdict, ["lost-commit"])
         assert.strictEqual(
           verdict.warnings[0]!.message,
-          'n0 acknowledged a commit of offset 1 of key "k" (7), but n1 lists 0 later (11).'
+          'n0 acknowledged a commit of offset 1 of log "k" (7), but n1 lists 0 later (11).'
         )
       })
 
@@ -615,7 +615,7 @@ describe("Kafka", () => {
         assertWarnings(verdict, ["nonmonotonic-commit"])
         assert.strictEqual(
           verdict.warnings[0]!.message,
-          'n1 listed offset 1 of key "k" as committed (9), and later 0 (11).'
+          'n1 listed offset 1 of log "k" as committed (9), and later 0 (11).'
         )
       })
 
@@ -651,13 +651,13 @@ describe("Kafka", () => {
       it("a node that returns no records, or lacks the newest record", () => {
         assert.deepStrictEqual(hidden(seek(0, "k"), poll(0, both), seek(1, "k"), poll(1, {}), poll(1, {})), [
           [
-            'In the end n1 did not show 1 and 2 of key "k": process 1 polled from the beginning until it got nothing (13).',
+            'In the end n1 did not show 1 and 2 of log "k": process 1 polled from the beginning until it got nothing (13).',
             [1, 13]
           ]
         ])
         assert.match(
           String(hidden(seek(0, "k"), poll(0, both), seek(1, "k"), poll(1, { k: [[0, 1]] }), poll(1, { k: [] }))),
-          /^In the end n1 did not show 2 of key "k"/
+          /^In the end n1 did not show 2 of log "k"/
         )
       })
 
@@ -730,7 +730,7 @@ describe("Kafka", () => {
     it("offsets that are not integers", () => {
       const verdict = check(assign(0, "k"), send(1, "k", 0, 1), poll(0, { k: [["0", 1]] }))
       assertWarnings(verdict, ["malformed-value"])
-      assert.strictEqual(verdict.warnings[0]!.message, 'In a poll by process 0, "0" is not an offset of key "k".')
+      assert.strictEqual(verdict.warnings[0]!.message, 'In a poll by process 0, "0" is not an offset of log "k".')
     })
 
     it("a step back between large offsets that round to the same double, with an empty poll in between", () => {
