@@ -2,6 +2,7 @@
 import { useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
 import * as Finding from "../../engine/findings/Finding.ts"
+import { counted } from "../../runner/Text.ts"
 import { Cluster } from "../story/Cluster.tsx"
 import * as Outcome from "../story/Outcome.ts"
 import * as Player from "../story/Player.tsx"
@@ -32,6 +33,7 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
             This is the smallest run that was found to fail like <a href={whole}>the whole run</a>.
           </p>
         )}
+        {data.shrunk !== undefined && <h2 class="of-whole">In the whole run</h2>}
         <dl class="figures">
           {Figure.make(data).map(({ meaning, of, value }) => (
             <div key={meaning}>
@@ -97,7 +99,8 @@ const Proof = ({ data }: Props) => {
         </h1>
         {data.shrunk !== undefined && (
           <p class="which">
-            {isWhole.value ? "The whole run." : `The smallest run that fails in the same way: ${smallest!.inWords}.`}{" "}
+            The whole run has {counted(data.nodeCount, "node")}.{" "}
+            {!isWhole.value && `The smallest run that fails in the same way has ${smallest!.inWords}.`}
             <button class="small" onClick={() => (isWhole.value = !isWhole.value)}>
               Show the {isWhole.value ? "smallest" : "whole"} run
             </button>

@@ -124,8 +124,8 @@ export const together = (
 
 /** The share of replays that fail, by the moment at which they left the run. */
 export const failing = (shares: ReadonlyArray<Share>): Chart => ({
-  title: "Futures that fail in the same way, %",
-  description: `The share of futures that fail, at ${shares.length} moments of the run.`,
+  title: "Replays that fail in the same way, %",
+  description: `The share of replays that fail, at ${shares.length} moments of the run.`,
   lines: [
     { name: "fail", role: "lost", points: shares.map(({ atNanos, fails, of }) => [atNanos / 1e9, (100 * fails) / of]) }
   ]

@@ -35,12 +35,12 @@ const write = (context: Context, colour: string, ...text: Parameters<Context["fi
   context.fillText(...text)
 }
 
-/** Marks the stretch in which the run went wrong with a bracket above the lanes. */
+/** Marks the stretch in which the run went wrong with a bracket above the lanes, below the faults' labels. */
 const turn = (context: Context, { colours, data, geometry }: Picture) => {
   const { from = 0, to = 0, verdict } = data.summary.pinpoint ?? {}
   const [begin, end] = [Math.max(x(geometry, from / 1000), left), x(geometry, to / 1000)]
   if (verdict === "stretch" && end >= left && begin <= geometry.width) {
-    write(context, colours.lost, "it went wrong", begin, 10)
+    write(context, colours.lost, "it went wrong", begin, top)
     context.fillRect(begin, top - 12, Math.max(end - begin, 3), 4)
   }
 }

@@ -26,7 +26,10 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
       // The proof of the smallest run comes first, and the headline stays when the reader asks for the whole run.
-      assert.match(yield* textOf(page, ".proof .which"), /^The smallest run .*: \d nodes, 1 operation and 1 fault\./)
+      assert.match(
+        yield* textOf(page, ".proof .which"),
+        /has 5 nodes\. The smallest .* \d nodes, 1 operation and 1 fault\./
+      )
       assert.strictEqual(yield* textOf(page, ".proof .lead"), "Only the number 0 was lost.")
       yield* Effect.promise(() => page.getByRole("button", { name: "Show the whole run" }).click())
       assert.match(yield* textOf(page, ".proof .lead"), /^The number 0 is one of \d+ /)
