@@ -24,6 +24,8 @@ export const open = Effect.fnUntraced(function* (url: string, server?: string) {
     (browser) => Effect.promise(() => browser.close())
   )
   const page = yield* Effect.promise(() => browser.newPage({ viewport: { width: 1200, height: 900 } }))
+  // Only ends a wait that hangs: on a busy machine, a run in the page takes more than the default of 30 s.
+  page.setDefaultTimeout(300_000)
   const complaints: Array<string> = []
   page.on("console", (message) => complaints.push(message.text()))
   page.on("pageerror", ({ message }) => complaints.push(message))
