@@ -1,4 +1,4 @@
-/** The entry of pages of the guide with runs in them: each is a strip below the command that the text gives for it. */
+/** The entry of guide pages that show runs. Each run is a strip below its command. */
 import { render } from "preact"
 import type { Said } from "../story/Moment.ts"
 import { Headline } from "../story/Player.tsx"

@@ -1,8 +1,8 @@
 /** The entry of the landing page: a value spreads until a link breaks, and the reader repairs it. */
 import { signal } from "@preact/signals"
 import { render } from "preact"
-import { useEffect, useMemo } from "preact/hooks"
 import { Cluster } from "../story/Cluster.tsx"
+import { type Film, momentAt } from "../story/Film.ts"
 import * as Moment from "../story/Moment.ts"
 import * as Player from "../story/Player.tsx"
 import { Timetable } from "../story/Timetable.tsx"
@@ -13,7 +13,7 @@ import { Sentence } from "../strip/StripView.tsx"
 interface Stories {
   readonly lost: Strip
   readonly repaired: Strip
-  /** The lines that make the difference. */
+  /** The lines that repair the program. */
   readonly repair: string
 }
 
@@ -22,22 +22,34 @@ const shown = signal<"lost" | "repaired">("lost")
 
 const nodes = ["n0", "n1", "n2", "n3", "n4"]
 
+/** A strip as a film. Each row takes one unit of time, and its message travels for most of it. */
+const filmOf = ({ lanes, rows, value }: Strip): Film => {
+  const took = 0.7
+  const litAt = lanes.map(({ name }, lane) => [name, rows.findIndex(({ cells }) => cells[lane]!.isLit) + took] as const)
+  return {
+    nodes,
+    end: rows.length,
+    trips: rows.flatMap(({ isBad, message }, sent) =>
+      message ? { ...message, sent, took, isBad, carries: message.carries ? value : undefined } : []
+    ),
+    knowledge: [new Map(litAt.filter(([, time]) => time > 0))],
+    cuts: rows.map(({ cut }, from) => ({ from, to: from + 1, links: cut })),
+    labels: rows.flatMap(({ later }, time) => (later === undefined ? [] : [[time, later] as const]))
+  }
+}
+
+const films = { lost: filmOf(stories.lost), repaired: filmOf(stories.repaired) }
+
 const Landing = () => {
   const which = shown.value
-  const strip = stories[which]
-  const { rows } = strip
-  const player = useMemo(() => Player.make(rows.length), [strip])
-  useEffect(() => {
-    void (Player.isCalm ? player.moveTo(rows.length) : player.play())
-    return player.pause
-  }, [player])
-  const time = player.time.value
-  const isOver = time >= rows.length
-  const moment = Moment.at(strip, time)
+  const [film, strip] = [films[which], stories[which]]
+  const player = Player.usePlayer(film, Player.isCalm ? film.end : 0, film.end, 0.95)
+  const { time } = player
+  const isOver = time >= film.end
+  const moment = momentAt(film, time)
   const knowing = nodes.filter((node) => moment.levels?.[node] === 1)
   const said = Moment.headline(knowing.length, nodes.length, isOver)
-  const text = said.map((sentence) => sentence.text).join(" ")
-  document.documentElement.classList.toggle("all-know", text.startsWith("All "))
+  document.documentElement.classList.toggle("all-know", knowing.length === nodes.length)
   return (
     <>
       <div class="say">
@@ -46,7 +58,7 @@ const Landing = () => {
         </p>
         <p class="step" role="status">
           {!isOver ? (
-            <Sentence words={rows[Math.floor(time)]!.words} />
+            <Sentence words={strip.rows[Math.floor(time)]!.words} />
           ) : which === "lost" ? (
             `One message was lost, and one node never got the number ${strip.value}. The checker says: not valid.`
           ) : (
@@ -55,12 +67,7 @@ const Landing = () => {
         </p>
         <div class="acts">
           {isOver && which === "lost" && (
-            <button
-              class="main"
-              onClick={() => {
-                shown.value = "repaired"
-              }}
-            >
+            <button class="main" onClick={() => (shown.value = "repaired")}>
               Repair it
             </button>
           )}
@@ -78,7 +85,7 @@ const Landing = () => {
         <Cluster nodes={nodes} moment={isOver ? Moment.ending(nodes, knowing) : moment} />
       </div>
       {which === "repaired" && <pre class="repair">{stories.repair}</pre>}
-      <Timetable nodes={nodes} strip={strip} time={time} />
+      <Timetable film={film} time={time} />
     </>
   )
 }

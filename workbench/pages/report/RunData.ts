@@ -48,7 +48,7 @@ export const make = (summary: Summary, run: Run): PageData => {
   const faults = { faults: faultsOf(run), cuts: cutsOf(run.history) }
   const problem = Finding.first(summary)
   const evidence = problem ?? summary.example
-  const strip = evidence && makeStrip({ ...run, ...faults, nodes }, evidence, problem !== undefined)
+  const strip = evidence && makeStrip({ ...run, ...faults, nodes }, evidence, problem !== undefined, summary.pinpoint)
   return {
     summary,
     parties,

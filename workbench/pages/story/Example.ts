@@ -1,29 +1,20 @@
 /**
- * What a run without anomalies shows: of its first values the one that took longest to reach all nodes, or a write and
- * a later request at another node.
+ * The example that a run without anomalies shows: the early value that took longest to reach all nodes, or else a write
+ * and a later request at another node.
  */
 import { type Evidence, select, type Setting } from "../../engine/evidence/Evidence.ts"
 import { type Call, calls as callsOf, entries, nodeName } from "../../engine/history/History.ts"
 
-/** A value that spread through the cluster, and since when each node has had it, in nanoseconds of the run. */
-interface Spread {
-  readonly write: Call
-  readonly had: ReadonlyArray<readonly [node: string, since: number]>
-}
-
-/** How each value spread that is not written to a key: the first ones, `atMost` so many. */
-export const spreads = (setting: Setting, atMost = Number.POSITIVE_INFINITY): ReadonlyArray<Spread> => {
+/** The first `atMost` writes of values without a key, each with the time in nanoseconds at which a node received it. */
+export const spreads = (setting: Setting, atMost = Number.POSITIVE_INFINITY) => {
   const isSpread = ({ invocation }: Call) => {
     const written = isWrite(invocation.f) ? (setting.workload.written?.(invocation) ?? []) : []
     return written.length === 1 && written[0]!.key === undefined
   }
   const writes = callsOf(setting.history).filter(isSpread).slice(0, atMost)
-  // Each as a proof of its own, since similar proofs are shown as one.
-  const lives = select(
-    writes.map((call, index) => proof(String(index), [call])),
-    setting
-  )
-  return lives.flatMap(({ life, name }) =>
+  // Each write gets a proof with its own name, because `select` merges similar proofs.
+  const proofs = writes.map((call, index) => proof(String(index), [call]))
+  return select(proofs, setting).flatMap(({ life, name }) =>
     life === undefined || life.key !== undefined ? [] : [{ write: writes[Number(name)]!, had: life.had }]
   )
 }
@@ -31,9 +22,9 @@ export const spreads = (setting: Setting, atMost = Number.POSITIVE_INFINITY): Re
 /** The messages of the example, in the form of a proof. Undefined if the run has no successful operation. */
 export const make = (run: Setting): Evidence | undefined => {
   const beginning = beginningOf(run)
-  const early = spreads(beginning, mostExamined)
+  const early = spreads(beginning, maxExamined)
   const whole = early.filter(({ had }) => had.length === run.nodeCount)
-  // All values may take longer than the beginning to spread. Then one value of the whole run has to do.
+  // All values may take longer than the beginning to spread. Then the example is the first value of the whole run.
   const isSlow = early.length > 0 && whole.length === 0
   const setting = isSlow ? run : beginning
   const done = callsOf(setting.history).filter(({ completion }) => completion?.type === "ok")
@@ -64,10 +55,10 @@ export const make = (run: Setting): Evidence | undefined => {
   return select([proof("exchange", second === undefined ? [first] : [first, second])], setting)[0]
 }
 
-/** Every run has a report, and with thousands of values the slowest one would take longer to find than the run took. */
-const mostExamined = 20
+/** Every run has a report, and finding the slowest of thousands of values would take longer than the run itself. */
+const maxExamined = 20
 
-/** The beginning of a long run, which has such an example already. */
+/** The beginning of a long run, which is enough for an example. */
 const beginningOf = (run: Setting): Setting => {
   const { history, journal = [], originNanos = 0 } = run
   const end = history[entriesOfBeginning]

@@ -1,4 +1,4 @@
-/** What a page says first about a run: its verdict in a few words, why, and the cluster at its end. */
+/** The summary of a run: its verdict in a few words, the reason, and the cluster's final state. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { list } from "../../engine/nemesis/FaultsInForce.ts"
@@ -10,7 +10,7 @@ import { duration } from "./Numbers.ts"
 export interface Outcome {
   readonly isValid: boolean
   readonly headline: ReadonlyArray<Moment.Said>
-  /** What was found, in a sentence or two. */
+  /** The finding, in a sentence or two. */
   readonly lead: string
   readonly moment: Moment.Moment
 }
@@ -72,7 +72,7 @@ export const make = (data: PageData): Outcome => {
   }
 }
 
-/** The nodes that received a value, except those that did not return it when they were asked last. */
+/** The nodes that received a value, except those whose last read did not return it. */
 const knowingOf = (
   { finalReads }: PageData,
   { had, lacked, value }: NonNullable<Evidence["life"]>
@@ -85,7 +85,7 @@ const knowingOf = (
         : finalReads.every((read) => read.node !== node || read.values.some((each) => each === value))
     )
 
-/** The figures of a run beside their limits, and the best published result within these. */
+/** The figures of a run beside their limits, and the best published result within those limits. */
 const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string> => {
   const limited = figures.flatMap(({ limit, unit, value }) =>
     limit === undefined
@@ -106,7 +106,7 @@ const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string>
       ]
 }
 
-/** The messages that did not arrive, as the end of a sentence about a run that was valid all the same. */
+/** The messages that did not arrive, as the end of a sentence about a run that was valid anyway. */
 const losses = ({ messages: { took } }: PageData): string => {
   const lost = took.filter((each) => each < 0).length
   return lost === 0 ? "" : `, though ${lost} of ${took.length} messages did not arrive`
@@ -119,7 +119,7 @@ const lostInWords = (value: string, count: number): string =>
 const spreadMillis = ({ life, messages }: Evidence): number =>
   (Math.max(...life!.had.map(([, since]) => since)) - messages[0]!.sent) / 1e6
 
-/** A limit that was missed. */
+/** Describes a limit that was missed. */
 const limitInWords = ({ limit, name, value: measured }: PageData["summary"]["figures"][number]): string => {
   switch (name) {
     case "msgs/op":

@@ -1,77 +1,53 @@
 /** The clock of a film, its button, and its headline. */
-import { type Signal, signal } from "@preact/signals"
+import { signal } from "@preact/signals"
+import { useEffect, useMemo } from "preact/hooks"
 import type { Said } from "./Moment.ts"
 
-/** Whether the reader wants no motion: then a film shows its end at once. */
+/** Whether the reader prefers reduced motion. If so, no film starts by itself. */
 export const isCalm = matchMedia("(prefers-reduced-motion: reduce)").matches
 
-export interface Player {
-  readonly time: Signal<number>
-  readonly isPlaying: Signal<boolean>
-  /** Plays on, or from the beginning if the end is reached. */
-  play(): void
-  pause(): void
-  toggle(): void
-  moveTo(time: number): void
-  /** By how much the time advances each second. */
-  pace: number
-}
+export type Player = ReturnType<typeof usePlayer>
 
-/** A clock that goes from 0 to `end`, and begins at `from`. */
-export const make = (end: number, pace = 0.95, onEnd: () => void = () => {}, from = 0): Player => {
-  const time = signal(from)
-  const isPlaying = signal(false)
-  let frame = 0
-  let before: number | undefined
-  const tick = (now: number) => {
-    // A tab that was hidden goes on from where it was.
-    const next = time.value + (Math.min(now - (before ?? now), 60) / 1000) * player.pace
-    before = now
-    time.value = Math.min(next, end)
-    if (next >= end) {
-      player.pause()
-      onEnd()
-    } else {
-      frame = requestAnimationFrame(tick)
-    }
+/** A clock that runs from `from` to `end`, by `pace` units each second. It starts over when `run` changes. */
+export const usePlayer = (run: object, from: number, end: number, pace: number, onEnd?: () => void) => {
+  const [time, isPlaying] = useMemo(() => [signal(from), signal(!isCalm)] as const, [run])
+  const moveTo = (to: number): void => {
+    isPlaying.value = false
+    time.value = Math.min(Math.max(to, 0), end)
   }
-  const player: Player = {
-    pace,
-    time,
-    isPlaying,
-    play: () => {
-      cancelAnimationFrame(frame)
-      before = undefined
-      time.value = time.value >= end ? 0 : time.value
-      isPlaying.value = true
-      frame = requestAnimationFrame(tick)
-    },
-    pause: () => {
-      cancelAnimationFrame(frame)
-      isPlaying.value = false
-    },
-    toggle: () => (isPlaying.value ? player.pause() : player.play()),
-    moveTo: (to) => {
-      player.pause()
-      time.value = Math.min(Math.max(to, 0), end)
-    }
+  const toggle = (): void => {
+    time.value = time.value >= end ? 0 : time.value
+    isPlaying.value = !isPlaying.value
   }
-  return player
+  useEffect(() => {
+    let before: number | undefined
+    let frame = requestAnimationFrame(function tick(now) {
+      // A tab that was hidden continues where it stopped.
+      const next = time.value + (Math.min(now - (before ?? now), 60) / 1000) * pace
+      before = now
+      if (isPlaying.value && next >= end) {
+        moveTo(end)
+        onEnd?.()
+      } else if (isPlaying.value) {
+        time.value = next
+        frame = requestAnimationFrame(tick)
+      }
+    })
+    return () => cancelAnimationFrame(frame)
+  }, [time, isPlaying.value, pace])
+  return { time: time.value, isPlaying: isPlaying.value, moveTo, toggle }
 }
 
 export const PlayButton = ({ isSmall, player }: { readonly player: Player; readonly isSmall?: boolean }) => (
   <button class={isSmall === true ? "small" : ""} onClick={player.toggle}>
-    {player.isPlaying.value ? "Pause" : "Play"}
+    {player.isPlaying ? "Pause" : "Play"}
   </button>
 )
 
-/** A headline, in which sentences that name what is missing have its colour. */
-export const Headline = ({ said }: { readonly said: ReadonlyArray<Said> }) => (
-  <>
-    {said.map(({ isBad, text }) => (
-      <span key={text} class={isBad ? "dark" : ""}>
-        {text}{" "}
-      </span>
-    ))}
-  </>
-)
+/** A headline. Sentences about a failure are red. */
+export const Headline = ({ said }: { readonly said: ReadonlyArray<Said> }) =>
+  said.map(({ isBad, text }) => (
+    <span key={text} class={isBad ? "dark" : ""}>
+      {text}{" "}
+    </span>
+  ))

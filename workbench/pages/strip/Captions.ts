@@ -1,4 +1,4 @@
-/** The sentence of each step, and the notes on the lines of the program. They name only what the messages contain. */
+/** The sentence of each step, and the notes on the lines of the program. They use only facts from the messages. */
 import { list } from "../../engine/nemesis/FaultsInForce.ts"
 import { isClient } from "../../engine/network/Network.ts"
 import type { Hop, Run, Step } from "./Steps.ts"

@@ -1,4 +1,4 @@
-/** The lanes of a strip, and what each of them holds after each step. */
+/** The lanes of a strip, and each lane's state after each step. */
 import { isClient } from "../../engine/network/Network.ts"
 import type { Hop, Run, Step } from "./Steps.ts"
 import type { Cell, Field, Lane } from "./Strip.ts"
@@ -60,7 +60,7 @@ export const heldAt = ({ nodes, watch }: Run, hops: ReadonlyArray<Hop>, steps: R
   }
 }
 
-/** Marks the fields that differ from those before, and adds those that are gone. */
+/** Marks the fields that have changed, and adds the fields that were removed. */
 export const compared = (now: Values.Fields, before: Values.Fields): ReadonlyArray<Field> =>
   [...new Set([...now.keys(), ...before.keys()])].flatMap((name): ReadonlyArray<Field> => {
     const [text = "", old = ""] = [now.get(name), before.get(name)]
@@ -73,7 +73,7 @@ export const compared = (now: Values.Fields, before: Values.Fields): ReadonlyArr
 
 export const isChanged = ({ before }: Field): boolean => before !== undefined
 
-/** What a lane is working on, and then its state: first the changes, then the variables that change in other steps. */
+/** A lane's open request, and then its state: first the changes, then the variables that change in other steps. */
 export const fieldsOf = (
   notes: ReadonlyArray<Field>,
   state: ReadonlyArray<Field>,

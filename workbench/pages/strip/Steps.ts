@@ -1,7 +1,7 @@
 /**
  * Selects the events of a run that its strip shows, in the order in which they took effect.
  *
- * A short scripted run, such as the smallest one that fails, shows every request and all that it caused. Any other run
+ * A short scripted run, such as the smallest failing run, shows every request and all of its effects. Any other run
  * shows the messages of its evidence.
  */
 import { type Body, Init } from "../../../src/protocol/Message.ts"
@@ -24,15 +24,15 @@ export interface Run extends Pick<PageData, "cuts" | "faults"> {
   readonly watch?: Watch | undefined
 }
 
-/** A message with its positions in the journal. Without a latency, only positions tell the order of events. */
+/** A message with its positions in the journal. Without a latency, only positions give the order of events. */
 export interface Hop extends NumberedMessage {
   readonly sent: number
-  /** Absent if it was lost, or if its receiver was down. */
+  /** Absent if the message was lost, or if its receiver was down. */
   arrived?: number
   reply?: Hop
-  /** The request that it answers. */
+  /** The request that this message answers. */
   request?: Hop
-  /** The client's request that caused it. */
+  /** The client's request that caused this message. */
   origin?: Hop
 }
 
@@ -112,7 +112,7 @@ export const select = (run: Run, evidence: Evidence) => {
     }
   }
   const all = [...messages, ...turnsOf(messages, changes, run), ...faultsOf(messages, evidence, run, isShort)]
-  // The steps of the proof come first if there is no room for all.
+  // The steps of the proof come first if there is no room for all steps.
   const isExtra = (step: Step) => Number(step.kind === "turn" || (step.kind === "message" && !isProof(step.hop)))
   const steps = all
     .toSorted((left, right) => isExtra(left) - isExtra(right))
@@ -145,7 +145,7 @@ const hopsOf = (run: Run, end: number, isWanted: (message: NumberedMessage) => b
   const hops = new Map<number, Hop>()
   const requests = new Map<string, Hop>()
   const latest = new Map<NodeId, { readonly timeNanos: number; readonly origin: Hop | undefined }>()
-  /** Clients that wait for the answer to a wanted request. It is wanted too, even after the end. */
+  /** Clients that wait for the answer to a wanted request. That answer is wanted too, even after `end`. */
   const waiting = new Set<NodeId>()
   for (let position = 0; position < (waiting.size > 0 ? run.journal.length : end); position++) {
     const { event, message, timeNanos } = run.journal[position]!

@@ -5,6 +5,8 @@
 
 export interface Strip {
   readonly lanes: ReadonlyArray<Lane>
+  /** The number of nodes in the run. Nodes that take no part in the steps have no lane. */
+  readonly nodeCount: number
   readonly rows: ReadonlyArray<Row>
   /** The index of the row that decided the outcome. */
   readonly decisive: number
@@ -27,10 +29,10 @@ export type Words = ReadonlyArray<string>
 export interface Row {
   readonly words: Words
   readonly isBad: boolean
-  /** The time since the row before, if it is long. */
+  /** The time since the previous row, if it is long. */
   readonly later?: string
   readonly message?: Message
-  /** One for each lane. */
+  /** A cell for each lane. */
   readonly cells: ReadonlyArray<Cell>
   /** The links that are cut. */
   readonly cut: ReadonlyArray<readonly [string, string]>
@@ -46,9 +48,9 @@ export interface Message {
   readonly type: string
   readonly fields: ReadonlyArray<Field>
   readonly isLost: boolean
-  /** Whether it has the value in question. */
+  /** Whether the message carries the value in question. */
   readonly carries: boolean
-  /** Its long numbers that the receiver had already, such as an equal timestamp. */
+  /** Long numbers in the message that the receiver already had, such as an equal timestamp. */
   readonly known: ReadonlyArray<string>
 }
 
@@ -57,17 +59,17 @@ export interface Cell {
   readonly fields: ReadonlyArray<Field>
   /** The one field that a closed row shows. */
   readonly brief?: Field
-  /** The lines that the node logged since the row before. */
+  /** The lines that the node logged since the previous row. */
   readonly logged: ReadonlyArray<string>
-  /** Whether it has the value in question. */
+  /** Whether the lane has the value in question. */
   readonly isLit: boolean
-  /** Whether it gave a wrong answer, or lacks the value in the end. */
+  /** Whether the node gave a wrong answer, or lacks the value in the end. */
   readonly isWrong: boolean
   readonly isDown: boolean
 }
 
 export interface Field {
-  /** With its sign: `seen =` for a variable, `total:` for anything else. */
+  /** The name with its punctuation: `seen =` for a variable, `total:` for anything else. */
   readonly name: string
   readonly text: string
   /** Present if the step changed the field; empty if the field is new. */

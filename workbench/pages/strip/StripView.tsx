@@ -1,39 +1,46 @@
-/** Draws a strip. One row is open, at first the one that decided; arrow keys, a click or a tap open another. */
-import { Fragment } from "preact"
-import { useEffect, useRef, useState } from "preact/hooks"
+/** Draws a strip. One row is open, at first the decisive row; arrow keys, a click or a tap open another. */
+import { signal } from "@preact/signals"
+import { useEffect, useMemo, useRef } from "preact/hooks"
 import type { Cell, Field, Mark, Message, Row, Strip, Words } from "./Strip.ts"
 
 interface Props {
   readonly strip: Strip
-  /** Is called with the lines of the open row, and with none when the strip goes away. */
+  /** Is called with the lines of the open row, and with no lines when the strip is removed. */
   readonly onMarks?: (marks: ReadonlyArray<Mark>) => void
 }
 
 export const StripView = ({ onMarks, strip }: Props) => {
-  const { decisive, lanes, leftOut, rows, value } = strip
-  const [chosen, choose] = useState<{ readonly strip: Strip; readonly index: number }>()
-  const open = chosen?.strip === strip ? chosen.index : decisive
+  const { decisive, lanes, leftOut, nodeCount, rows, value } = strip
+  const chosen = useMemo(() => signal<number | undefined>(undefined), [strip])
+  const open = chosen.value ?? decisive
   const host = useRef<HTMLDivElement>(null)
   useEffect(() => {
     const list = host.current!
     const row = list.querySelector<HTMLElement>(".is-open")!
-    if (chosen?.strip === strip) {
+    // A hint above the strip takes some of its room. Only the strip scrolls: the page stays at the verdict.
+    const centring = new ResizeObserver(
+      () => (list.scrollTop = row.offsetTop + (row.offsetHeight - list.clientHeight) / 2)
+    )
+    if (chosen.value === undefined) {
+      centring.observe(list)
+    } else {
       row.querySelector("button")!.focus({ preventScroll: true })
       row.scrollIntoView({ block: "nearest" })
-    } else {
-      // Only the strip scrolls: the page stays at the verdict.
-      list.scrollTop = row.offsetTop + row.offsetHeight / 2 - list.clientHeight / 2
     }
     onMarks?.(rows[open]!.marks)
-    return () => onMarks?.([])
+    return () => {
+      centring.disconnect()
+      onMarks?.([])
+    }
   }, [strip, open])
   const onKeyDown = (event: KeyboardEvent) => {
-    const by = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[event.key]
+    const by = arrowKeys[event.key]
     if (by !== undefined) {
       event.preventDefault()
-      choose({ strip, index: Math.min(Math.max(open + by, 0), rows.length - 1) })
+      chosen.value = Math.min(Math.max(open + by, 0), rows.length - 1)
     }
   }
+  const shown = new Set(lanes.flatMap(({ isStore, name }) => (isStore ? [] : name))).size
   return (
     <div
       class="strip"
@@ -43,7 +50,10 @@ export const StripView = ({ onMarks, strip }: Props) => {
       onKeyDown={onKeyDown}
     >
       <div class="names">
-        <span>{value !== undefined && <span class="legend">has the value {value}</span>}</span>
+        <span>
+          {shown < nodeCount && <small>{`${shown} of the ${nodeCount} nodes`}</small>}
+          {value !== undefined && <span class="legend">has the value {value}</span>}
+        </span>
         <div class="lanes">
           {lanes.map(({ isStore, name, note }, at) => (
             <b key={at} style={columnOf(at)}>
@@ -57,18 +67,14 @@ export const StripView = ({ onMarks, strip }: Props) => {
           <li
             key={index}
             class={classes({ "is-open": index === open, "is-bad": row.isBad })}
-            onClick={() => choose({ strip, index })}
+            onClick={() => (chosen.value = index)}
           >
             {row.later !== undefined && (
               <>
                 <span class="later">{row.later}</span>
                 <div class="lanes is-later">
                   {rows[index - 1]!.cells.map(({ isLit }, at) => (
-                    <div
-                      key={at}
-                      class={classes({ lane: true, "is-lit": isLit, "was-lit": isLit })}
-                      style={columnOf(at)}
-                    />
+                    <div key={at} class={isLit ? "lane is-lit was-lit" : "lane"} style={columnOf(at)} />
                   ))}
                 </div>
               </>
@@ -89,24 +95,23 @@ const between = (from: number, to: number) => ({
   gridColumn: `${3 * Math.min(from, to) + 2} / ${3 * Math.max(from, to) + 2}`
 })
 
-const classes = (all: Readonly<Record<string, boolean | undefined>>): string =>
+export const arrowKeys: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }
+
+export const classes = (all: Readonly<Record<string, boolean | undefined>>): string =>
   Object.keys(all)
     .filter((name) => all[name])
     .join(" ")
 
-export const Sentence = ({ words }: { readonly words: Words }) => (
-  <>{words.map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}</>
-)
+export const Sentence = ({ words }: { readonly words: Words }) =>
+  words.map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))
 
-const Step = ({
-  index,
-  isOpen,
-  strip
-}: {
+interface StepProps {
   readonly strip: Strip
   readonly index: number
   readonly isOpen: boolean
-}) => {
+}
+
+const Step = ({ index, isOpen, strip }: StepProps) => {
   const { lanes, rows } = strip
   const row = rows[index]!
   const { cells, cut, marks, message, words } = row
@@ -125,51 +130,28 @@ const Step = ({
             {cut.length > (rows[index - 1]?.cut.length ?? 0) && "no link"}
           </div>
         ))}
-        {cells.map((cell, at) => {
-          const { isDown, isLit, isWrong } = cell
-          const states = { "is-lit": isLit, "is-wrong": isWrong, "is-down": isDown, "is-store": lanes[at]!.isStore }
+        {cells.map(({ isDown, isLit, isWrong }, at) => {
+          const wire = { lane: true, "was-lit": rows[index - 1]?.cells[at]!.isLit, "is-store": lanes[at]!.isStore }
+          const states = classes({ ...wire, "is-lit": isLit, "is-wrong": isWrong, "is-down": isDown })
           return (
-            <div
-              key={at}
-              class={classes({ lane: true, ...states, "was-lit": rows[index - 1]?.cells[at]!.isLit })}
-              style={columnOf(at)}
-            >
-              <Held
-                cell={cell}
-                name={lanes[at]!.name}
-                isOpen={isOpen}
-                known={at === message?.to ? message.known : []}
-              />
+            <div key={at} class={states} style={columnOf(at)}>
+              {held(cells[at]!, lanes[at]!.name, isOpen, at === message?.to ? message.known : [])}
             </div>
           )
         })}
-        {message !== undefined && message.from >= 0 && message.to >= 0 && message.from !== message.to && (
-          <Arrow row={row} message={message} isOpen={isOpen} />
-        )}
+        {message && message.from >= 0 && message.to >= 0 && message.from !== message.to && arrow(message, row, isOpen)}
       </div>
-      {isOpen && <Sources marks={marks} />}
+      {isOpen && <div class="sources">{marks.map(quote)}</div>}
     </div>
   )
 }
 
-interface HeldProps {
-  readonly cell: Cell
-  readonly name: string
-  readonly isOpen: boolean
-  readonly known: ReadonlyArray<string>
-}
-
-/** An open row shows all that a lane holds, and a closed row one value. */
-const Held = ({ cell: { brief, fields, isDown, isWrong, logged }, isOpen, known, name }: HeldProps) => {
+/** An open row shows all fields of a lane, and a closed row shows one. */
+const held = (cell: Cell, name: string, isOpen: boolean, known: ReadonlyArray<string>) => {
+  const { brief, fields, isDown, isWrong, logged } = cell
   if (!isOpen || fields.length + logged.length === 0) {
-    const text = isDown ? (
-      "down"
-    ) : brief === undefined ? (
-      (logged[0] ?? (isWrong ? "missing" : undefined))
-    ) : (
-      <Value field={shortened(brief)} />
-    )
-    return text === undefined ? null : (
+    const text = isDown ? "down" : brief ? valueOf(shortened(brief)) : (logged[0] ?? (isWrong && "missing"))
+    return text === false ? null : (
       <div class="held is-brief">
         <span>{text}</span>
       </div>
@@ -178,11 +160,7 @@ const Held = ({ cell: { brief, fields, isDown, isWrong, logged }, isOpen, known,
   return (
     <div class="held">
       <span class="only-read">{name}: </span>
-      {fields.map((field) => (
-        <span key={field.name}>
-          {field.name} <Value field={field} known={known} />
-        </span>
-      ))}
+      {fields.map((field) => named(field, known))}
       {logged.map((line, index) => (
         <i key={index}>{line}</i>
       ))}
@@ -195,51 +173,29 @@ const shortened = (field: Field): Field =>
   field.text.length <= 12 ? field : { ...field, text: field.text.replaceAll(/\b[a-z_]+: |(?<=,) /g, "") }
 
 /** A value, after the value that it replaced. Numbers in `known` are underlined. */
-const Value = ({
-  field: { before, text },
-  known = []
-}: {
-  readonly field: Field
-  readonly known?: ReadonlyArray<string>
-}) => {
-  const parts = text
-    .split(/(…?\d+)/)
-    .map((part, index) => (known.includes(part) ? <u key={index}>{part}</u> : <Fragment key={index}>{part}</Fragment>))
-  return (
-    <>
-      {before !== undefined && before !== "" && <s>{before}</s>}{" "}
-      {before === undefined ? parts : text !== "" && <b>{parts}</b>}
-    </>
-  )
+const valueOf = ({ before, text }: Field, known: ReadonlyArray<string> = []) => {
+  const parts = text.split(/(…?\d+)/).map((part, index) => (known.includes(part) ? <u key={index}>{part}</u> : part))
+  return [before && <s key="before">{before}</s>, " ", before === undefined ? parts : text && <b key="now">{parts}</b>]
 }
 
-const Arrow = ({
-  isOpen,
-  message,
-  row
-}: {
-  readonly row: Row
-  readonly message: Message
-  readonly isOpen: boolean
-}) => {
+const named = (field: Field, known: ReadonlyArray<string>) => (
+  <span key={field.name}>
+    {field.name} {valueOf(field, known)}{" "}
+  </span>
+)
+
+const arrow = (message: Message, row: Row, isOpen: boolean) => {
   const { carries, fields, from, isLost, known, to, type } = message
   const [left, right] = [Math.min(from, to), Math.max(from, to)].map((at) => row.cells[at]!.brief !== undefined)
   const line = row.marks.find(({ kind }) => kind === "sent")?.line
+  const main = fields.findLast(({ text }) => text !== "true") ?? fields[0]
   const states = { "is-lost": isLost, "is-back": from > to, "after-value": left, "before-value": right }
   return (
     <div class={classes({ arrow: true, ...states })} style={between(from, to)}>
       <div>
         <div class={classes({ says: true, "is-lit": carries })}>
           <b>{type}</b>{" "}
-          {isOpen && fields.length > 1
-            ? fields.map((field) => (
-                <span key={field.name}>
-                  {field.name} <Value field={field} known={known} />{" "}
-                </span>
-              ))
-            : fields.length > 0 && (
-                <Value field={fields.findLast(({ text }) => text !== "true") ?? fields[0]!} known={known} />
-              )}
+          {isOpen && fields.length > 1 ? fields.map((field) => named(field, known)) : main && valueOf(main, known)}
         </div>
         {isOpen && line !== undefined && <strong>line {line}</strong>}
       </div>
@@ -247,13 +203,9 @@ const Arrow = ({
   )
 }
 
-/** Quotes the lines of a row. They are hidden while an editor beside the strip marks them. */
-const Sources = ({ marks }: { readonly marks: ReadonlyArray<Mark> }) => (
-  <div class="sources">
-    {marks.map(({ file, kind, line, note, source }) => (
-      <p key={kind}>
-        {kind === "sent" ? "Sent" : note} ({file}, line {line}): <code>{source}</code>
-      </p>
-    ))}
-  </div>
+/** Quotes a line of the program. The style hides it while an editor beside the strip marks that line. */
+const quote = ({ file, kind, line, note, source }: Mark) => (
+  <p key={kind}>
+    {kind === "sent" ? "Sent" : note} ({file}, line {line}): <code>{source}</code>
+  </p>
 )

@@ -62,7 +62,7 @@ const named = (fields: Fields): string => Array.from(fields, ([name, text]) => `
 
 export const cut = (text: string, length = 70): string => (text.length > length ? `${text.slice(0, length)}…` : text)
 
-/** The numbers and strings in such a text, without the names of fields. */
+/** The numbers and strings in a formatted value, without the names of fields. */
 export const atomsOf = (text: string): ReadonlyArray<string> =>
   text.match(/"(?:[^"\\]|\\.)*"|(?<![\w.])[-…]?[\d.]+(?![\w:.])/g) ?? []
 

@@ -2,6 +2,7 @@
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { isClient } from "../../engine/network/Network.ts"
+import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import { duration } from "../story/Numbers.ts"
 import * as Captions from "./Captions.ts"
 import * as Lanes from "./Lanes.ts"
@@ -9,8 +10,16 @@ import { type Hop, type Run, select, type Step, turnAfter } from "./Steps.ts"
 import type { Cell, Field, Message, Row, Strip, Words } from "./Strip.ts"
 import * as Values from "./Values.ts"
 
-/** Undefined if the evidence has no messages, or too many nodes for lanes. `isProblem`: it is no mere example. */
-export const makeStrip = (run: Run, evidence: Evidence, isProblem: boolean): Strip | undefined => {
+/**
+ * Undefined if the evidence has no messages, or too many nodes for lanes. `isProblem`: the evidence proves a failure.
+ * The strip opens within the stretch of `pinpoint` if it has a step there.
+ */
+export const makeStrip = (
+  run: Run,
+  evidence: Evidence,
+  isProblem: boolean,
+  pinpoint?: TurningPoint
+): Strip | undefined => {
   const { changes, hops, leftOut, roles, steps } = select(run, evidence)
   const { laneOf, lanes } = Lanes.make(steps, run.nodes)
   if (lanes.length === 0 || lanes.length > maxLanes) {
@@ -27,12 +36,13 @@ export const makeStrip = (run: Run, evidence: Evidence, isProblem: boolean): Str
   )
   const isLive = ({ name }: Field) => name.endsWith(":") || live.has(Values.variableOf(name))
 
-  /** For each lane, its open request and what it has read for it. */
+  /** For each lane, its open request and the value that it has read for that request. */
   const notes = lanes.map(() => new Map<string, string>())
   const reached = new Set<string>()
   const down = new Set<string>()
   let cut: Row["cut"] = []
-  const suspects: Array<Suspicion | undefined> = []
+  /** The rows with a fact that may explain a wrong answer. */
+  const suspects = { atStore: [] as Array<number>, atNode: [] as Array<number> }
   const rows = steps.map((step, index): Row => {
     const { answer, hop } = step.kind === "message" ? step : {}
     const [from, to] = hop === undefined ? [-1, -1] : [laneOf(hop.src, hop), laneOf(hop.dest, hop)]
@@ -94,18 +104,21 @@ export const makeStrip = (run: Run, evidence: Evidence, isProblem: boolean): Str
     }
 
     const changesNothing = hop !== undefined && live.size > 0 && changes.get(turnAfter(hop, run)!)?.length === 0
-    const suspicion = hop && (lanes[to]?.isStore === true ? atStore(hop, hops) : atNode(hop, changesNothing))
-    suspects.push(suspicion)
+    const isAtStore = lanes[to]?.isStore === true
+    const suspicion = hop && (isAtStore ? atStore(hop, hops) : atNode(hop, changesNothing))
+    if (suspicion !== undefined) {
+      suspects[isAtStore ? "atStore" : "atNode"].push(index)
+    }
     const remark = isWrong ? Finding.remark(evidence) : undefined
     const transaction = evidence.messages.find(({ message }) => message.id === reply?.id)?.transaction
     const isLost = [hop, answer].some((each) => each !== undefined && each.arrived === undefined)
     const pause = index === 0 ? 0 : (step.nanos - steps[index - 1]!.nanos) / 1e6
     return {
       words: Captions.wordsOf(step, run, [
-        suspicion?.words ?? [""],
+        suspicion ?? [""],
         [`${transaction ? ` This is T${transaction}.` : ""}${remark === undefined ? "" : ` ${remark}`}`]
       ]),
-      isBad: isLost || isWrong || step.kind === "crash" || (isProblem && suspicion?.kind === "store"),
+      isBad: isLost || isWrong || step.kind === "crash" || (isProblem && isAtStore && suspicion !== undefined),
       ...(pause > longestPauseMillis && { later: `${duration(pause)} later` }),
       ...(hop && { message: { ...messageOf(hop, heldAt(hop.dest, since)), from, to, carries: carries(hop) } }),
       cells,
@@ -121,19 +134,25 @@ export const makeStrip = (run: Run, evidence: Evidence, isProblem: boolean): Str
       [step.hop, step.answer, ...step.repeats].some((hop) => hop && hop.id === evidence.decisive)
   )
   const lost = rows[named]?.message
-  const isMadeUpFor =
-    lost?.isLost === true &&
-    rows.slice(named).some(({ message }) => message?.isLost === false && contentOf(message) === contentOf(lost))
+  const retry = rows.findIndex(
+    ({ message }, at) =>
+      lost?.isLost && at > named && message?.isLost === false && contentOf(message) === contentOf(lost)
+  )
   const candidates = [
-    roles.get(evidence.decisive!) === "wrong" || isMadeUpFor ? -1 : named,
-    suspects.findIndex((each) => each?.kind === "store"),
-    suspects.findLastIndex((each) => each?.kind === "node"),
+    roles.get(evidence.decisive!) === "wrong" || retry >= 0 ? -1 : named,
+    suspects.atStore[0] ?? -1,
+    suspects.atNode.at(-1) ?? -1,
     rows.findIndex(({ cells }, at) => cells.some(({ isLit }, lane) => !isLit && rows[at - 1]?.cells[lane]!.isLit)),
+    retry,
     named,
     rows.findIndex(({ isBad }) => isBad)
-  ]
-  const decisive = candidates.find((at) => isProblem && at >= 0) ?? rows.length - 1
-  return { lanes, rows, decisive, ...(value !== undefined && { value }), leftOut }
+  ].filter((at) => isProblem && at >= 0)
+  const isPinpointed = (at: number) => {
+    const time = steps[at]!.nanos - run.originNanos
+    return pinpoint?.verdict === "stretch" && pinpoint.from <= time && time <= pinpoint.to
+  }
+  const decisive = [...candidates, ...steps.keys()].find(isPinpointed) ?? candidates[0] ?? rows.length - 1
+  return { lanes, nodeCount: run.nodes.length, rows, decisive, ...(value !== undefined && { value }), leftOut }
 }
 
 const maxLanes = 9
@@ -148,10 +167,7 @@ const untilOf = (step: Step): number =>
     ? Math.ceil(step.position)
     : (step.answer?.sent ?? step.position + Number(step.hop.arrived === step.position))
 
-const messageOf = (
-  { arrived, body, dest, src }: Hop,
-  held: Values.Fields
-): Omit<Message, "from" | "to" | "carries"> => {
+const messageOf = ({ arrived, body, dest, src }: Hop, held: Values.Fields) => {
   const payload = Values.payloadOf(body)
   const had = new Set([...held.values()].flatMap(Values.atomsOf))
   return {
@@ -164,38 +180,30 @@ const messageOf = (
   }
 }
 
-/** A fact about a step that may explain a wrong answer. */
-interface Suspicion {
-  readonly kind: "store" | "node"
-  readonly words: Words
-}
-
-/** A read that returned an old value, or a write that replaced another value than its request had read. */
-const atStore = (hop: Hop, hops: ReadonlyArray<Hop>): Suspicion | undefined => {
+/** Remarks on a stale read, on a write that replaced a value unseen, and on a refused `cas` that is not retried. */
+const atStore = (hop: Hop, hops: ReadonlyArray<Hop>): Words | undefined => {
   const { body, origin, reply } = hop
   if (reply === undefined) {
     return undefined
   }
   const stored = Lanes.storedAt(hops, hop, reply.sent - 1)
   if (reply.body.type === "read_ok" || (body.type === "read" && reply.body["code"] === 20)) {
-    const isStale = Captions.readText(reply) !== stored
-    return isStale ? { kind: "store", words: [" That is out of date: the latest write was ", stored, "."] } : undefined
+    return Captions.readText(reply) === stored
+      ? undefined
+      : [" That is out of date: the latest write was ", stored, "."]
   }
-  const read = hops.findLast(
-    (other) =>
-      other.origin === origin && other.body.type === "read" && other.sent < hop.sent && Lanes.isSameKey(other, hop)
-  )?.reply
-  return body.type === "write" && origin !== undefined && read !== undefined && Captions.readText(read) !== stored
-    ? { kind: "store", words: [" That replaces ", stored, ", which it has not read."] }
-    : undefined
+  const own = hops.filter((other) => origin !== undefined && other.origin === origin && Lanes.isSameKey(other, hop))
+  if (body.type === "cas") {
+    const isIgnored = reply.body.type === "error" && own.at(-1) === hop && origin!.reply?.body.type.endsWith("_ok")
+    return isIgnored ? [` Nothing is stored, and ${hop.src} does not try again.`] : undefined
+  }
+  const read = own.findLast((other) => other.body.type === "read" && other.sent < hop.sent)?.reply
+  const isBlind = body.type === "write" && read !== undefined && Captions.readText(read) !== stored
+  return isBlind ? [" That replaces ", stored, ", which it has not read."] : undefined
 }
 
-/** A message between nodes that has data, and neither changes a variable nor gets data in return. */
-const atNode = ({ body, dest, reply, request, src }: Hop, changesNothing: boolean): Suspicion | undefined =>
-  changesNothing &&
-  !isClient(src) &&
-  request === undefined &&
-  Values.hasData(body) &&
-  !(reply && Values.hasData(reply.body))
-    ? { kind: "node", words: [` The variables of ${dest} stay the same.`] }
-    : undefined
+/** Remarks on a message between nodes that has data, but neither changes a variable nor gets data in return. */
+const atNode = ({ body, dest, reply, request, src }: Hop, changesNothing: boolean): Words | undefined => {
+  const isUpdate = !isClient(src) && !request && Values.hasData(body) && !(reply && Values.hasData(reply.body))
+  return changesNothing && isUpdate ? [` The variables of ${dest} stay the same.`] : undefined
+}

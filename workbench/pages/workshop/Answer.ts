@@ -1,4 +1,4 @@
-/** What the page and the worker of the workshop send each other. */
+/** The messages between the workshop's page and its worker. */
 import type { Scenario } from "../../runner/Scenario.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { Progress } from "../../engine/run/TestProgram.ts"
@@ -17,8 +17,8 @@ export interface Test {
 }
 
 /**
- * A test, or the text of a `results.json`. Instead of running the test once, a `search` repeats the official one of its
- * challenge until it fails, finds the moment at which the test went wrong, or finds the smallest run that fails.
+ * A test, or the text of a `results.json`. Instead of running the test once, a `search` repeats the official test until
+ * it fails, finds the moment at which the test went wrong, or finds the smallest run that fails.
  */
 export type Request = (Test & { readonly search?: "failure" | "moment" | "smallest" }) | { readonly stored: string }
 
@@ -30,15 +30,15 @@ export type Answer =
   | { readonly kind: "progress"; readonly progress: Progress }
   | { readonly kind: "judging" }
   | { readonly kind: "passed"; readonly tests: number; readonly isOver: boolean }
-  | { readonly kind: "moment"; readonly point?: TurningPoint | undefined; readonly isOver: boolean }
+  | { readonly kind: "moment"; readonly point?: TurningPoint; readonly run?: Watched; readonly isOver: boolean }
   | { readonly kind: "judged"; readonly run: Judged }
-  | { readonly kind: "smallest"; readonly run: Smallest | undefined }
+  | { readonly kind: "watched"; readonly run: Watched | undefined }
   | { readonly kind: "opened"; readonly scenario: Scenario }
   | { readonly kind: "failed"; readonly problem: string; readonly node?: string; readonly log: ReadonlyArray<string> }
 
-/** The smallest run that fails in the same way, with its size in words. */
-export interface Smallest extends Judged {
-  readonly size: string
+/** A failing run that was repeated to record its variables. `intro` says which run it is. */
+export interface Watched extends Judged {
+  readonly intro: string
 }
 
 /** A run with its verdict. */
@@ -46,8 +46,8 @@ export interface Judged {
   readonly scenario: Scenario
   readonly data: PageData
   readonly outcome: Outcome
-  /** For each value that spread, since when each node has had it, in microseconds. */
-  readonly knowledge: ReadonlyArray<ReadonlyArray<readonly [node: string, since: number]>>
+  /** For each value that spread, the time at which each node received it, in microseconds. */
+  readonly knowledge: ReadonlyArray<ReadonlyMap<string, number>>
   /** The first lines that each node logged. */
   readonly log: ReadonlyArray<string>
   /** The different errors that nodes logged, each with its stack. */

@@ -1,4 +1,4 @@
-/** The editor. It has no colours of its own, because on these pages a colour means something: keywords are bold. */
+/** The editor. It has no colours of its own, because colours have a meaning on these pages. Keywords are bold. */
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands"
 import { javascript } from "@codemirror/lang-javascript"
 import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language"
@@ -7,6 +7,7 @@ import { EditorState, type Line, StateEffect, StateField, type Text } from "@cod
 import { Decoration, type DecorationSet, EditorView, keymap, lineNumbers } from "@codemirror/view"
 import { tags } from "@lezer/highlight"
 import type { Mark } from "../strip/Strip.ts"
+import type { Mistake } from "./advice.ts"
 
 const weights = HighlightStyle.define([
   { tag: [tags.keyword, tags.definitionKeyword, tags.controlKeyword, tags.moduleKeyword], fontWeight: "700" },
@@ -34,26 +35,8 @@ const look = EditorView.theme({
   ".cm-tooltip": { background: "var(--paper)", color: "var(--ink)", border: "1px solid var(--rule)" }
 })
 
-export interface Editor {
-  readonly dom: HTMLElement
-  readonly text: () => string
-  /**
-   * Shows a document by its name. It keeps its own history: what was written in one cannot be undone in another. Lines
-   * that are not in the text `compared` are marked.
-   */
-  show(name: string, text: string, compared?: string): void
-  /** Replaces the whole text, which can be undone. */
-  write(text: string): void
-  /** Marks a line, from 1. */
-  mark(message: string, line: number): void
-  /** Removes the mark. */
-  unmark(): void
-  /** Writes notes below the lines of a step, and scrolls to the first unless the text has changed since `tested`. */
-  annotate(marks: ReadonlyArray<Mark>, tested: string): void
-}
-
 /** Makes the editor. Tab moves the focus on, so keyboard users are not trapped. */
-export const make = ({ onChange, onRun }: { readonly onChange: () => void; readonly onRun: () => void }): Editor => {
+export const make = ({ onChange, onRun }: { readonly onChange: () => void; readonly onRun: () => void }) => {
   const extensions = [
     lineNumbers(),
     history(),
@@ -74,7 +57,8 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
   return {
     dom: view.dom,
     text: () => view.state.doc.toString(),
-    show: (name, text, compared) => {
+    /** Shows a document by its name, with its own undo history. Lines that `compared` lacks are highlighted. */
+    show: (name: string, text: string, compared?: string): void => {
       left.set(shown, view.state.update({ effects: setNotes.of(Decoration.none) }).state)
       shown = name
       const before = left.get(name)
@@ -89,13 +73,15 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
       const [first] = compared === undefined ? [] : newLines(view.state.doc, compared)
       view.dispatch({ effects: first === undefined ? [] : EditorView.scrollIntoView(first.from, { y: "center" }) })
     },
-    write: (insert) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } }),
-    mark: (message, line) => {
-      const { from, to } = view.state.doc.line(Math.min(line, view.state.doc.lines))
-      view.dispatch(setDiagnostics(view.state, [{ from, to, message, severity: "error" }]))
+    /** Replaces the whole text, which can be undone. */
+    write: (insert: string): void => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } }),
+    /** Marks the line of a mistake if it is known, and removes the previous mark. */
+    mark: ({ line, message }: Mistake = { message: "" }): void => {
+      const { from, to } = view.state.doc.line(Math.min(line ?? 1, view.state.doc.lines))
+      view.dispatch(setDiagnostics(view.state, line === undefined ? [] : [{ from, to, message, severity: "error" }]))
     },
-    unmark: () => view.dispatch(setDiagnostics(view.state, [])),
-    annotate: (marks, tested) => {
+    /** Writes notes below the lines of a step, and scrolls to the first unless the text has changed since `tested`. */
+    annotate: (marks: ReadonlyArray<Mark>, tested: string): void => {
       const { doc } = view.state
       const found = marks.flatMap(({ kind, line, note, source }) => {
         // The visitor may have added lines since the run.

@@ -1,4 +1,4 @@
-/** What follows the last challenge: the line of all fourteen as a card that the visitor can keep or share. */
+/** The card after the last challenge. It shows all fourteen challenges, and the visitor can save it. */
 import { useRef } from "preact/hooks"
 import * as State from "./State.ts"
 import { ids } from "./tasks.ts"

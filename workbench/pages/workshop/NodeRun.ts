@@ -1,9 +1,6 @@
-/**
- * Runs and judges a scenario, as `glomers test` does: with a node that a visitor of the workshop has written, or with
- * our own.
- */
+/** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Schema } from "effect"
-import type { Judged, Program, Smallest, Test } from "./Answer.ts"
+import type { Judged, Program, Test, Watched } from "./Answer.ts"
 import { tasks } from "./tasks.ts"
 import * as ReportPage from "../report/ReportPage.ts"
 import * as RunData from "../report/RunData.ts"
@@ -27,8 +24,8 @@ import { notStarted, type Progress, type TestRecord } from "../../engine/run/Tes
 import { workloads } from "../../engine/workloads/Workloads.ts"
 
 /**
- * Stops programs that send messages without end: several times as many as any limit allows. This is the most frequent
- * mistake of beginners, whose nodes pass on what they know already.
+ * Stops programs that send several times as many messages as any limit allows. Endless messages are the most frequent
+ * mistake of beginners, whose nodes forward values that they already have.
  */
 const calm = ({ messages, seconds }: Progress) =>
   messages <= 10_000 * (1 + seconds)
@@ -39,7 +36,7 @@ const calm = ({ messages, seconds }: Progress) =>
           "again one by one, and not in one message?"
       )
 
-/** Stops runs that need too much memory in a page: reads return everything written so far, so each is larger. */
+/** Stops runs that need too much memory in a page: reads return everything written so far, so they keep growing. */
 const small = ({ messages, operations, seconds }: Progress) =>
   messages <= 400_000 && operations <= 21_000
     ? Effect.void
@@ -65,77 +62,63 @@ const compile = Effect.fnUntraced(function* (wasm: ArrayBuffer) {
   return problem === undefined ? module : yield* cannotRun(`This program ${problem}.`)
 })
 
-/** Plans a test, and provides what runs its nodes. `isSearch`: it is one of many in search of a failure. */
-const planned = Effect.fnUntraced(function* <A, E, R>(
+/** Plans a test, and lets `use` run it with its program. `isSearch`: the test is part of a search for failures. */
+const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknown, unknown>>(
   { program, scenario }: Test,
-  use: (plan: TestPlan, isGuest: boolean) => Effect.Effect<A, E, R>,
+  use: (plan: TestPlan) => Generator<Eff, A, never>,
   isSearch = false
 ) {
   const guest = program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : Script.program(program.files))
   const bin = program?.wasm ? "./node.wasm" : "./node.mjs"
   const plan = yield* planOf(scenario, guest && { kind: "guest", bin, args: [], digest: "" }, isSearch)
-  return yield* use(plan, guest !== undefined).pipe(
+  return yield* Effect.gen(() => use(plan)).pipe(
     Effect.provideService(Programs, (plan, setting) =>
       SimulatedTest.run(guest!, workloads[plan.workload], plan.options, setting)
     )
   )
 })
 
-/** Runs and judges a scenario, or the smallest that fails in the same way if it asks for that. */
-export const run = Effect.fn("NodeRun.run")(function* (
-  scenario: Scenario,
-  program?: Program,
-  onProgress: (progress: Progress | "judging") => void = () => {}
-) {
-  return yield* planned({ scenario, program }, (plan, isGuest) =>
-    Effect.gen(function* () {
-      let last = notStarted
-      const first = yield* execute(plan, {
-        guard: Effect.fnUntraced(function* (now) {
-          yield* isGuest ? calm(now) : Effect.void
-          yield* small(now)
-          onProgress((last = now))
-        })
+/** Runs and judges a scenario. With the flag `shrink`, it returns the smallest run that fails in the same way. */
+export const run = (scenario: Scenario, program?: Program, onProgress?: (progress: Progress | "judging") => void) =>
+  planned({ scenario, program }, function* (plan) {
+    let last = notStarted
+    const first = yield* execute(plan, {
+      guard: Effect.fnUntraced(function* (now) {
+        yield* program === undefined ? Effect.void : calm(now)
+        yield* small(now)
+        last = now
+        onProgress?.(now)
       })
-      const smallest =
-        scenario.flags["shrink"] === "true"
-          ? yield* findSmallest(plan, reportOf(plan, first), first, {
-              onTried: (smallest) => Effect.sync(() => onProgress({ ...last, smallest }))
-            })
-          : undefined
-      onProgress("judging")
-      if (smallest === undefined) {
-        return judgedOf(scenario, plan, first)
-      }
-      const shrunk = { ...plan, options: smallest.options }
-      return judgedOf(yield* scenarioOf(shrunk), shrunk, smallest.record)
     })
-  )
-})
+    const onTried = (smallest: NonNullable<Progress["smallest"]>) =>
+      Effect.sync(() => onProgress?.({ ...last, smallest }))
+    const isShrunk = scenario.flags["shrink"] === "true"
+    const found = isShrunk ? yield* findSmallest(plan, reportOf(plan, first), first, { onTried }) : undefined
+    onProgress?.("judging")
+    const shown = { ...plan, options: found?.options ?? plan.options }
+    return judgedOf(found ? yield* scenarioOf(shown) : scenario, shown, found?.record ?? first)
+  })
 
 /** Finds and watches the smallest run that fails as a test does. Undefined if no operations show the failure. */
-export const smallest = Effect.fn("NodeRun.smallest")(function* (test: Test) {
-  return yield* planned(test, (plan) =>
-    Effect.gen(function* () {
-      const first = yield* execute(plan)
-      const found = yield* findSmallest(plan, reportOf(plan, first), first)
-      if (found === undefined) {
-        return undefined
-      }
-      const shrunk = { ...plan, options: found.options, limits: null }
-      const record = yield* watched(shrunk, found.record)
-      // The smallest run may have further problems, which the verdict did not name.
-      const report = reportOf(shrunk, record)
-      const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
-      const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
-      const judged = judgedOf(yield* scenarioOf(shrunk), shrunk, record, told)
-      const { nodes, operations } = found.said
-      return { ...judged, size: `${counted(nodes, "node")} and ${counted(operations, "operation")}` } satisfies Smallest
-    })
-  )
-})
+export const smallest = (test: Test) =>
+  planned(test, function* (plan) {
+    const first = yield* execute(plan)
+    const found = yield* findSmallest(plan, reportOf(plan, first), first)
+    if (found === undefined) {
+      return undefined
+    }
+    const shrunk = { ...plan, options: found.options, limits: null }
+    const record = yield* watched(shrunk, found.record)
+    // The smallest run may have further problems, which the verdict did not name.
+    const report = reportOf(shrunk, record)
+    const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
+    const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
+    const { nodes, operations } = found.said
+    const intro = `The smallest failing run has ${counted(nodes, "node")} and ${counted(operations, "operation")}.`
+    return { ...judgedOf(yield* scenarioOf(shrunk), shrunk, record, told), intro } satisfies Watched
+  })
 
-/** Judges a run, also by the limit that the workshop adds to a challenge without limits. */
+/** Judges a run, including the limit that the workshop adds to a challenge that has none. */
 const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
   const report = reportOf(plan, record)
   const limit = plan.nodes.kind === "guest" ? tasks[plan.challenge ?? ""]?.mostMessages : undefined
@@ -148,28 +131,27 @@ const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
   return { ...report, valid: report.valid && ok, limits }
 }
 
-/** What the page shows of a run. */
-const judgedOf = (scenario: Scenario, plan: TestPlan, record: TestRecord, report = judge(plan, record)): Judged => {
+const judgedOf = (
+  scenario: Scenario,
+  plan: TestPlan,
+  record: TestRecord,
+  report = judge(plan, record),
+  pinpoint?: TurningPoint.TurningPoint
+): Judged => {
   const setting = { ...record, ...plan.options }
   const again = toCommand(plan.nodes.kind === "guest" ? withProgram(scenario, plan.nodes.bin) : scenario)
-  const surroundings = { ...ReportPage.example(report, record), again, files: [] }
+  const surroundings = { ...ReportPage.example(report, record), again, files: [], ...(pinpoint && { pinpoint }) }
   const data = RunData.make(ReportPage.summary(report, surroundings), setting)
+  const logged = Object.values(record.logs).flat().join("\n")
   return {
     scenario,
     data,
     outcome: Outcome.make(data),
-    knowledge: spreads({ ...setting, workload: workloads[plan.workload] }).map(({ had }) =>
-      had.map(([node, since]) => [node, since / 1000] as const)
+    knowledge: spreads({ ...setting, workload: workloads[plan.workload] }).map(
+      ({ had }) => new Map(had.map(([node, since]) => [node, since / 1000]))
     ),
     log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
-    errors: [
-      ...new Set(
-        Object.values(record.logs)
-          .flat()
-          .join("\n")
-          .match(/\w*Error: .*(\n +at .*)*/g)
-      )
-    ],
+    errors: [...new Set(logged.match(/\w*Error: .*(\n +at .*)*/g))],
     mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
   }
 }
@@ -180,7 +162,7 @@ const judgedOf = (scenario: Scenario, plan: TestPlan, record: TestRecord, report
  */
 export const officialTests = 20
 
-/** Runs the official tests of a challenge up to the first that fails, which it returns. */
+/** Runs the official tests of a challenge, and returns the first run that fails. */
 export const confirm = Effect.fn("NodeRun.confirm")(function* (
   challenge: string,
   program: Program | undefined,
@@ -189,19 +171,15 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
 ) {
   for (let seed = 0; seed < tests; seed++) {
     const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
-    const failed = yield* planned(
-      { scenario, program },
-      // The official tests are as large as they are.
-      (plan) =>
-        Effect.map(execute(plan, { guard: calm }), (record) => {
-          const report = judge(plan, record)
-          // As for a search, messages may have random priorities in place of latencies.
-          const search = plan.options.changePoints === undefined ? {} : { search: "pct" }
-          const same = { ...scenario, flags: { ...scenario.flags, ...search } }
-          return report.valid ? undefined : judgedOf(same, plan, record, report)
-        }),
-      seed > 0
-    )
+    const test = function* (plan: TestPlan) {
+      // Official tests are exempt from the limit of a run's size.
+      const record = yield* execute(plan, { guard: calm })
+      const report = judge(plan, record)
+      // As in a search, messages may have random priorities in place of latencies.
+      const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
+      return report.valid ? undefined : judgedOf({ challenge, flags }, plan, record, report)
+    }
+    const failed = yield* planned({ scenario, program }, test, seed > 0)
     if (failed !== undefined) {
       return failed
     }
@@ -210,27 +188,26 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
   return undefined
 })
 
-/** Searches for the moment at which a run went wrong; undefined if it did not fail. */
-export const pinpoint = Effect.fn("NodeRun.pinpoint")(function* (
-  test: Test,
-  onFound: (soFar: TurningPoint.TurningPoint) => void
-) {
-  return yield* planned(test, (plan) =>
-    Effect.gen(function* () {
-      const record = yield* execute(plan)
-      const problem = TestReport.mainProblem(reportOf(plan, record))
-      const failure = problem && failureOf(plan, record.history, problem)
-      return failure === undefined
-        ? undefined
-        : yield* TurningPoint.find(
-            failure,
-            { ...record, ...plan.options },
-            (future) => Effect.map(tryFuture(plan, failure, future), ({ fails }) => fails),
-            { concurrency: 1, onFound: (point) => Effect.sync(() => onFound(point)) }
-          )
-    })
-  )
-})
+/** Searches for the moment at which a run went wrong. If there is one, `run` has a strip that opens at that moment. */
+export const pinpoint = (test: Test, onFound: (soFar: TurningPoint.TurningPoint) => void) =>
+  planned(test, function* (plan) {
+    const record = yield* execute(plan)
+    const report = reportOf(plan, record)
+    const problem = TestReport.mainProblem(report)
+    const failure = problem && failureOf(plan, record.history, problem)
+    if (failure === undefined) {
+      return {}
+    }
+    const point = yield* TurningPoint.find(
+      failure,
+      { ...record, ...plan.options },
+      (future) => Effect.map(tryFuture(plan, failure, future), ({ fails }) => fails),
+      { concurrency: 1, onFound: (point) => Effect.sync(() => onFound(point)) }
+    )
+    const run =
+      point.verdict === "stretch" && judgedOf(test.scenario, plan, yield* watched(plan, record), report, point)
+    return { point, ...(run && { run: { ...run, intro: "These steps are from the whole run." } }) }
+  })
 
 const decode = Schema.decodeEffect(TestReport.Line)
 

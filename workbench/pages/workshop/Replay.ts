@@ -1,53 +1,41 @@
 /**
- * The replay of a whole run: first in a few seconds, then at any speed or message by message. Nodes fill up with what
- * they know, or with one value that the visitor follows.
+ * The replay of a whole run: in a few seconds, at a chosen speed, or message by message. Nodes fill up with the values
+ * that they receive, or with one value that the visitor follows.
  */
 import { signal, useSignal } from "@preact/signals"
-import { useEffect, useMemo } from "preact/hooks"
-import { type PageData, patternOf, shortText } from "../report/PageData.ts"
-import type { Flight, Moment } from "../story/Moment.ts"
-import * as Player from "../story/Player.tsx"
+import { useLayoutEffect, useMemo } from "preact/hooks"
+import { patternOf, shortText } from "../report/PageData.ts"
+import { type Film, momentAt, type Trip } from "../story/Film.ts"
+import { usePlayer } from "../story/Player.tsx"
 import type { Judged } from "./Answer.ts"
 
-/** Seconds of the run in each second. Without it, the whole run takes three. */
+/** Seconds of the run per second of the replay. By default, the whole run takes three seconds. */
 export const speed = signal<number | undefined>(undefined)
 
-/** What the visitor follows through the run, see {@link patternOf}. */
+/** The search text that the visitor follows through the run, see {@link patternOf}. */
 export const followed = signal("")
 
-export interface Replay {
-  readonly player: Player.Player
-  readonly moment: Moment
-  /** The message to which the visitor has stepped. */
-  readonly message: string | undefined
-  /** Goes to the next message, or to the one before. */
-  readonly step: (by: 1 | -1) => void
-}
+/** How long a message is shown at least, in seconds of the replay. */
+const minSeconds = 0.1
 
-/** Plays a run from a time on, and calls `onEnd` when it is over. */
-export const useReplay = (run: Judged, from: number, onEnd: () => void): Replay => {
-  const { messages } = run.data
-  // A short look at what the nodes say in the end.
-  const player = useMemo(() => Player.make(run.mainMicros * 1.15, 0, onEnd, from), [run])
-  player.pace = speed.value === undefined ? run.mainMicros / 3 : speed.value * 1e6
+/** Plays a run from a time on, and calls `onEnd` when it is over. `message` is the current step in words. */
+export const useReplay = (run: Judged, from: number, onEnd: () => void) => {
+  const film = useMemo(() => filmOf(run, followed.value), [run, followed.value])
+  const pace = speed.value === undefined ? film.end / 3 : speed.value * 1e6
+  // The extra time shows the final reads.
+  const player = usePlayer(run, from, film.end * 1.15, pace, onEnd)
+  // Many messages may be sent at the same time, so the time does not identify a message.
   const stepped = useSignal(-1)
-  /** Many messages may be sent at the same time, and so it does not tell which one is shown. */
-  const shown = () =>
-    !player.isPlaying.value && messages.sent[stepped.value] === player.time.value ? stepped.value : undefined
+  const { trips } = film
+  const shown = !player.isPlaying && trips[stepped.value]?.sent === player.time ? trips[stepped.value] : undefined
   const step = (by: 1 | -1) => {
-    const before = shown() ?? messages.sent.findLastIndex((sent) => sent <= player.time.value) + (by < 0 ? 1 : 0)
-    stepped.value = Math.min(Math.max(before + by, 0), messages.sent.length - 1)
-    player.moveTo(messages.sent[stepped.value]!)
+    const before = shown ? stepped.value : trips.findLastIndex(({ sent }) => sent <= player.time) + (by < 0 ? 1 : 0)
+    stepped.value = Math.min(Math.max(before + by, 0), trips.length - 1)
+    player.moveTo(trips[stepped.value]!.sent)
   }
-  useEffect(() => {
-    if (!Player.isCalm) {
-      player.play()
-    }
-    return player.pause
-  }, [player])
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
-      // Space presses the focused button; the other keys belong to fields only.
+      // Space presses the focused button; only fields use the other keys.
       const takers =
         event.key === " " ? "input, select, a, button, summary, .choice" : "input:not([type=range]), select"
       const isTaken = event.target instanceof Element && event.target.closest(`.cm-editor, ${takers}`)
@@ -60,111 +48,37 @@ export const useReplay = (run: Judged, from: number, onEnd: () => void): Replay 
     document.addEventListener("keydown", onKey)
     return () => document.removeEventListener("keydown", onKey)
   })
-
-  const time = player.time.value
-  const index = shown()
-  const news = useMemo(() => follow(run.data, followed.value), [run, followed.value])
-  return {
-    player,
-    step,
-    moment: {
-      ...momentAt(run, time, news),
-      flights:
-        index === undefined
-          ? flightsAt(run.data, time, player.pace * shortest, news)
-          : [flightOf(run.data, index, 0.5, news)]
-    },
-    message: index === undefined ? undefined : inWords(run.data, index)
+  const moment = {
+    ...momentAt(film, player.time, pace * minSeconds),
+    ...(shown && { flights: [{ ...shown, part: 0.5 }] })
   }
+  const fate = shown?.isLost === true ? " ✕ does not arrive" : ""
+  const message = shown && `${shown.src} → ${shown.dest}: ${shortText(run.data.messages.body[stepped.value]!)}${fate}`
+  return { film, player, step, moment, message }
 }
 
-const inWords = ({ messages: { body, dest, src, took }, parties }: PageData, index: number): string => {
-  const fate = took[index]! < 0 ? " ✕ does not arrive" : ""
-  return `${parties[src[index]!]} → ${parties[dest[index]!]}: ${shortText(body[index]!)}${fate}`
-}
-
-/** The way of a value through the cluster. */
-interface News {
-  readonly text: string
-  readonly pattern: RegExp
-  /** Since when each node has had it, in microseconds. */
-  readonly since: ReadonlyMap<string, number>
-}
-
-const follow = ({ messages, parties }: PageData, text: string): News | undefined => {
-  const pattern = patternOf(text)
-  if (pattern === undefined) {
-    return undefined
-  }
+const filmOf = ({ data, knowledge, mainMicros }: Judged, search: string): Film => {
+  const { cuts, faults, finalReads, messages, nodeCount, parties } = data
+  const pattern = patternOf(search)
+  const trips = messages.took.map((took, index): Trip => ({
+    src: parties[messages.src[index]!]!,
+    dest: parties[messages.dest[index]!]!,
+    sent: messages.sent[index]!,
+    took: Math.max(took, 0),
+    isLost: took < 0,
+    isBad: took < 0,
+    carries: pattern?.test(messages.body[index]!) ? search.replace("=", "").slice(0, 3) : undefined
+  }))
+  const nodes = parties.slice(0, nodeCount)
   const since = new Map<string, number>()
-  for (const [index, body] of messages.body.entries()) {
-    const took = messages.took[index]!
-    if (took >= 0 && pattern.test(body)) {
-      const [dest, at] = [parties[messages.dest[index]!]!, messages.sent[index]! + took]
-      since.set(dest, Math.min(since.get(dest) ?? at, at))
+  for (const { carries, dest, isLost, sent, took } of trips) {
+    if (carries !== undefined && !isLost && nodes.includes(dest)) {
+      since.set(dest, Math.min(since.get(dest) ?? sent + took, sent + took))
     }
   }
-  return { text: text.replace("=", "").slice(0, 3), pattern, since }
-}
-
-/** The nodes and links at a time of the run, in microseconds. */
-const momentAt = ({ data, knowledge, mainMicros }: Judged, time: number, news: News | undefined): Moment => {
-  const nodes = data.parties.slice(0, data.nodeCount)
-  // In the end, what a node says counts, and not what it was told.
-  const finals = time < mainMicros ? [] : data.finalReads
-  const known = (node: string) =>
-    finals.find((read) => read.node === node)?.values.length ??
-    knowledge.filter((had) => had.some(([name, since]) => name === node && since <= time)).length
-  // In a large cluster, lamps have room for one large number.
-  const all = nodes.length > 9 ? "" : `/${knowledge.length}`
-  const isDown = (node: string) =>
-    data.faults.some(
-      ({ from, name, nodes: struck, to = Number.POSITIVE_INFINITY }) =>
-        /^(crash|pause)/.test(name) && struck.includes(node) && from / 1000 <= time && time < to / 1000
-    )
-  return {
-    ...(news !== undefined
-      ? { levels: Object.fromEntries(nodes.map((node) => [node, news.since.get(node)! <= time ? 1 : 0])) }
-      : knowledge.length > 0 && {
-          levels: Object.fromEntries(nodes.map((node) => [node, known(node) / knowledge.length])),
-          counts: Object.fromEntries(nodes.map((node) => [node, `${known(node)}${all}`]))
-        }),
-    cut: data.cuts
-      .filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= time && time < to)
-      .flatMap(({ links }) => links),
-    down: nodes.filter(isDown)
-  }
-}
-
-/** How long a message is shown at least, in real time: it may have no latency at all. */
-const shortest = 0.1
-
-/** The maximum number of messages on the stage. */
-const mostFlights = 60
-
-/** Messages that were sent longer ago than so many times the shortest way are no longer looked for. */
-const farthest = 5
-
-const flightOf = ({ messages, parties }: PageData, index: number, part: number, news: News | undefined): Flight => ({
-  src: parties[messages.src[index]!]!,
-  dest: parties[messages.dest[index]!]!,
-  part,
-  isLost: messages.took[index]! < 0,
-  ...(news?.pattern.test(messages.body[index]!) && { carries: news.text })
-})
-
-/** The latest messages that are on their way. */
-const flightsAt = (data: PageData, time: number, least: number, news: News | undefined): ReadonlyArray<Flight> => {
-  const { sent, took } = data.messages
-  const found: Array<Flight> = []
-  for (let index = sent.findLastIndex((at) => at <= time); index >= 0 && found.length < mostFlights; index--) {
-    const part = (time - sent[index]!) / Math.max(took[index]!, least)
-    if (part > farthest) {
-      break
-    }
-    if (part < 1) {
-      found.push(flightOf(data, index, part, news))
-    }
-  }
-  return found
+  const outages = faults
+    .filter(({ name }) => /^(crash|pause)/.test(name))
+    .map(({ from, nodes, to = Number.POSITIVE_INFINITY }) => ({ from: from / 1000, to: to / 1000, nodes }))
+  const finals = new Map(finalReads.map(({ node, values }) => [node, values.length]))
+  return { nodes, end: mainMicros, trips, cuts, outages, ...(pattern ? { knowledge: [since] } : { knowledge, finals }) }
 }

@@ -4,16 +4,13 @@
  */
 import type { Answer, Request } from "./Answer.ts"
 
-/**
- * How often the page looks for a sign of life, and after how long without one it suspects an endless loop, in
- * milliseconds.
- */
+/** How often the page checks for a heartbeat, and how long a silence makes it suspect an endless loop, in ms. */
 const pause = 200
 const patience = 1000
 
 /**
  * A loop that takes some 50 ms, and longer on a computer that is slow or busy. Judging a long test takes sixteen times
- * as long, in silence.
+ * as long, without a heartbeat.
  */
 const gauge = `postMessage((() => {
   const began = performance.now()
@@ -35,26 +32,18 @@ addEventListener("message", ({ data, ports: [port] }) => {
 }, { once: true })
 </script>`
 
-export interface Runner {
-  /** Loads the worker, so that the first run begins at once. */
-  prepare(): void
-  /** Ends the current run, if there is one. An idle worker is kept, which makes the next run as fast as the last. */
-  stop(): void
-  /** Asks the worker, after stopping the run before. `onAnswer` is called until there is a verdict or a failure. */
-  run(request: Request, onAnswer: (answer: Answer) => void): void
-}
-
 const ignore = (): void => {}
 
-/** A worker of its own. With `isIdle` it is seldom needed, and not loaded before. */
-export const make = ({ isIdle = false } = {}): Runner => {
+/** Makes a runner with its own worker. With `isIdle`, the worker is loaded only when a run needs it. */
+export const make = ({ isIdle = false } = {}) => {
   let frame: HTMLIFrameElement | undefined
   let port: Promise<MessagePort> | undefined
   let watch = 0
   let isBusy = false
-  /** Takes what the worker says of the current run. */
+  /** Handles the worker's answers about the current run. */
   let receive: (answer: Answer) => void = ignore
 
+  /** Loads the worker, so that the first run begins at once. */
   const prepare = (): Promise<MessagePort> => {
     port ??= new Promise((resolve) => {
       frame = document.createElement("iframe")
@@ -75,6 +64,7 @@ export const make = ({ isIdle = false } = {}): Runner => {
     return port
   }
 
+  /** Ends the current run. An idle worker is kept, so the next run starts at once. */
   const stop = (): void => {
     receive = ignore
     clearInterval(watch)
@@ -86,7 +76,8 @@ export const make = ({ isIdle = false } = {}): Runner => {
     }
   }
 
-  const run = async (request: Request, onAnswer: (answer: Answer) => void): Promise<void> => {
+  /** Stops the previous run and starts another. `onAnswer` is called until there is a verdict or a failure. */
+  const run = (request: Request, onAnswer: (answer: Answer) => void): void => {
     stop()
     isBusy = true
     let silence = 0
@@ -94,10 +85,10 @@ export const make = ({ isIdle = false } = {}): Runner => {
     const look = () => {
       silence += pause
       if (silence === patience) {
-        // A right program on a busy computer may be as silent as an endless loop.
+        // A correct program on a busy computer may be as silent as an endless loop.
         const worker = new Worker(URL.createObjectURL(new Blob([gauge], { type: "text/javascript" })))
         worker.addEventListener("message", ({ data }: MessageEvent<number>) => {
-          // A visitor waits for this runner, unless it is the one in the background.
+          // A visitor waits for this runner, unless it works in the background.
           needed = data * (isIdle ? 60 : 30)
           worker.terminate()
         })
@@ -109,27 +100,20 @@ export const make = ({ isIdle = false } = {}): Runner => {
       }
     }
     const asked = (receive = (answer) => {
-      // The first sign comes once the worker is loaded.
+      // The first heartbeat arrives once the worker is loaded.
       silence = 0
       clearInterval(watch)
       const isSearching = "isOver" in answer && !answer.isOver
       if (answer.kind === "progress" || isSearching) {
-        // Our own nodes always come to an end.
+        // Our own nodes always terminate.
         watch = "program" in request && request.program === undefined ? 0 : window.setInterval(look, pause)
       } else {
         isBusy = answer.kind === "judging"
       }
       onAnswer(answer)
     })
-    const worker = await prepare()
-    if (receive === asked) {
-      worker.postMessage(request)
-    }
+    void prepare().then((worker) => receive === asked && worker.postMessage(request))
   }
 
-  return {
-    prepare: () => void prepare(),
-    stop,
-    run: (request, onAnswer) => void run(request, onAnswer)
-  }
+  return { prepare, stop, run }
 }

@@ -1,6 +1,6 @@
 /**
- * What runs in the background show after a verdict: whether a program that passed also passes the official tests, or
- * until when a run that failed could still have ended well.
+ * The results of searches in the background: whether a program that passed also passes the official tests, or until
+ * when a failed run could still have ended well.
  */
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import type { Judged } from "./Answer.ts"
@@ -24,7 +24,7 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
     )
   }
   const { isOver, point } = found
-  // The last one is that of the run itself.
+  // The last share belongs to the run itself.
   const times = point?.shares.slice(0, -1).reduce((sum, { of }) => sum + of, 0) ?? 0
   return (
     <div role="status">
@@ -36,19 +36,17 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
       {point !== undefined && <Curve {...point} />}
       {isOver && point?.verdict === "stretch" && (
         <p class="also">
-          <button
-            onClick={() => {
-              // A little before it, and slowly: it may last a millisecond.
-              Replay.speed.value = 0.05
-              Session.view.value = { kind: "replay", run, from: Math.max(point.from / 1000 - 20_000, 0) }
-            }}
-          >
-            Show me that moment
-          </button>
+          <button onClick={() => replayFrom(run, point)}>Show me that moment</button>
         </p>
       )}
     </div>
   )
+}
+
+/** Replays slowly from just before the moment, which may last only a millisecond. */
+const replayFrom = (run: Judged, { from }: TurningPoint): void => {
+  Replay.speed.value = 0.05
+  Session.view.value = { kind: "replay", run, from: Math.max(from / 1000 - 20_000, 0) }
 }
 
 const inWords = (point: TurningPoint | undefined): string => {
@@ -85,10 +83,10 @@ const Curve = ({ from, shares, to, verdict }: TurningPoint) => {
 /** A line of a stack trace that is not about the visitor's program. */
 const isOfLibrary = /^(\w+: )? *at (?!.*node\.mjs)/
 
-export const Log = ({ lines, title }: { readonly lines: ReadonlyArray<string>; readonly title: string }) =>
+export const Log = ({ lines }: { readonly lines: ReadonlyArray<string> }) =>
   lines.length === 0 ? null : (
     <details class="log">
-      <summary>{title}</summary>
+      <summary>What the nodes logged</summary>
       <pre tabIndex={0}>{lines.filter((line) => !isOfLibrary.test(line)).join("\n")}</pre>
     </details>
   )

@@ -1,18 +1,17 @@
 /**
- * What the workshop is doing: the program in the editor, the test that it gets, and the run on the stage.
+ * The state of the workshop: the program in the editor, its test, and the run on the stage.
  *
- * Whatever is run leads here: the visitor's program, a strategy of ours or a stored run, with links cut and nodes
- * crashed by a click. All of that is in the address, so that Back undoes a change, and a link repeats a run.
+ * Every run starts here: the visitor's program, one of our strategies or a stored run, with links cut and nodes crashed
+ * by a click. The address holds the whole test, so Back undoes a change, and a link repeats a run.
  */
 import { batch, signal } from "@preact/signals"
 import { type Flags, type Scenario, toLink } from "../../runner/Scenario.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
-import type * as Moment from "../story/Moment.ts"
+import type { Outcome } from "../story/Outcome.ts"
 import { isCalm } from "../story/Player.tsx"
-import type { Mark } from "../strip/Strip.ts"
-import { errorOf, type Mistake, mistakeIn, slipIn } from "./advice.ts"
-import type { Answer, Judged, Smallest, Test } from "./Answer.ts"
+import { errorOf, mistakeIn, slipIn } from "./advice.ts"
+import type { Answer, Judged, Test, Watched } from "./Answer.ts"
 import * as Editor from "./Editor.ts"
 import * as Runner from "./Runner.ts"
 import * as State from "./State.ts"
@@ -20,7 +19,7 @@ import { tasks } from "./tasks.ts"
 
 export const place = signal(State.readPlace())
 
-/** What is on the stage. `from`: the time at which the replay of a run begins, in microseconds. */
+/** The content of the stage. `from`: the time at which the replay of a run begins, in microseconds. */
 export type View =
   | { readonly kind: "idle" }
   | { readonly kind: "replay"; readonly run: Judged; readonly from: number }
@@ -29,28 +28,24 @@ export type View =
 
 export const view = signal<View>({ kind: "idle" })
 
-/** How far the current run is; undefined if there is none. */
+/** The progress of the current run; undefined while nothing runs. */
 export const progress = signal<Progress | "judging" | undefined>(undefined)
 
-/**
- * What a search in the background has found so far: after a pass, how many official tests the program passes, and after
- * a failure the moment at which it happened.
- */
-export const search = signal<Searched | undefined>(undefined)
-type Searched = Extract<Answer, { readonly isOver: boolean }>
+/** The result so far of a search in the background: of the official tests after a pass, or for a failure's moment. */
+export const search = signal<Extract<Answer, { readonly isOver: boolean }> | undefined>(undefined)
 
-/** The smallest run that fails like the run on the stage. */
-export const smallest = signal<Smallest | "searching" | undefined>(undefined)
+/** The run whose steps explain the failure: the smallest run, or the whole run once its moment is found. */
+export const watched = signal<Watched | "searching" | undefined>(undefined)
 
-const runner = Runner.make()
+/** The number of hints that the visitor has asked for. A new run may fail for another reason, so it has none. */
+export const hints = signal(0)
+
+export const runner = Runner.make()
 const background = Runner.make({ isIdle: true })
-
-/** Loads the worker, so that the first run begins at once. */
-export const prepare = runner.prepare
 
 /** The last test that was run, and the text of the editor at that time. */
 let last: Test | undefined
-let tested = ""
+export let tested = ""
 
 /** A program in WebAssembly that was dropped on the page, in place of the editor's. */
 export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffer } | undefined>(undefined)
@@ -58,10 +53,10 @@ export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffe
 /** Whether the editor shows a way to solve the challenge, and not the visitor's program. */
 export const isWay = signal(false)
 
-/** The ways that the visitor has changed. */
+/** The visitor's edits of suggested solutions, by challenge. */
 const ways = new Map<string, string>()
 
-/** Keeps what the visitor writes: in the address if the program came with a link, so that their own is kept, too. */
+/** Saves the editor's text. A program from a link is saved in the address, so it never replaces the visitor's own. */
 const keep = (): void => {
   const now = place.peek()
   const text = editor.text()
@@ -76,16 +71,13 @@ const keep = (): void => {
 
 export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
 
-// Another tab has changed the program. Without this, the next key here would overwrite that work.
+// Another tab has changed the program. Without this, the next keystroke here would overwrite that work.
 addEventListener("storage", () => {
   const { code, id } = place.peek()
   if (code === undefined && !isWay.peek() && ownCode(id) !== editor.text()) {
     editor.write(ownCode(id))
   }
 })
-
-/** Marks the lines of a step in the editor. */
-export const annotate = (marks: ReadonlyArray<Mark>): void => editor.annotate(marks, tested)
 
 /** Puts the program into the address, with the picture of its verdict if it has one. */
 export const share = async (): Promise<void> => {
@@ -96,17 +88,13 @@ export const share = async (): Promise<void> => {
   const ending = endingOf(text)
   const shared = { ...now, code, ...(ending !== undefined && { seen: await State.pack(JSON.stringify(ending)) }) }
   if (place.peek() === before && editor.text() === text) {
-    // The visitor's own program stays theirs.
+    // Sharing does not turn the visitor's own program into a program from a link.
     place.value = before.code === undefined ? before : shared
     history.replaceState(undefined, "", State.toHash(shared))
   }
 }
 
-/** How a run ended, as a picture. */
-interface Ending {
-  readonly headline: ReadonlyArray<Moment.Said>
-  readonly moment: Moment.Moment
-}
+type Ending = Pick<Outcome, "headline" | "moment">
 
 /** How the program that came with the link ended for its author. */
 export const ending = signal<Ending | undefined>(undefined)
@@ -117,20 +105,19 @@ const endingOf = (text: string): Ending | undefined => {
   return isOfText && "run" in now ? { headline: now.run.outcome.headline, moment: now.run.outcome.moment } : undefined
 }
 
-/** Reads the ending in a link, which may have been cut off. */
-const readEnding = (seen: string): Promise<Ending | undefined> =>
-  State.unpack(seen)
-    .then((text) => JSON.parse(text) as Ending)
-    .catch(() => undefined)
-
 /** Shows the program that came with the link, or else the visitor's own. */
 export const showProgram = async (): Promise<void> => {
   const now = place.peek()
   const text = now.code === undefined ? ownCode(now.id) : await State.unpack(now.code)
-  const seen = now.seen === undefined ? undefined : await readEnding(now.seen)
+  // The end of a link may have been cut off.
+  const seen =
+    now.seen &&
+    (await State.unpack(now.seen)
+      .then<Ending>(JSON.parse)
+      .catch(() => {}))
   if (place.peek() === now) {
     isWay.value = false
-    ending.value = seen
+    ending.value = seen || undefined
     editor.show(now.code === undefined ? now.id : "link", text)
   }
 }
@@ -145,16 +132,16 @@ export const showWay = (): void => {
   editor.show("way", ways.get(id) ?? State.wayOf(id), own)
 }
 
-/** Runs the program. The few operations that broke another program prove nothing, so a new one gets the whole test. */
+/** Runs the program. A changed program gets the whole test: the few operations that broke the old one prove nothing. */
 export const runProgram = (): void => {
   const isNew = last !== undefined && tested !== editor.text()
   void (isNew && "operations" in place.peek().flags ? change({}) : run())
 }
 
-/** Whether the current test is that of the challenge. Any other may be easier. */
+/** Whether the current test is that of the challenge. Any other test may be easier. */
 export const isOfficial = (): boolean => Object.keys(place.peek().flags).every((name) => name === "interventions")
 
-/** Runs the current scenario. A replay that is under way goes on `from` the moment that the visitor has changed. */
+/** Runs the current scenario. A running replay continues `from` the moment that the visitor has changed. */
 export const run = (from?: number): void => {
   const now = place.peek()
   const isReplay = from !== undefined && view.peek().kind === "replay"
@@ -167,7 +154,7 @@ export const run = (from?: number): void => {
     progress.value = notStarted
     view.value = isReplay ? view.peek() : { kind: "idle" }
   })
-  editor.unmark()
+  editor.mark(undefined)
   runner.run(last, (answer) => batch(() => receive(answer, isReplay ? from : undefined)))
   reveal(".watch")
 }
@@ -177,15 +164,16 @@ export const stop = (): void => {
   background.stop()
   progress.value = undefined
   search.value = undefined
-  smallest.value = undefined
+  watched.value = undefined
+  hints.value = 0
 }
 
 /** Searches for the smallest run while the visitor reads the verdict. */
 const shrink = (): void => {
-  smallest.value = "searching"
+  watched.value = "searching"
   background.run({ ...last!, search: "smallest" }, (answer) => {
-    if (answer.kind === "smallest" || answer.kind === "failed") {
-      smallest.value = answer.kind === "smallest" ? answer.run : undefined
+    if (answer.kind === "watched" || answer.kind === "failed") {
+      watched.value = answer.kind === "watched" ? answer.run : undefined
     }
   })
 }
@@ -198,7 +186,7 @@ const confirm = (id: string): void => {
       if (answer.kind === "passed") {
         search.value = answer
       } else if (answer.kind === "judged" || answer.kind === "failed") {
-        State.fail(id)
+        State.setPassed(id, false)
         receive(answer)
       }
     })
@@ -209,15 +197,17 @@ const confirm = (id: string): void => {
 export const pinpoint = (): void => {
   search.value = { kind: "moment", isOver: false }
   background.run({ ...last!, search: "moment" }, (answer) => {
-    search.value =
-      answer.kind === "moment" ? answer : answer.kind === "failed" ? { kind: "moment", isOver: true } : search.peek()
+    if (answer.kind === "moment" || answer.kind === "failed") {
+      search.value = answer.kind === "moment" ? answer : { kind: "moment", isOver: true }
+      watched.value = (answer.kind === "moment" && answer.run?.data.strip && answer.run) || watched.peek()
+    }
   })
 }
 
 /** Goes to the scenario of a run that the command line has stored. */
 export const openStored = (results: string): void => runner.run({ stored: results }, (answer) => receive(answer))
 
-/** Takes what the worker says. Without `from`, a run is not replayed. */
+/** Handles an answer of the worker. Without `from`, a run is not replayed. */
 const receive = (answer: Answer, from?: number): void => {
   const { flags, id } = place.peek()
   const isScript = flags["strategy"] === undefined && dropped.peek() === undefined
@@ -235,19 +225,19 @@ const receive = (answer: Answer, from?: number): void => {
     }
     view.value = from === undefined ? { kind: "judged", run } : { kind: "replay", run, from }
     if (run.outcome.isValid && isOfficial()) {
-      State.pass(id, isScript ? tested : undefined)
+      State.setPassed(id, true, isScript ? tested : undefined)
       if (last?.program !== undefined) {
         confirm(id)
       }
     } else if (!run.outcome.isValid) {
-      mark(isScript ? errorOf(run, tested) : undefined)
+      editor.mark(isScript ? errorOf(run, tested) : undefined)
       void (Finding.first(run.data.summary) && shrink())
     }
   } else if (answer.kind === "failed") {
     const { log, node, problem } = answer
     const slip = isScript ? slipIn(problem, editor.text()) : undefined
     const mistake = slip ?? (isScript ? mistakeIn([problem, ...log].join("\n"), editor.text()) : undefined)
-    mark(mistake)
+    editor.mark(mistake)
     const said =
       slip?.message ?? problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over$/, "")
     const places = [node && `on ${node}`, mistake?.line && `${node ? "" : "in "}line ${mistake.line}`]
@@ -260,13 +250,6 @@ const receive = (answer: Answer, from?: number): void => {
   }
 }
 
-/** Marks the line of a mistake, if it is known. */
-const mark = ({ line, message }: Mistake = { message: "" }): void => {
-  if (line !== undefined) {
-    editor.mark(message, line)
-  }
-}
-
 /** Runs another test of the same challenge. */
 export const change = (flags: Flags, from?: number): void => {
   place.value = { ...place.peek(), flags }
@@ -274,11 +257,11 @@ export const change = (flags: Flags, from?: number): void => {
   run(from)
 }
 
-/** Shows a part of the page, on screens where the parts are below each other. */
+/** Scrolls to a part of the page, on screens where the parts are stacked. */
 export const reveal = (selector: string): void =>
   document.querySelector(selector)!.scrollIntoView({ behavior: isCalm ? "auto" : "smooth" })
 
-/** Follows a link to another challenge, program or test, and Back. */
+/** Handles a new address, from a link or from Back. */
 const arrive = (isAsked = false): void => {
   const before = place.peek()
   const next = State.readPlace()
@@ -303,7 +286,7 @@ const arrive = (isAsked = false): void => {
 
 addEventListener("hashchange", () => arrive())
 
-/** Runs a scenario, which may be one of another challenge. */
+/** Runs a scenario, which may belong to another challenge. */
 export const open = (scenario: Scenario): void => {
   history.pushState(undefined, "", State.toHash({ ...place.peek(), ...State.placeOf(scenario) }))
   arrive(true)

@@ -2,14 +2,15 @@
  * The stage, the right half of the workshop: the verdict and its reason, and below them the strip of a failure, or else
  * the cluster. A click on a link or a node of the cluster breaks it, and the run is repeated.
  */
-import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useMemo } from "preact/hooks"
 import * as Finding from "../../engine/findings/Finding.ts"
 import type { PageData } from "../report/PageData.ts"
 import { Cluster } from "../story/Cluster.tsx"
-import * as Moment from "../story/Moment.ts"
+import type { Moment, Said } from "../story/Moment.ts"
 import * as Player from "../story/Player.tsx"
+import { Timetable } from "../story/Timetable.tsx"
+import type { Mark } from "../strip/Strip.ts"
 import { StripView } from "../strip/StripView.tsx"
 import { adviceOn } from "./advice.ts"
 import type { Judged } from "./Answer.ts"
@@ -19,7 +20,6 @@ import { Log, Searched } from "./Searched.tsx"
 import * as Session from "./Session.ts"
 import * as State from "./State.ts"
 import { ids, tasks } from "./tasks.ts"
-import { Traffic } from "./Traffic.tsx"
 
 export const Stage = () => {
   const now = Session.view.value
@@ -32,9 +32,9 @@ export const Stage = () => {
   }
   if (now.kind === "failed") {
     return (
-      <Scene headline={[{ text: "Your program stopped.", isBad: true }]} reason={<Reason text={now.text} hasHints />}>
+      <Scene headline={[{ text: "Your program stopped.", isBad: true }]} reason={<Reason text={now.text} />}>
         <div>
-          <Log title="What the nodes logged" lines={now.log} />
+          <Log lines={now.log} />
         </div>
         <Help />
       </Scene>
@@ -74,30 +74,31 @@ export const nodesOf = (place: State.Place): ReadonlyArray<string> =>
   Array.from({ length: Number(State.flagOf(place, "node-count") ?? 5) }, (_, index) => `n${index}`)
 
 interface SceneProps {
-  readonly headline: ReadonlyArray<Moment.Said>
+  readonly headline: ReadonlyArray<Said>
   readonly run?: Judged
   readonly reason?: ComponentChildren
-  readonly moment?: Moment.Moment
-  /** The time of the run that is shown, in microseconds, if the moment is one of it. */
-  readonly time?: number
+  readonly moment?: Moment
+  /** Present during a replay. */
   readonly player?: Player.Player
   /** Takes the place of the cluster. */
   readonly strip?: ComponentChildren
   readonly timeline?: ComponentChildren
-  /** What to do next. */
+  /** Buttons for the next step. */
   readonly children?: ComponentChildren
 }
 
-/** The parts of the stage, each in its place whatever they show. */
-const Scene = ({ children, headline, moment = {}, player, reason, run, strip, time, timeline }: SceneProps) => {
+/** The layout of the stage, which all views share. */
+const Scene = ({ children, headline, moment = {}, player, reason, run, strip, timeline }: SceneProps) => {
   const place = Session.place.value
   const nodes = run?.data.parties.slice(0, run.data.nodeCount) ?? nodesOf(place)
   const done = State.interventionsOf(place.flags)
-  /** Breaks a link or a node at the time that is shown, or else a third into the run. Another click takes that back. */
-  const toggle = (target: string, [strike, end]: readonly [string, string], isBroken: boolean) => {
+  /** Breaks a link or a node at the time that is shown, or else a third into the run. Another click undoes that. */
+  const toggle = (names: ReadonlyArray<string>, isBroken: boolean) => {
+    const [target, time] = [names.join(" "), player?.time]
+    const [strike, end] = names.length === 1 ? ["crash", "restart"] : ["cut", "heal"]
     const seconds = Number(State.flagOf(place, "time-limit") ?? 60)
     const isShown = time !== undefined && time < seconds * 1e6
-    // One microsecond later, because what is shown has already happened.
+    // One microsecond later, because the events on screen have already happened.
     const at = isShown ? (Math.floor(time) + 1) / 1e6 : Number((seconds / 3).toFixed(2))
     const others = done.filter(
       (text) => ![`${strike} ${target}`, `${end} ${target}`].includes(text.replace(/^\S+ /, ""))
@@ -127,15 +128,7 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
       <div class="reason">{reason}</div>
       {strip ?? (
         <div class="cluster">
-          <Cluster
-            nodes={nodes}
-            moment={moment}
-            {...(nodes.length > 1 && {
-              onLink: (names: readonly [string, string]) =>
-                toggle(names.join(" "), ["cut", "heal"], Moment.isCut(moment, names)),
-              onNode: (name: string) => toggle(name, ["crash", "restart"], moment.down?.includes(name) === true)
-            })}
-          />
+          <Cluster nodes={nodes} moment={moment} onPress={nodes.length > 1 ? toggle : undefined} />
         </div>
       )}
       {timeline}
@@ -145,7 +138,7 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
   )
 }
 
-/** What the visitor has done to nodes and links, each with a button to take it back. */
+/** The visitor's cuts and crashes, each with a button to undo it. */
 const Done = () => {
   const { flags } = Session.place.value
   const done = State.interventionsOf(flags)
@@ -169,20 +162,31 @@ const Done = () => {
 
 /** The film of the whole run. */
 const WholeRun = ({ from, run }: { readonly run: Judged; readonly from: number }) => {
-  const judge = () => {
-    Session.view.value = { kind: "judged", run }
-  }
-  const { message, moment, player, step } = Replay.useReplay(run, from, judge)
-  const time = player.time.value
+  const judge = () => (Session.view.value = { kind: "judged", run })
+  const { film, message, moment, player, step } = Replay.useReplay(run, from, judge)
+  const { speed, followed } = Replay
+  const now = (player.time / 1e6).toFixed(3)
   const seconds = run.mainMicros / 1e6
   return (
     <Scene
-      headline={[{ text: player.isPlaying.value ? "Running." : `At ${(time / 1e6).toFixed(3)} s.`, isBad: false }]}
+      headline={[{ text: player.isPlaying ? "Running." : `At ${now} s.`, isBad: false }]}
       run={run}
       moment={moment}
-      time={time}
       player={player}
-      timeline={<Traffic run={run} player={player} />}
+      timeline={
+        <Timetable film={film} time={player.time}>
+          <input
+            type="range"
+            min={0}
+            max={film.end}
+            step="any"
+            value={player.time}
+            aria-label="Time of the run"
+            aria-valuetext={`${now} seconds`}
+            onInput={({ currentTarget }) => player.moveTo(Number(currentTarget.value))}
+          />
+        </Timetable>
+      }
     >
       <p>
         {message ??
@@ -198,10 +202,8 @@ const WholeRun = ({ from, run }: { readonly run: Judged; readonly from: number }
         <label>
           Speed{" "}
           <select
-            value={Replay.speed.value ?? ""}
-            onChange={({ currentTarget: { value } }) => {
-              Replay.speed.value = value === "" ? undefined : Number(value)
-            }}
+            value={speed.value ?? ""}
+            onChange={(event) => (speed.value = Number(event.currentTarget.value) || undefined)}
           >
             <option value="">fast</option>
             {speeds.map((each) => (
@@ -213,13 +215,7 @@ const WholeRun = ({ from, run }: { readonly run: Judged; readonly from: number }
         </label>
         <label title="=7 fills the nodes that have the value 7; any other text is searched for in messages">
           Follow{" "}
-          <input
-            placeholder="=7"
-            value={Replay.followed.value}
-            onInput={({ currentTarget: { value } }) => {
-              Replay.followed.value = value
-            }}
-          />
+          <input placeholder="=7" value={followed} onInput={(event) => (followed.value = event.currentTarget.value)} />
         </label>
         <button class="small" onClick={judge}>
           To the verdict
@@ -231,7 +227,7 @@ const WholeRun = ({ from, run }: { readonly run: Judged; readonly from: number }
 
 const speeds = [1, 0.2, 0.05, 0.01]
 
-/** How long the official test takes, if this one was shorter. */
+/** How long the official test takes, if this run was shorter. */
 const official = ({ mainMicros }: Judged): string => {
   const limit = Number(State.entryOf(Session.place.peek().id)!.flags["time-limit"])
   return mainMicros / 1e6 < limit ? ` The official test takes ${limit} s.` : ""
@@ -239,22 +235,23 @@ const official = ({ mainMicros }: Judged): string => {
 
 const Verdict = ({ run }: { readonly run: Judged }) => {
   const { flags, id } = Session.place.value
-  const smallest = Session.smallest.value
-  const { headline, isValid, moment } = run.outcome
+  const watched = Session.watched.value
+  const { isValid, moment } = run.outcome
   // The reason has to name the same nodes and values as the strip.
-  const { data, log, outcome } = typeof smallest === "object" ? smallest : run
+  const told = typeof watched === "object" ? watched : { ...run, intro: "" }
+  const { data, intro, log, outcome } = told
+  // The headline keeps the first verdict, unless it counts nodes: then it counts those of the strip's run.
+  const { headline } = moment.badges && outcome.moment.badges && data.strip ? outcome : run.outcome
   const isTask = flags["strategy"] === undefined
   const problem = Finding.first(data.summary)
-  const isSettled = problem !== undefined && smallest !== "searching"
+  const isSettled = problem !== undefined && watched !== "searching"
   const next = ids[ids.indexOf(id) + 1]
   const question = useMemo(() => {
     const code = Session.dropped.value === undefined ? Session.editor.text() : undefined
-    return isValid || !isTask ? undefined : adviceOn(id, typeof smallest === "object" ? smallest : run, code)
+    return isValid || !isTask ? undefined : adviceOn(id, told, code)
   }, [data])
   const fate = problem?.cause === undefined && problem && Finding.explanation(problem)
-  const reason = [typeof smallest === "object" && `The smallest failing run has ${smallest.size}.`, outcome.lead, fate]
-    .filter(Boolean)
-    .join(" ")
+  const reason = [intro, outcome.lead, fate].filter(Boolean).join(" ")
   const isPassed = isValid && isTask && Session.isOfficial()
   const isBreakable = flags["interventions"] === undefined && data.nodeCount > 1
   const isPartial = isTask && !Session.isOfficial()
@@ -272,18 +269,16 @@ const Verdict = ({ run }: { readonly run: Judged }) => {
         isValid ? (
           <Reason text={`${outcome.lead}${official(run)}`} question={invitation} />
         ) : (
-          <Reason text={reason} question={Session.isWay.value ? undefined : question} hasHints />
+          <Reason text={reason} question={Session.isWay.value ? undefined : question} />
         )
       }
-      strip={
-        isSettled && data.strip !== undefined ? <StripView strip={data.strip} onMarks={Session.annotate} /> : undefined
-      }
+      strip={isSettled && data.strip ? <StripView strip={data.strip} onMarks={annotate} /> : undefined}
     >
       <div>
         {isTask && <Searched run={run} />}
-        <Log title="What the nodes logged" lines={log} />
+        <Log lines={log} />
         <p class="also">
-          {smallest === "searching" && <span role="status">Looking for the smallest run that fails…</span>}
+          {watched === "searching" && <span role="status">Looking for the smallest run that fails…</span>}
           {isSettled && !("operations" in flags) && (
             <button onClick={() => Session.change({ ...flags, shrink: "true" })}>Change the smallest run</button>
           )}
@@ -310,49 +305,41 @@ const Verdict = ({ run }: { readonly run: Judged }) => {
   )
 }
 
-/** Opens the report of a run in a page of its own, which asks for its data, also when it is loaded again. */
+const annotate = (marks: ReadonlyArray<Mark>): void => Session.editor.annotate(marks, Session.tested)
+
+/** Opens the report of a run in a new page. That page asks for its data whenever it is loaded. */
 const openReport = (data: PageData): void => {
   const page = window.open("report.html")
   addEventListener("message", ({ source }) => source === page && page?.postMessage(data, "*"))
 }
 
-/** How many hints the visitor has asked for in each challenge. */
-const asked = signal<Readonly<Record<string, number>>>({})
+const hintsOf = (): ReadonlyArray<string> => (Session.isWay.value ? [] : (tasks[Session.place.value.id]?.hints ?? []))
 
-const shownHints = (): ReadonlyArray<string> => {
-  const { id } = Session.place.value
-  return tasks[id]?.hints.slice(0, asked.value[id] ?? 0) ?? []
-}
-
-interface ReasonProps {
-  readonly text: string
-  readonly question?: string | undefined
-  readonly hasHints?: boolean
-}
-
-const Reason = ({ hasHints, question, text }: ReasonProps) => (
+const Reason = ({ question, text }: { readonly text: string; readonly question?: string | undefined }) => (
   <>
     <p>
       {text} {question !== undefined && <b class="question">{question}</b>}
     </p>
     <div aria-live="polite">
-      {(hasHints === true && !Session.isWay.value ? shownHints() : []).map((hint) => (
-        <p key={hint} class="hint">
-          {hint}
-        </p>
-      ))}
+      {hintsOf()
+        .slice(0, Session.hints.value)
+        .map((hint) => (
+          <p key={hint} class="hint">
+            {hint}
+          </p>
+        ))}
     </div>
   </>
 )
 
 /** Gives one hint after another, then a way to solve the challenge, and then the visitor's program again. */
 const Help = () => {
-  const { flags, id } = Session.place.value
-  const count = shownHints().length
-  const hasHint = count < (tasks[id]?.hints.length ?? 0) && !Session.isWay.value
+  const { flags } = Session.place.value
+  const count = Session.hints.value
+  const hasHint = count < hintsOf().length
   const help = () => {
     if (hasHint) {
-      asked.value = { ...asked.value, [id]: count + 1 }
+      Session.hints.value = count + 1
     } else {
       void (Session.isWay.peek() ? Session.showProgram() : Session.showWay())
     }

@@ -1,6 +1,6 @@
 /**
- * What the workshop remembers: the challenge, its test and a shared program in its address, and in this browser the
- * visitor's own programs and the challenges that were passed.
+ * The stored state of the workshop. The address holds the challenge, its test and a shared program. The browser's
+ * storage holds the visitor's own programs and the challenges that were passed.
  */
 import { signal } from "@preact/signals"
 import type { Entry, Flags, Scenario } from "../../runner/Scenario.ts"
@@ -32,10 +32,9 @@ export const filesOf = (code: string): Readonly<Record<string, string>> => ({
 export const wholeOf = (code: string): string =>
   `#!/usr/bin/env node\n${code.replace(/^import .* from "\.\/maelstrom\.mjs"$/m, () => library)}`
 
-/** A way to solve a challenge. */
 export const wayOf = (id: string): string => programs[tasks[id]!.way]!
 
-/** What the browser refused to store. All else is read from the storage each time, since other tabs write to it. */
+/** Texts that the browser refused to store. Other texts are never cached, because other tabs may change them. */
 const session = new Map<string, string>()
 
 const keep = (key: string, text: string): void => {
@@ -64,11 +63,11 @@ export const keepCode = (id: string, code: string): void => keep(`workshop ${id}
 /** The visitor's program for a challenge, or the one that the challenge begins with. */
 export const codeOf = (id: string): string => kept(`workshop ${id}`) ?? startOf(id)
 
-/** A challenge that begins where the one before ended begins with the program that has passed that one. */
+/** The first program of a challenge. Without one of its own, it continues the program that passed the previous one. */
 export const startOf = (id: string): string => {
-  const before = ids[ids.indexOf(id) - 1]
-  const isNext = before !== undefined && tasks[before]!.way === tasks[id]!.start
-  return (isNext ? kept(`workshop ${before} passed`) : undefined) ?? programs[tasks[id]!.start]!
+  const { start } = tasks[id]!
+  const before = ids[ids.indexOf(id) - 1]!
+  return start === undefined ? (kept(`workshop ${before} passed`) ?? wayOf(before)) : programs[start]!
 }
 
 const readPassed = (): ReadonlySet<string> => new Set((kept("workshop passed") ?? "").split(" "))
@@ -78,33 +77,27 @@ export const passed = signal(readPassed())
 
 addEventListener("storage", () => (passed.value = readPassed()))
 
-/** Opens the next challenge, and keeps the program that has passed this one if it was written here. */
-export const pass = (id: string, code: string | undefined): void => {
+/** Records or withdraws a pass. `code` is the program that passed, if it was written in the editor. */
+export const setPassed = (id: string, isPassed: boolean, code?: string): void => {
   if (code !== undefined) {
     keep(`workshop ${id} passed`, code)
   }
-  passed.value = new Set([...readPassed(), id])
+  passed.value = new Set([...readPassed(), id].filter((each) => isPassed || each !== id))
   keep("workshop passed", [...passed.value].join(" "))
 }
 
-/** Takes a pass back. */
-export const fail = (id: string): void => {
-  passed.value = new Set([...readPassed()].filter((each) => each !== id))
-  keep("workshop passed", [...passed.value].join(" "))
-}
-
-/** What the address names. */
+/** The content of the address. */
 export interface Place {
   readonly id: string
   /** The flags that the visitor has set. With a `strategy`, our own nodes run, and these are all flags of the test. */
   readonly flags: Flags
   /** A program that came with the link, as {@link pack} returns it. */
-  readonly code?: string
+  readonly code?: string | undefined
   /** How the run of that program ended, packed as well. */
-  readonly seen?: string
+  readonly seen?: string | undefined
 }
 
-/** Reads the address, which may be that of a scenario in the playground that the workshop has replaced. */
+/** Reads the address, which may be an old link to a scenario of the playground. */
 export const readPlace = (): Place => {
   const parameters = new URLSearchParams(location.hash.slice(1))
   const scenario = parameters.get("challenge")
@@ -115,12 +108,7 @@ export const readPlace = (): Place => {
   }
   const { [id]: _id, challenge: _challenge, code, seen, step: _step, ...flags } = Object.fromEntries(parameters)
   const isOurs = scenario !== null || !Object.hasOwn(tasks, id)
-  return {
-    id,
-    flags: { ...(isOurs && { strategy: entry.strategies[0]!.name }), ...flags },
-    ...(code !== undefined && { code }),
-    ...(seen !== undefined && { seen })
-  }
+  return { id, flags: { ...(isOurs && { strategy: entry.strategies[0]!.name }), ...flags }, code, seen }
 }
 
 export const toHash = ({ code, flags, id, seen }: Place): string => {
@@ -144,7 +132,7 @@ export const scenarioOf = ({ flags, id }: Place): Scenario => ({
   flags: flags["strategy"] === undefined ? { ...usualFlags(id), ...flags } : flags
 })
 
-/** The place of a scenario. Without a strategy, it is one of the visitor's program, if the challenge has a task. */
+/** The place of a scenario. Without a strategy, it runs the visitor's program, if the challenge has a task. */
 export const placeOf = ({ challenge: id, flags }: Scenario): Place => {
   const entry = entryOf(id)!
   if (flags["strategy"] !== undefined || !Object.hasOwn(tasks, id)) {
@@ -161,7 +149,7 @@ export const placeOf = ({ challenge: id, flags }: Scenario): Place => {
 export const flagOf = (place: Place, name: string): string | undefined =>
   scenarioOf(place).flags[name] ?? entryOf(place.id)!.flags[name]
 
-/** What the visitor does to nodes and links, each in the syntax of `--interventions`. */
+/** The visitor's cuts and crashes, each in the syntax of `--interventions`. */
 export const interventionsOf = ({ interventions = "" }: Flags): ReadonlyArray<string> =>
   interventions.split(",").flatMap((text) => text.trim() || [])
 
@@ -170,14 +158,12 @@ export const withInterventions = ({ interventions: _before, ...flags }: Flags, d
   ...(done.length > 0 && { interventions: done.join(", ") })
 })
 
-/** A program as a part of an address. */
+/** Compresses a text for the address. */
 export const pack = async (text: string): Promise<string> => {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate-raw"))
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer())
-  return btoa(String.fromCodePoint(...bytes))
-    .replaceAll("+", "-")
-    .replaceAll("/", "_")
-    .replaceAll("=", "")
+  const base64 = btoa(String.fromCodePoint(...bytes))
+  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")
 }
 
 export const unpack = (packed: string): Promise<string> => unpackText(packed, "deflate-raw")

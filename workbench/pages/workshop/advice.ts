@@ -1,14 +1,13 @@
 /**
- * What the workshop says to the author of a program that failed: frequent mistakes of beginners in words of JavaScript,
- * or else a question. The workbench's own messages are for authors in any language.
+ * Advice for the author of a program that failed: a frequent mistake of beginners in terms of JavaScript, or else a
+ * question. The workbench's own messages are for authors in any language.
  */
 import { javascriptLanguage } from "@codemirror/lang-javascript"
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { bodyLength, errorText } from "../report/PageData.ts"
-import * as Outcome from "../story/Outcome.ts"
 import type { Judged } from "./Answer.ts"
-import { questionOn } from "./tasks.ts"
+import { tasks } from "./tasks.ts"
 
 export interface Mistake {
   readonly message: string
@@ -51,7 +50,7 @@ export const slipIn = (problem: string, code: string): Mistake | undefined => {
 
 type Node = ReturnType<typeof javascriptLanguage.parser.parse>["topNode"]
 
-/** The line of the first part of a program that is wrong. */
+/** The line of the first syntax node that is wrong. */
 const lineWith = (code: string, isWrong: (node: Node) => boolean): number | undefined => {
   let found: number | undefined
   javascriptLanguage.parser.parse(code).iterate({
@@ -71,7 +70,7 @@ const isForbiddenAwait = ({ name, parent }: Node): boolean => {
   return around !== null && around.getChild("async") === null
 }
 
-/** An error of the program in a text, with its line. Browsers do not tell that of an error of syntax. */
+/** An error of the program in a text, with its line. Browsers do not report the line of a syntax error. */
 export const mistakeIn = (text: string, code: string): Mistake | undefined => {
   const [message] = /\w*Error: .*/.exec(text) ?? []
   const [, at] = /node\.mjs:(\d+):\d+/.exec(text) ?? []
@@ -79,21 +78,20 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
   return message === undefined ? undefined : { message, ...(line !== undefined && { line }) }
 }
 
-/** The error that made a run fail. If several handlers throw, it is the one that the proof's client received. */
+/** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
   const received = Finding.first(data.summary)?.messages.map(({ message: { body } }) => body["text"]) ?? []
   const error = errors.find((text) => received.includes(text.split("\n")[0])) ?? errors[0]
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 
-/**
- * What the author of a program that failed should look at first. `code` is undefined if the program is not in
- * JavaScript.
- */
+/** The first thing that the author of a failed program should check. `code` is undefined for WebAssembly. */
 export const adviceOn = (id: string, run: Judged, code: string | undefined): string => {
   const { data } = run
-  const problem = Outcome.problemOf(data.summary)
-  const question = crashIn(data, problem) ?? questionOn(id, problem)
+  const problem = Finding.first(data.summary)
+  const question =
+    (problem ? (crashIn(data, problem) ?? Finding.questions(problem)[0]) : tasks[id]!.question) ??
+    "Which is the first step that differs from what you expected?"
   if (code === undefined) {
     return question
   }
@@ -111,7 +109,7 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
   )
 }
 
-/** A constant outside all functions that is no function itself. */
+/** Matches a top-level variable that reads the names of nodes and is not a function. */
 const readsNamesEarly = /^(const|let|var) [^=]+=(?!\s*(async\b|function\b|\(|\w+\s*=>)).*\bnode\.ids?\b/
 
 const lineOf = (code: string, pattern: RegExp): number | undefined => {
@@ -124,10 +122,10 @@ const noHandler = (type: string): string =>
 
 type Data = Judged["data"]
 
-/** Explains a problem by a crash, which only the visitor can have caused. Values for all nodes have other hints. */
-const crashIn = ({ faults }: Data, problem: Evidence | undefined): string | undefined => {
-  const isOfValue = problem?.life !== undefined && problem.life.key === undefined
-  if (problem === undefined || isOfValue || !faults.some(({ name }) => name.startsWith("crash"))) {
+/** Explains a problem by a crash, which only the visitor can have caused. Broadcast values have their own hints. */
+const crashIn = ({ faults }: Data, problem: Evidence): string | undefined => {
+  const isOfValue = problem.life !== undefined && problem.life.key === undefined
+  if (isOfValue || !faults.some(({ name }) => name.startsWith("crash"))) {
     return undefined
   }
   return problem.name === "unavailable"
@@ -135,7 +133,7 @@ const crashIn = ({ faults }: Data, problem: Evidence | undefined): string | unde
     : "A node that crashes loses what it has in memory. Which other node could have had it by then?"
 }
 
-/** The bodies of requests and other messages that nodes sent each other, as far as the page has them as a whole. */
+/** The bodies of requests and other messages that nodes sent each other, unless the page has truncated them. */
 const newsIn = ({ messages: { body, dest, src }, nodeCount }: Data): ReadonlyArray<string> =>
   body.filter(
     (text, index) =>
@@ -157,13 +155,13 @@ const untypedIn = (data: Data): string | undefined => {
 
 /** The type of a message for which the program has no handler: a refused request, or a message of another node. */
 const unheardIn = (data: Data, code: string): string | undefined => {
-  // A type in a variable cannot be told from the code.
+  // A type in a variable cannot be read from the code.
   const sent = /\.on\(\s*[^\s"'`]/.test(code) ? [] : newsIn(data)
   const types = [
     ...sent.map((text) => /"type":"([^"]*)"/.exec(text)?.[1]),
     ...data.messages.body.map((text) => /"text":"(\S+) is not supported"/.exec(text)?.[1])
   ]
-  const unheard = types.find((type) => type !== undefined && startOf(code, type) === undefined)
+  const unheard = types.find((type) => type !== undefined && handlerOf(code, type) === "")
   return unheard && noHandler(unheard)
 }
 
@@ -179,9 +177,7 @@ const missingSteps = ({ messages }: Evidence): string | undefined => {
 }
 
 /** Finds the mistake behind a problem, by its name. */
-const mistakes: {
-  readonly [name: string]: (problem: Evidence, data: Data, code: string) => string | undefined
-} = {
+const mistakes: Record<string, (problem: Evidence, data: Data, code: string) => string | undefined> = {
   "malformed-reply": (problem, _, code) => formOf(problem, code),
   "never-succeeded": (_, data) =>
     refusalIn(data) ??
@@ -195,7 +191,7 @@ const mistakes: {
   G1b: missingSteps
 }
 
-/** What is wrong with an answer that is no object, is empty, or has a set in it. */
+/** Explains an answer that is not an object, is empty, or contains a set. */
 const formOf = ({ messages }: Evidence, code: string): string | undefined => {
   const answer = messages.findLast(({ message: { body } }) => body["in_reply_to"] !== undefined)
   if (answer === undefined) {
@@ -223,17 +219,13 @@ const formOf = ({ messages }: Evidence, code: string): string | undefined => {
 
 /** The call that registers the function for a type of request; empty if there is none. */
 const handlerOf = (code: string, type: string): string => {
-  const start = startOf(code, type)
+  const start = ["'", '"', "`"].map((quote) => code.indexOf(`on(${quote}${type}${quote}`)).find((index) => index >= 0)
   return start === undefined ? "" : code.slice(start).split(/\n\w+\.(?:on|run)\(/)[0]!
 }
 
-/** Where the function for a type of request is registered. */
-const startOf = (code: string, type: string): number | undefined =>
-  ["'", '"', "`"].map((quote) => code.indexOf(`on(${quote}${type}${quote}`)).find((index) => index >= 0)
-
 const hasOneParameter = /^[^,]*, *(async *)?(function *\w* *)?(\w+|\((\w+|\{[^}]*\})\)) *(=>|\{)/
 
-/** The first error of this kind that clients got. */
+/** The first error of this kind that a client received. */
 const refusalIn = ({ messages: { body, dest, src }, nodeCount, parties }: Data, kind = /(?:)/): string | undefined => {
   const text = body
     .filter(

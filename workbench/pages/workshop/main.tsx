@@ -1,18 +1,15 @@
-/**
- * The entry of the workshop: write a node on the left, run it on a whole cluster, and see on the right what happened
- * and why.
- */
+/** The entry of the workshop: the task and the editor on the left, and the stage with the result on the right. */
 import { effect, useSignal } from "@preact/signals"
 import { render } from "preact"
 import { useEffect, useRef } from "preact/hooks"
 import { ScenarioForm } from "../shared/ScenarioForm.tsx"
 import { inWords } from "../story/Numbers.ts"
-import { dropped, editor, open, openStored, place, prepare, run, runProgram, share, showProgram } from "./Session.ts"
+import { dropped, editor, open, openStored, place, run, runner, runProgram, share, showProgram } from "./Session.ts"
 import { nodesOf, Stage } from "./Stage.tsx"
 import * as State from "./State.ts"
 import { tasks } from "./tasks.ts"
 
-/** The lesson of each challenge, and what its programs get and can use, as HTML. */
+/** The lesson and the reference of each challenge, as HTML. */
 const reference = State.read("reference") as { readonly [challenge: string]: string }
 
 const App = () => {
@@ -65,7 +62,7 @@ const App = () => {
   )
 }
 
-/** The editor, or what takes its place. */
+/** The editor, or a note about the file that replaces it. */
 const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
   const host = useRef<HTMLDivElement>(null)
   useEffect(() => {
@@ -84,12 +81,7 @@ const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
       {file !== undefined && (
         <p class="note">
           The file <b>{file.name}</b> is used instead of the editor.{" "}
-          <button
-            class="small"
-            onClick={() => {
-              dropped.value = undefined
-            }}
-          >
+          <button class="small" onClick={() => (dropped.value = undefined)}>
             Back to the editor
           </button>
         </p>
@@ -115,15 +107,25 @@ const openFile = async (file: File): Promise<void> => {
   }
 }
 
+const onChosen = ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
+  void (input.files![0] && openFile(input.files![0]))
+  // Otherwise the browser would ignore the same file the next time.
+  input.value = ""
+}
+
 const download = (): void => {
   const href = URL.createObjectURL(new Blob([State.wholeOf(editor.text())], { type: "text/javascript" }))
   Object.assign(document.createElement("a"), { href, download: "node.mjs" }).click()
 }
 
-/** What else can be done with a program. */
+/** Saves, shares, resets or replaces the program. */
 const More = () => {
   const copied = useSignal("")
-  const { id } = place.value
+  const makeLink = async () => {
+    await share()
+    copied.value = "The address of this page now has your program."
+    await navigator.clipboard?.writeText(location.href)
+  }
   return (
     <details class="more">
       <summary>Save, share, begin again</summary>
@@ -135,21 +137,13 @@ const More = () => {
           and test it in a terminal
         </p>
         <p>
-          <button
-            class="small"
-            onClick={() =>
-              void share().then(() => {
-                copied.value = "The address of this page now has your program."
-                return navigator.clipboard?.writeText(location.href)
-              })
-            }
-          >
+          <button class="small" onClick={() => void makeLink()}>
             Make a link
           </button>{" "}
           <span role="status">{copied}</span>
         </p>
         <p>
-          <button class="small" onClick={() => editor.write(State.startOf(id))}>
+          <button class="small" onClick={() => editor.write(State.startOf(place.value.id))}>
             Begin again
           </button>{" "}
           with the first program
@@ -157,17 +151,7 @@ const More = () => {
         <p>
           <label class="button small">
             Open a file
-            <input
-              type="file"
-              class="only-read"
-              accept=".js,.mjs,.wasm,.json"
-              onChange={({ currentTarget }) => {
-                const [file] = currentTarget.files!
-                void (file && openFile(file))
-                // Otherwise the browser would ignore the same file the next time.
-                currentTarget.value = ""
-              }}
-            />
+            <input type="file" class="only-read" accept=".js,.mjs,.wasm,.json" onChange={onChosen} />
           </label>{" "}
           with JavaScript, a <code>.wasm</code> built from Go or Rust for WASI, or the <code>results.json</code> of a
           stored run. You can also drop it on this page.
@@ -177,7 +161,7 @@ const More = () => {
   )
 }
 
-/** Shows in the line of challenges which are passed, and which one is open. */
+/** Marks the passed challenges and the open challenge in the navigation. */
 effect(() => {
   for (const station of document.querySelectorAll<HTMLElement>(".route [data-id]")) {
     const id = station.dataset["id"]!
@@ -206,9 +190,9 @@ addEventListener("drop", (event) => {
 const main = document.querySelector("main")!
 main.replaceChildren()
 render(<App />, main)
-// A program that came with a link runs only when the visitor says so. Our own need not wait.
+// A program that came with a link runs only when the visitor says so. Our own strategies run at once.
 if (place.value.flags["strategy"] !== undefined) {
   run()
 }
-// Once the page can be used: the worker is most of it.
-setTimeout(() => void prepare(), 200)
+// The worker is most of the page's code, so it is loaded once the page can be used.
+setTimeout(() => void runner.prepare(), 200)

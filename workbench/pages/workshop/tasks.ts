@@ -1,17 +1,15 @@
 /** The fourteen tasks of the workshop. `workbench/test/pages/workshop` runs every program here. */
 import type { ServiceName } from "../../../src/protocol/Services.ts"
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import * as Finding from "../../engine/findings/Finding.ts"
 
 export interface Task {
   readonly title: string
   readonly text: string
-  /** What to think about if a limit is missed. All other problems have their hints. */
+  /** The question for a run that misses a limit. Findings have their own questions. */
   readonly question?: string
   /** Ever stronger hints, which come after the first question and before the way. */
   readonly hints: ReadonlyArray<string>
-  /** Names of programs in `nodes`: the one that the task begins with, and a way to solve it. */
-  readonly start: string
+  /** Names of programs in `nodes`: the first program, unless the task continues the previous task, and a solution. */
+  readonly start?: string
   readonly way: string
   /** Seconds of a test, if the official time limit would take too long in a page. */
   readonly timeLimit?: number
@@ -19,7 +17,7 @@ export interface Task {
   readonly seed?: number
   /** A limit of messages between nodes for each request, where the official test has none. */
   readonly mostMessages?: number
-  /** A service that helps, which the page then describes. */
+  /** A store that helps with the task. The page describes its requests. */
   readonly store?: ServiceName
 }
 
@@ -62,7 +60,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "A node has to tell the others. Keep its neighbours from the request topology, and send to them with node.send.",
       "Give that message a type and a handler of its own. The handler passes a number on only if it is new, or the messages never end."
     ],
-    start: "remember",
     way: "flood"
   },
   "3c": {
@@ -72,7 +69,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "The link works again later. Which line of your program sends anything then?",
       "Send again from a timer: setInterval can send all numbers to each neighbour twice a second."
     ],
-    start: "flood",
     way: "gossip",
     seed: 4
   },
@@ -84,7 +80,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "Each hop takes 0.1 s, so a number has time for three or four hops. You need not follow the topology.",
       "The node that a client tells can send to all of node.ids at once. The others then need not pass anything on."
     ],
-    start: "gossip",
     way: "direct",
     timeLimit: 3
   },
@@ -97,7 +92,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "Collect new numbers in a list, and send the list from a timer.",
       "Let one node be the hub: all others send their lists to it, and it sends its list to all."
     ],
-    start: "direct",
     way: "hub",
     timeLimit: 3
   },
@@ -127,14 +121,14 @@ export const tasks: { readonly [challenge: string]: Task } = {
   },
   "5b": {
     title: "Two nodes, one log",
-    text: "The same logs on two nodes. Both must agree on the record at each offset, and on the commits.",
+    text: "The same logs on two nodes. Both must agree on the record at each offset, and on the commits, the bookmarks that clients leave.",
     hints: [
       "Open the steps one by one, and watch who chooses each offset. What does it know of the other records at that moment?",
       "Offsets collide unless one place chooses them, with no await between looking at the log and adding to it. Which node could be that place?",
       "Let node.ids[0] keep all logs and commits. The other node passes every request on: return node.call(node.ids[0], body)."
     ],
-    start: "log",
     way: "log-keeper",
+    store: "lin-kv",
     timeLimit: 1
   },
   "5c": {
@@ -146,7 +140,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "One message for each request is too many. Let requests wait in a list for a few milliseconds.",
       "Send the whole list in one call from a timer, and answer each waiting request from the reply."
     ],
-    start: "log-keeper",
     way: "log-batches",
     mostMessages: 0.4,
     timeLimit: 3
@@ -170,7 +163,6 @@ export const tasks: { readonly [challenge: string]: Task } = {
       "Send every write until it is answered. When two writes cross, both nodes must keep the same one: that needs a version, a label that says which write is newer.",
       "Clocks can be equal. Use a counter that is above every counter the node has seen, and let the node’s name decide between equal counters."
     ],
-    start: "txn",
     way: "txn-versions",
     timeLimit: 1
   },
@@ -187,10 +179,5 @@ export const tasks: { readonly [challenge: string]: Task } = {
   }
 }
 
-/** What the author of a program should think about: the problem, or else the limit that was missed. */
-export const questionOn = (id: string, problem: Evidence | undefined): string =>
-  (problem === undefined ? tasks[id]!.question : Finding.questions(problem)[0]) ??
-  "Which is the first step that differs from what you expected?"
-
-/** In order: an object has its whole numbers first. */
+/** Sorted, because an object lists its integer keys first. */
 export const ids: ReadonlyArray<string> = Object.keys(tasks).toSorted()

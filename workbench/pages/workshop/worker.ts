@@ -1,12 +1,12 @@
-/** The worker of the workshop: it tests one scenario for each message. See `Answer` for what it takes and returns. */
-import { Cause, Effect, Option } from "effect"
+/** The worker of the workshop: it tests one scenario for each message. `Answer` has its requests and answers. */
+import { Cause, Effect } from "effect"
 import type { Answer, Judged, Request, Test } from "./Answer.ts"
 import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
 import * as NodeRun from "./NodeRun.ts"
 
 const send = (answer: Answer) => globalThis.postMessage(answer)
 
-/** How often the worker gives a sign of life, in milliseconds. A program that never ends prevents it. */
+/** The interval of heartbeats, in milliseconds. A program in an endless loop blocks them. */
 const beat = 200
 
 const answer = (request: Request) => {
@@ -42,45 +42,34 @@ const searches = {
     ),
   moment: (test: Test) =>
     NodeRun.pinpoint(test, (point) => send({ kind: "moment", point, isOver: false })).pipe(
-      Effect.map((point): Answer => ({ kind: "moment", point, isOver: true }))
+      Effect.map((found): Answer => ({ kind: "moment", ...found, isOver: true }))
     ),
-  smallest: (test: Test) => Effect.map(NodeRun.smallest(test), (run): Answer => ({ kind: "smallest", run }))
+  smallest: (test: Test) => Effect.map(NodeRun.smallest(test), (run): Answer => ({ kind: "watched", run }))
 }
 
 const passed: Answer = { kind: "passed", tests: NodeRun.officialTests, isOver: true }
 
 globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
-  const answered = answer(data).pipe(Effect.catchCause(failed), Effect.raceFirst(rejection))
+  const answered = answer(data).pipe(
+    Effect.catchTag("NodeFailed", ({ log, node, text }) => Effect.succeed({ ...failed(text, log), node })),
+    Effect.catch(({ text }) => Effect.succeed(failed(text))),
+    Effect.catchCause((cause) => Effect.succeed(failed(Cause.pretty(cause).split("\n")[0]!))),
+    Effect.raceFirst(rejection)
+  )
   void Effect.runPromise(answered).then(send)
 })
 
+const failed = (problem: string, log: ReadonlyArray<string> = []) => ({ kind: "failed" as const, problem, log })
+
 /**
  * The first rejected promise that the program does not handle. It would end a process of Node, so it ends the run. A
- * browser does not tell which node it belongs to.
+ * browser does not report which node rejected it.
  */
-const rejection: Effect.Effect<Answer> = Effect.callback((resume) => {
+const rejection = Effect.callback<Answer>((resume, signal) => {
   const onRejection = (event: PromiseRejectionEvent) => {
     event.preventDefault()
-    const { stack } = event.reason instanceof Error ? event.reason : {}
-    resume(
-      Effect.succeed({
-        kind: "failed",
-        problem: `${String(event.reason)}. Nothing catches this error. Is “await” missing?`,
-        log: stack?.split("\n") ?? []
-      })
-    )
+    const log = event.reason instanceof Error ? event.reason.stack?.split("\n") : []
+    resume(Effect.succeed(failed(`${String(event.reason)}. Nothing catches this error. Is “await” missing?`, log)))
   }
-  globalThis.addEventListener("unhandledrejection", onRejection)
-  return Effect.sync(() => globalThis.removeEventListener("unhandledrejection", onRejection))
+  globalThis.addEventListener("unhandledrejection", onRejection, { signal, once: true })
 })
-
-const failed = (cause: Cause.Cause<Effect.Error<ReturnType<typeof NodeRun.run>>>): Effect.Effect<Answer> =>
-  Effect.succeed(
-    Option.match(Cause.findErrorOption(cause), {
-      onNone: () => ({ kind: "failed", problem: Cause.pretty(cause).split("\n")[0]!, log: [] }),
-      onSome: (error) =>
-        error._tag === "NodeFailed"
-          ? { kind: "failed", problem: error.text, node: error.node, log: error.log }
-          : { kind: "failed", problem: error.text, log: [] }
-    })
-  )

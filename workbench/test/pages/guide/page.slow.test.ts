@@ -20,6 +20,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
           )
           const steps = yield* Effect.promise(() => page.locator(".run .is-open").allInnerTexts())
           assert.match(steps[1]!, /is lost/)
+          assert.include(yield* Effect.promise(() => page.locator(".names").first().innerText()), "2 of the 5 nodes")
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped)
       )

@@ -2,12 +2,16 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
+import * as ReportPage from "../../../pages/report/ReportPage.ts"
+import * as RunData from "../../../pages/report/RunData.ts"
 import * as Lanes from "../../../pages/strip/Lanes.ts"
 import type { Cell, Row, Strip } from "../../../pages/strip/Strip.ts"
 import * as Values from "../../../pages/strip/Values.ts"
 import { adviceOn } from "../../../pages/workshop/advice.ts"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
+import { execute, reportOf } from "../../../runner/execute.ts"
 import { type Flags, fromCommand } from "../../../runner/Scenario.ts"
+import { planOf } from "../../../runner/ScenarioPlan.ts"
 
 const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
 const fixture = (name: string) => source(`test/fixtures/workshop/${name}.mjs`)
@@ -127,6 +131,22 @@ describe("the strip of the smallest run", () => {
     })
   )
 
+  it.effect("opens at a refused cas whose request is answered without another attempt", () =>
+    Effect.gen(function* () {
+      const flags = { nemesis: "", "time-limit": "0.1", operations: atOnce([0, "add", 2], [1, "add", 3]) }
+      const strip = yield* smallest("4", fixture("4-cas-ignored"), flags)
+      assert.match(textOf(decisiveOf(strip)), /error 22.* Nothing is stored, and n\d does not try again\.$/)
+    })
+  )
+
+  it.effect("opens at the retry that replaced a newer value, and not at the loss that it made up for", () =>
+    Effect.gen(function* () {
+      const { cells, message } = decisiveOf(yield* smallest("6b", fixture("6b-resend"), { "time-limit": "1" }))
+      assert.isFalse(message!.isLost)
+      assert.match(heldIn(cells[message!.to]!).join(), /registers\[\d+\] = \d+ → \d+/)
+    })
+  )
+
   it.effect("shows the timer that dropped a value, and each logged line in its step", () =>
     Effect.gen(function* () {
       const forgetful = nodeOf("remember").replace(
@@ -165,6 +185,25 @@ describe("the strip of a whole run", () => {
         [2, 3, 4, 5, 6, 7, 8, 9]
       )
       assert.isTrue(between.every(({ cells, message }) => cells[message!.from]!.isLit && cells[message!.to]!.isLit))
+    })
+  )
+
+  it.effect("opens within the pinpointed stretch if it has a step there", () =>
+    Effect.gen(function* () {
+      const flags = { strategy: "flood", "node-count": "2", nemesis: "", interventions: "1 cut n0 n1, 3 heal" }
+      const operations = JSON.stringify([{ time: 2e9, client: 0, f: "broadcast", value: 7 }])
+      const plan = yield* planOf({ challenge: "3b", flags: { ...flags, "time-limit": "5", operations } })
+      const record = yield* execute(plan)
+      const opened = (from: number, to: number) => {
+        const failure = { name: "lost", about: ["7"] }
+        const pinpoint = { failure, verdict: "stretch", from, to, shares: [], text: [], events: [] } as const
+        const summary = ReportPage.summary(reportOf(plan, record), { files: [], pinpoint })
+        return textOf(decisiveOf(RunData.make(summary, { ...record, ...plan.options }).strip!))
+      }
+      assert.strictEqual(opened(2.9e9, 3.1e9), "The link works again.")
+      // The decisive step is preferred within the stretch, and remains open if the stretch has no step.
+      assert.match(opened(0, 4e9), /The message is lost\.$/)
+      assert.match(opened(4e9, 4.1e9), /The message is lost\.$/)
     })
   )
 

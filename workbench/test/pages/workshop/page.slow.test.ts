@@ -8,6 +8,7 @@ import type { Page } from "playwright-core"
 import { tasks } from "../../../pages/workshop/tasks.ts"
 import { browserPath, open } from "../report/Browser.ts"
 import { Site } from "../Site.ts"
+import { counted } from "./counted.ts"
 
 /** The page's verdict on the starting program of each challenge. */
 const findings: { readonly [challenge: string]: string } = {
@@ -46,8 +47,15 @@ const run = (page: Page) =>
   Effect.promise(async () => {
     await page.locator("#run").click()
     await page.locator("h2", { hasNotText: /Running|yet/ }).waitFor()
+    await counted(page)
     return (await page.locator("h2").innerText()).trim()
   })
+
+/** A headline about one node of five counts only the nodes of the smallest run, whose size the reason states. */
+const expected = Effect.fnUntraced(function* (page: Page, finding: string) {
+  const [, nodes = "5"] = /smallest failing run has (\d) nodes/.exec(yield* textOf(page, ".reason")) ?? []
+  return finding.replace("Four don’t", ["One doesn’t", "Two don’t", "Three don’t", "Four don’t"][Number(nodes) - 2]!)
+})
 
 /** Asks for all hints, and then for the way. Returns the number of hints. */
 const showWay = Effect.fnUntraced(function* (page: Page) {
@@ -89,7 +97,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
               yield* goTo(page, id)
               const requests = yield* Effect.promise(() => page.locator(".requests").first().textContent())
               assert.match(requests!, /Body { type: ".*Answer {/, id)
-              assert.strictEqual(yield* run(page), finding, id)
+              assert.strictEqual(yield* run(page), yield* expected(page, finding), id)
               assert.include(
                 yield* Effect.promise(async () => (await page.locator(".lesson").textContent()) ?? ""),
                 ".",
@@ -106,7 +114,7 @@ describe.skipIf(browserPath === undefined)("the workshop", () => {
             assert.strictEqual(passed, 14)
             assert.deepStrictEqual(complaints, [])
           }).pipe(Effect.scoped),
-        300_000
+        600_000
       )
 
       it.effect("stops a loop that never ends, and names the line of an error", () =>
@@ -264,7 +272,7 @@ async function later() {
           const { page } = yield* open("about:blank")
           yield* Effect.promise(() => page.setViewportSize({ width: 1366, height: 640 }))
           yield* goTo(page, "3c")
-          assert.strictEqual(yield* run(page), findings["3c"])
+          assert.strictEqual(yield* run(page), yield* expected(page, findings["3c"]!))
           assert.strictEqual(yield* Effect.promise(() => page.locator(".traffic").count()), 0)
           assert.match(
             yield* textOf(page, ".strip .is-open"),
@@ -281,6 +289,13 @@ async function later() {
           yield* Effect.promise(() => page.keyboard.press("ArrowDown"))
           // The focus moves once the row is drawn.
           yield* Effect.promise(() => page.locator(".strip :focus", { hasText: "The message is lost" }).waitFor())
+
+          // Hints about one failure take no room from the steps of the next.
+          yield* showWay(page)
+          yield* Effect.promise(() => page.getByText("Back to mine").click())
+          yield* Effect.promise(() => page.locator(".hint").first().waitFor())
+          yield* run(page)
+          assert.strictEqual(yield* Effect.promise(() => page.locator(".hint").count()), 0)
         }).pipe(Effect.scoped)
       )
 
@@ -328,7 +343,7 @@ async function later() {
           ] as const) {
             yield* click(target)
             yield* Effect.promise(() => page.locator(".strip", { hasText: step }).waitFor())
-            assert.match(yield* headline(), /don’t/)
+            assert.match(yield* headline(), /don’t|doesn’t/)
             yield* click(/^Take back/)
             yield* Effect.promise(() => page.getByText("All five know.").waitFor())
           }

@@ -10,6 +10,7 @@ import { fromCommand } from "../../../runner/Scenario.ts"
 import { fromLink } from "../../runner/fromLink.ts"
 import { browserPath, open } from "../report/Browser.ts"
 import { Site } from "../Site.ts"
+import { counted } from "./counted.ts"
 import { playgroundLinks } from "./playgroundLinks.ts"
 
 /** Opens a page of the site from the disk, for a reader who wants no motion. */
@@ -25,6 +26,8 @@ const openSite = Effect.fnUntraced(function* (address: string) {
 const verdict = (page: Page) =>
   Effect.promise(async () => {
     const headline = page.locator(".watch h2", { hasNotText: /Running|yet|^At/ })
+    await headline.waitFor()
+    await counted(page)
     return (await headline.innerText()).trim()
   })
 
@@ -49,7 +52,10 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
             assert.strictEqual(yield* verdict(page), "All five know.")
             for (const [index, { hash }] of playgroundLinks.entries()) {
               const { step: _step, ...flags } = fromLink(hash)!.flags
-              const { outcome } = yield* NodeRun.run({ ...fromLink(hash)!, flags })
+              const scenario = { ...fromLink(hash)!, flags }
+              const first = yield* NodeRun.run(scenario)
+              const isCounted = !first.outcome.isValid && first.outcome.moment.badges !== undefined
+              const { outcome } = (isCounted ? yield* NodeRun.smallest({ scenario }) : undefined) ?? first
               // The playground was at the address of the landing page once.
               const old = `file://${yield* Site}/${index === 0 ? "index.html" : "playground.html"}${hash}`
               yield* Effect.promise(() => page.goto(old))
