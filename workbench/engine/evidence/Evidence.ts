@@ -117,8 +117,13 @@ const proofOf = (run: Run, anomaly: Anomaly): Omit<Evidence, "count"> => {
   const carriers = life === undefined && reason?.explainsAll ? [] : lives.flatMap(({ carriers }) => carriers)
   const roles = isLarge ? new Map<RawTransfer, Role>() : rolesOf(run, anomaly, wrong, carriers, reason)
 
-  // The requests and replies of clients, and the messages of the cause, are always shown.
-  const groups = Map.groupBy(roles.keys(), (each) => !isBetweenServers(each) || roles.get(each) === "cause")
+  // The messages of clients and of the cause are always shown, as are those that spread the value of an example.
+  const spreads = ({ message: { dest }, received }: RawTransfer) =>
+    anomaly.message === "" && life?.had.some(([node, since]) => node === dest && since === received) === true
+  const groups = Map.groupBy(
+    roles.keys(),
+    (each) => !isBetweenServers(each) || roles.get(each) === "cause" || spreads(each)
+  )
   const always = groups.get(true) ?? []
   const shown = [...always, ...ends(groups.get(false) ?? [], Math.max(0, maxMessages - always.length))]
   // A loss does not matter if the value reached that node before the wrong operation began.

@@ -207,6 +207,18 @@ describe("the strip of a whole run", () => {
     })
   )
 
+  it.effect("shows the messages that first brought a value, however often it is sent later", () =>
+    Effect.gen(function* () {
+      const flags = { rate: "3", "time-limit": "7", latency: "100", network: "ideal", seed: "48" }
+      const scenario = { challenge: "3b", flags: { ...flags, interventions: "3.45 cut n1 n2, 4.9 heal" } }
+      const { rows } = (yield* NodeRun.run(scenario, programOf(nodeOf("gossip")))).data.strip!
+      const learning = rows.slice(0, rows.findIndex(({ cells }) => cells.every(({ isLit }) => isLit)) + 1)
+      assert.isAbove(learning.length, 4)
+      // The link is down for 1.45 s, and the timer repeats every 0.5 s.
+      assert.isBelow(Math.max(...learning.map(({ later = "0" }) => parseFloat(later))), 2)
+    })
+  )
+
   it.effect("is absent if a value passes more nodes than there is room for", () =>
     Effect.gen(function* () {
       assert.isUndefined(yield* whole("3b --strategy flood --node-count 12 --time-limit 0.5"))
