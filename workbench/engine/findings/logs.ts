@@ -46,6 +46,7 @@ const skipWithin = (f: string) => ({
 const backWithin = (f: string) => ({
   headline: "The order has changed.",
   meaning: `The records of one ${f} are not in the order of the log.`,
+  questions: ["Two records may reach two nodes in different orders. Which node decides their order in the log?"],
   sentence: (facts: Step & { isRepeated: boolean }, { by }: Citations) =>
     `One ${f}${by(facts.process)} ` +
     (facts.isRepeated
@@ -71,7 +72,7 @@ export const logs = {
     meaning: "One offset of a log holds different records.",
     sentence: (facts: Records & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
     questions: [
-      "Which node assigns the offsets of a log? Could two nodes assign the same one?",
+      "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
       "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
     ],
     blames: "all"

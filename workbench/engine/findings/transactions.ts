@@ -280,7 +280,7 @@ export const transactions = {
     meaning: "A node that disagrees in the end has never returned a write that another node acknowledged.",
     sentence: (facts: Read & { node: string; origin: string }, { T }) =>
       `No read at ${facts.node} ever showed what another node wrote: ${T(1)} wrote ${state(facts)} at ${facts.origin}, ` +
-      `and in the end ${T(2)} read ${content(facts)} there`
+      `and in the end ${T(2)} read ${content(facts)} at ${facts.node}`
   },
   "unread-write": {
     ...lostWrite,

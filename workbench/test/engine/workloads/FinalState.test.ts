@@ -96,7 +96,7 @@ describe("final reads of registers", () => {
     assert.strictEqual(
       warnings[1]?.message,
       "No read at n1 ever showed what another node wrote: T1 (entry 1) wrote key x = 1 at n0, and in the end " +
-        "T2 (entry 9) read null there."
+        "T2 (entry 9) read null at n1."
     )
   })
 
