@@ -26,7 +26,7 @@ export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/Leas
 })
 
 /** This process must not act as the node any longer: another process has its name, or a store has lost data. */
-export class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { text: Schema.String }) {
+class LeaseLost extends Schema.TaggedError<LeaseLost>()("LeaseLost", { text: Schema.String }) {
   override readonly message = this.text
 }
 
