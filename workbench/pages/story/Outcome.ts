@@ -15,11 +15,9 @@ export interface Outcome {
   readonly moment: Moment.Moment
 }
 
-export const problemOf = Finding.first<Evidence>
-
 export const make = (data: PageData): Outcome => {
   const { error = "Its error is in results.json.", example, figures, isValid, traffic, verdict } = data.summary
-  const problem = problemOf(data.summary)
+  const problem = Finding.first(data.summary)
   const nodes = data.parties.slice(0, data.nodeCount)
   const { life } = problem ?? example ?? {}
   // A value that is written to a key belongs to a log or a register, and need not reach all nodes.
