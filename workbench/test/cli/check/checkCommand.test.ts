@@ -84,7 +84,10 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           '{"index":1,"time":2,"type":"done","process":0,"f":"echo","value":1}\n',
         names: [":2: ", "type"]
       },
-      { content: '{"index":4,"time":1,"type":"invoke","process":0,"f":"echo","value":1}\n', names: [":1: ", "index 4"] }
+      {
+        content: '{"index":4,"time":1,"type":"invoke","process":0,"f":"echo","value":1}\n',
+        names: [":1: ", "index is 4"]
+      }
     ])("refuses a history of $content in a line that names file, line and problem", ({ content, names }) =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
