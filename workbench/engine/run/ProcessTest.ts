@@ -1,6 +1,7 @@
 /** Tests processes in real time: any program that speaks Maelstrom's protocol. */
 import { Effect } from "effect"
 import * as Network from "../network/Network.ts"
+import * as Watch from "../nodes/guest/Watch.ts"
 import * as ProcessNodes from "../nodes/process/Process.ts"
 import { realTime } from "../simulation/Timeline.ts"
 import * as Seeds from "../simulation/Seeds.ts"
@@ -29,6 +30,11 @@ export const run = Effect.fn("ProcessTest.run")(function* (
     latency: options.latency,
     latencyDistribution: options.latencyDist
   })
-  const host = yield* ProcessNodes.make({ ...program, network })
-  return yield* TestProgram.runInRealTime({ timeline, network, host, workload, options }, setting)
+  const watch: Watch.Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
+  const host = yield* ProcessNodes.make({ ...program, network }, (node, lines) =>
+    Watch.noteLog(watch, node, lines, { journal: network.journal, timeNanos: timeline.nowNanos() })
+  )
+  const record = yield* TestProgram.runInRealTime({ timeline, network, host, workload, options }, setting)
+  const watched: TestProgram.TestRecord = { ...record, watch }
+  return watched
 }, Effect.scoped)

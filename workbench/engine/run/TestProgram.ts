@@ -25,6 +25,7 @@ import * as Services from "../services/Services.ts"
 import * as Seeds from "../simulation/Seeds.ts"
 import type { Timeline } from "../simulation/Timeline.ts"
 import type { AnyWorkload, Generator } from "../workloads/Workload.ts"
+import type { Watch } from "../nodes/guest/Watch.ts"
 import * as Interpreter from "./Interpreter.ts"
 import { Size } from "./RunResults.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
@@ -38,6 +39,8 @@ export interface TestRecord {
   readonly logs: { readonly [node: string]: ReadonlyArray<string> }
   /** Replaces `logs` if the host has already written them to files. */
   readonly storedLogs?: TestRecord["logs"]
+  /** The logs and variables of programs at each moment, if they were recorded. */
+  readonly watch?: Watch
   /** Odd output of nodes, as the end of a sentence about the node. */
   readonly complaints?: { readonly [node: string]: string }
   /** The nemesis's actions on nodes and links, as interventions that repeat them. */

@@ -2,6 +2,7 @@
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { isClient } from "../../engine/network/Network.ts"
+import { maxLoggedLines } from "../../engine/nodes/guest/Watch.ts"
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
 import { duration } from "../story/Numbers.ts"
 import * as Captions from "./Captions.ts"
@@ -92,7 +93,9 @@ export const makeStrip = (
       return {
         fields: isDown && step.kind !== "crash" ? [] : Lanes.fieldsOf(noted, state, isLive),
         ...(brief && { brief }),
-        logged: (turns ?? []).flatMap(({ logged }) => logged.map((line) => Values.cut(line, 160))).slice(0, maxLines),
+        logged: (turns ?? [])
+          .flatMap(({ logged }) => logged.map((line) => Values.cut(line, 160)))
+          .slice(-maxLoggedLines),
         isLit,
         isWrong:
           (at === own && isWrong) || (isProblem && isLast && !isLit && evidence.life?.lacked.includes(name) === true),
@@ -156,7 +159,6 @@ export const makeStrip = (
 }
 
 const maxLanes = 9
-const maxLines = 6
 const longestPauseMillis = 250
 
 const contentOf = (message: Message): string => JSON.stringify([message.dest, message.fields])

@@ -4,6 +4,7 @@
  * Runs repeat to the byte, so only a run that is shown has to be watched, by running it again. A watcher calls no
  * getter of a guest and never reads its clock, either of which could change the run.
  */
+import { truncate } from "../../../../src/protocol/Text.ts"
 import type { Journal } from "../../network/Journal.ts"
 import { type Program, splitLines, type Watcher } from "./Guest.ts"
 
@@ -82,6 +83,36 @@ export const around = (program: Program, watch: Watch, now: () => Now): Program 
     })
   }
 }
+
+/**
+ * Records the log lines of a process. They travel apart from its messages, and may be read after the reply that
+ * followed them. Lines therefore belong to the node's latest message if that has only just arrived.
+ */
+export const noteLog = (
+  watch: Watch,
+  node: string,
+  lines: ReadonlyArray<string>,
+  { journal, timeNanos }: Now
+): void => {
+  if (watch.turns.length >= maxLogTurns) {
+    return
+  }
+  const latest = journal.findLastIndex(
+    (entry) => entry.timeNanos < timeNanos - handlingNanos || (entry.event === "recv" && entry.message.dest === node)
+  )
+  const isHandling = latest >= 0 && journal[latest]!.timeNanos >= timeNanos - handlingNanos
+  const logged = lines.slice(-maxLoggedLines).map((line) => truncate(line, 200))
+  watch.turns.push({ node, position: isHandling ? latest + 1 : journal.length, timeNanos, logged, variables: {} })
+}
+
+/** The time within which a line is read after its cause, even on a busy machine. */
+const handlingNanos = 50e6
+
+/** A process may log without end. */
+const maxLogTurns = 50_000
+
+/** The number of log lines that a step shows for a node. */
+export const maxLoggedLines = 6
 
 const isLibrary = /node_modules|\bmaelstrom\.\w+$|\.json$/
 

@@ -55,7 +55,10 @@ export interface Options {
  * nodes at once, start them in a scope that closes in parallel. A crash is a `SIGKILL`, a pause a `SIGSTOP`. Processes
  * that nodes have started outside their groups end with the scope of the host.
  */
-export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logStderr = false, network }: Options) {
+export const make = Effect.fnUntraced(function* (
+  { args, bin, logDirectory, logStderr = false, network }: Options,
+  onLog?: (node: NodeId, lines: ReadonlyArray<string>) => void
+) {
   const services = Context.pick(
     ChildProcessSpawner.ChildProcessSpawner,
     FileSystem.FileSystem,
@@ -94,6 +97,7 @@ export const make = Effect.fnUntraced(function* ({ args, bin, logDirectory, logS
       const record = (stderr: Output) =>
         eachLine(Stream.tap(stderr, store), (lines) => {
           lines.forEach(keepLast(log))
+          onLog?.(id, lines)
           return logStderr
             ? Effect.forEach(lines, (line) => Effect.logInfo(`${id}: ${line}`), { discard: true })
             : Effect.void
