@@ -24,7 +24,7 @@ export const Log = ({ picture: { key, polls, records } }: { readonly picture: Pi
           offset
         </text>
         <text class="strong" x="0" y={top + lane / 2 + 4}>
-          log of key {key}
+          log {key}
         </text>
         {records.map(({ from, isAbout, follows, offset, value }, index) => (
           <g key={offset}>
@@ -80,7 +80,7 @@ const cross = (x: number, y: number): string => `M${x - 5} ${y - 5}l10 10M${x - 
 
 const describe = (key: string, about: Picture["records"], polls: Picture["polls"]): string =>
   [
-    `The log of key ${key} around ${about.map(({ offset, value }) => `${value} at offset ${offset}`).join(", ")}.`,
+    `Log ${key} around ${about.map(({ offset, value }) => `${value} at offset ${offset}`).join(", ")}.`,
     ...polls
       .filter(({ passed }) => passed.length > 0)
       .map(({ passed, process }) => `A poll by process ${process} passed over offset ${passed.join(", ")}.`)
