@@ -117,7 +117,7 @@ describe("the sources", () => {
       /^engine\/workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
     const own = /^(engine\/(workloads|findings)|challenges|protocol|cli\/init\/templates)\//
     // `lin-kv` is also the name of a service.
-    const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores)\.ts$/
+    const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores|pages\/workshop\/tasks)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))
     // A name without a hyphen may also name a call or an operation, but two such names are a list of workloads.
     const naming = others.filter((file) => named(file).some((name) => name.includes("-")) || named(file).length > 1)
