@@ -138,7 +138,7 @@ const isRefusedCas = ({ error, type }: ClientOperation): boolean => type === "fa
  * because of the values of keys, or while the nodes elected their first leader.
  */
 const excuseFor = (undisturbed: ReadonlyArray<ClientOperation>): "disturbed" | "few" | undefined => {
-  // A node that checks the values of keys does execute such operations, and may answer other operations late.
+  // A failed condition shows that the node executes this type of operation, so unknown outcomes may be late replies.
   const isExcused = (operation: ClientOperation) =>
     refusalIn(operation) === "temporarily-unavailable"
       ? operation.time < startNanos

@@ -81,7 +81,7 @@ export const visibleMisses = (
   return Digraph.closingEdges(graph, candidates(writes, accesses, mayMatter))
 }
 
-/** One miss for each key that was null although a write to it was visible. */
+/** Returns one missed write for each key that was read as null although a write to it was visible. */
 export const nullMisses = ({ initial }: TransactionHistory, misses: ReadonlyArray<Miss>): ReadonlyArray<Miss> => [
   ...new Map(misses.filter(({ after }) => after.value === initial).map((miss) => [miss.after.key, miss])).values()
 ]

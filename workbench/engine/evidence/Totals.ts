@@ -187,7 +187,7 @@ const resent = ({ counterpart, lack, reader, traffic }: Counter): Reason | undef
 /** Unacknowledged additions whose message was lost and whose negation arrived, if the total is off by their sum. */
 const takenBack = ({ failed, lack, traffic, unknown }: Counter): Reason | undefined => {
   const numbers = numbersIn(traffic)
-  // Ids and counts are never negative.
+  // A field that is ever negative holds amounts, because ids and counts are never negative.
   const signed = new Set(numbers.filter(({ amount }) => amount < 0).map(({ field }) => field))
   const changes = numbers.filter(({ field }) => signed.has(field))
   const undone = [...failed, ...unknown].flatMap((addition) => {

@@ -199,8 +199,8 @@ const shareParts = (reply: unknown, request: unknown): void => {
 }
 
 /**
- * Millions of transactions ask for a few thousand keys. The reads in their requests, which end in null, are stored once
- * for each key.
+ * Makes equal reads in requests, such as `["r", key, null]`, share one array. This saves memory, because millions of
+ * transactions read only a few thousand keys.
  */
 const shareQuestions = (request: unknown, known: Map<unknown, unknown>): void => {
   const parts: Array<unknown> = Array.isArray(request) ? request : []

@@ -219,7 +219,7 @@ export const makeInterventions = <E>(
     const name = `${fault}-${node.id}`
     if (!("undo" in action)) {
       if (ends.delete(name)) {
-        // The main phase may be over before a restarted node is ready. Healing then restarts it.
+        // If the main phase ends before the restarted node is ready, keep the fault so that healing restarts the node.
         yield* Effect.onError(faults.release(name, what), () => Effect.sync(() => ends.set(name, what)))
       }
       return

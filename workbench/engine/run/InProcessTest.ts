@@ -7,7 +7,7 @@ import type { TestOptions } from "./TestOptions.ts"
 
 export interface Setting extends Omit<SimulatedTest.Controls, "guard"> {}
 
-/** The same options and clocks give the same history and the same journal, to the byte. */
+/** Runs a test in simulated time. Equal options and clocks give a byte-identical history and journal. */
 export const run = Effect.fn("InProcessTest.run")(function* (
   nodes: Simulation.Nodes,
   workload: AnyWorkload,

@@ -110,7 +110,7 @@ export const make = ({ connect, finalRank, options, random, recorder, workload }
         if (invocation === undefined) {
           break
         }
-        // Jepsen's nemesis has a turn too, after the last client. It passes to the first free client.
+        // As in Jepsen, the nemesis has a turn after the last client. The first free client takes that turn.
         turn = (turn + 1) % (threads.length + 1)
         thread.isBusy = true
         fork(

@@ -28,7 +28,7 @@ const decode = Schema.decodeUnknownOption(Schema.Array(ScriptedOperation))
 export const parse = (text: string): Option.Option<ReadonlyArray<ScriptedOperation>> =>
   Option.flatMap(jsonOf(text), decode)
 
-/** One operation a line, as JSON. */
+/** Prints a script as a JSON array, with one operation per line. */
 export const print = (script: ReadonlyArray<ScriptedOperation>): string =>
   `[${script.map((operation) => JSON.stringify(operation)).join(",\n")}]`
 

@@ -35,7 +35,7 @@ export interface Controls<E = never> {
   readonly watch?: Watch.Watch
 }
 
-/** The same options and clocks give the same history and the same journal, to the byte. */
+/** Runs a test in simulated time. Equal options and clocks give a byte-identical history and journal. */
 export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
   behaviour: Behaviour,
   workload: AnyWorkload,

@@ -78,7 +78,7 @@ export interface TestParts {
 }
 
 export interface RealTimeControls {
-  /** Updated ten times a second. */
+  /** The progress of the test, updated ten times a second. */
   readonly progress?: SubscriptionRef.SubscriptionRef<Progress> | undefined
 }
 

@@ -170,7 +170,7 @@ const toSqlError = (cause: unknown): SqlError.SqlError => {
   return new SqlError.SqlError({ reason })
 }
 
-/** What a statement does, and to which table: `INSERT cluster_messages`. */
+/** The verb and the table of a SQL statement, such as `INSERT cluster_messages`. */
 const nameOf = (sql: string): string => {
   const [verb] = sql.split(" ", 1)
   const [, table] = /\b(?:INTO|FROM|UPDATE|EXISTS) "?(\w+)/i.exec(sql) ?? []

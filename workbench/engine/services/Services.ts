@@ -72,7 +72,7 @@ const notSupported = (name: ServiceName, body: Body, types: ReadonlyArray<string
 }
 
 export interface Service {
-  /** Executes a request of `client`, whose type the service knows. Calls `inPast` if an old state answers. */
+  /** Executes a request from `client`, of a supported type. Calls `inPast` if the answer comes from a stale state. */
   handle(client: NodeId, request: Body, inPast?: () => void): Answer
 }
 

@@ -169,7 +169,7 @@ const manySeeds = 500
 
 const having = (options: TestOptions, operations: Operations): TestOptions => ({ ...options, operations })
 
-/** The same test with its own seed and others, `count` in all. */
+/** Returns `count` copies of a test: the first with the test's own seed, the rest with other seeds. */
 const underSeeds = (options: TestOptions, count: number): ReadonlyArray<TestOptions> =>
   options.operations?.length === 0
     ? []

@@ -91,7 +91,7 @@ const timesOf = ({ interventions = [], operations = [] }: TestOptions): Readonly
     ...interventions.flatMap((each) => ("seconds" in each ? [Math.round(each.seconds * 1e9)] : []))
   ].toSorted((left, right) => left - right)
 
-/** The same events at other times. */
+/** Moves a test's operations and interventions to the times that `later` returns. Undefined if no time changes. */
 const retimed = (options: TestOptions, later: (time: number) => number): TestOptions | undefined =>
   timesOf(options).every((time) => later(time) === time)
     ? undefined

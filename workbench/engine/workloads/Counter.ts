@@ -165,7 +165,7 @@ type Search = (
   options: CheckOptions
 ) => Iterable<Anomaly>
 
-/** Bugs that the acceptable sums do not show. The `wrong` reads are in the verdict already, and are left out. */
+/** Finds bugs that the check of acceptable sums misses. Skips the `wrong` reads, which the verdict already reports. */
 const warnings = (history: History, wrong: ReadonlySet<Operation>, options: CheckOptions): ReadonlyArray<Anomaly> => {
   const operations = clientOperations(history).filter((operation) => !wrong.has(operation))
   const onlyGrows = operations.every((operation) => operation.type !== "invoke" || deltaOf(operation) >= 0)

@@ -70,7 +70,7 @@ export interface Summary {
   readonly clocks?: string
   readonly anomalies: ReadonlyArray<Evidence>
   readonly warnings: ReadonlyArray<Evidence>
-  /** Which messages the nodes sent, if they exceeded the limit. */
+  /** A summary of the nodes' messages, if the run exceeded its limit. */
   readonly traffic?: Evidence
   /** Messages that show what happened, if there is no problem. */
   readonly example?: Evidence

@@ -22,7 +22,7 @@ export const Cluster = ({ moment, nodes, onPress }: Props) => {
   const button = (label: string, names: ReadonlyArray<string>, isBroken: boolean) =>
     onPress && {
       role: "button" as const,
-      // SVG knows only this spelling.
+      // SVG attributes are case-sensitive, so `tabIndex` would be ignored.
       tabindex: names === links[0] ? 0 : -1,
       "aria-label": label,
       onClick: () => onPress(names, isBroken)

@@ -14,7 +14,7 @@ export interface Flight {
 export interface Moment {
   /** The share of all values that each node has, from 0 to 1. */
   readonly levels?: { readonly [node: string]: number }
-  /** A few characters below the name of a node. */
+  /** The label below each node's name: the number of values that the node has, such as `3/5`. */
   readonly counts?: { readonly [node: string]: string }
   /** The checker's verdict on each node. */
   readonly badges?: { readonly [node: string]: "has" | "lacks" }

@@ -85,7 +85,7 @@ export const make = ({ isIdle = false } = {}) => {
     const look = () => {
       silence += pause
       if (silence === patience) {
-        // A correct program on a busy computer may be as silent as an endless loop.
+        // On a busy computer, a correct program also misses heartbeats. Measure the computer's speed before giving up.
         const worker = new Worker(URL.createObjectURL(new Blob([gauge], { type: "text/javascript" })))
         worker.addEventListener("message", ({ data }: MessageEvent<number>) => {
           // A visitor waits for this runner, unless it works in the background.

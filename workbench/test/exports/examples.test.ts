@@ -8,7 +8,7 @@ const codeOf = (name: string) => Array.from(read(name).matchAll(/^```ts\n(.*?\n)
 const examples = readdirSync(join(root, "examples")).map((name) => read(`examples/${name}`))
 
 describe("the code that pages show", () => {
-  it("comes from the tested examples, on the pages about the package", () => {
+  it("is copied into package.md, runners.md and fibers.md from the tested examples", () => {
     const shown = [...codeOf("docs/package.md"), ...codeOf("docs/runners.md"), ...codeOf("docs/fibers.md")]
     assert.isAtLeast(shown.length, 4)
     assert.deepStrictEqual(

@@ -310,7 +310,7 @@ const makeStreams = (
       memory.bytes(at, 24).fill(0)
       memory.data().setUint8(at, characterDevice)
       memory.data().setUint16(at + 2, fd === 0 ? stdinFlags : 0, true)
-      // The right to seek shows that it is not a terminal, so C buffers its output as for a pipe.
+      // Grants all rights. A seekable descriptor is not a terminal, so the C library buffers output as for a pipe.
       memory.setU64(at + 8, 0xffff_ffff_ffff_ffffn)
     },
     fd_fdstat_set_flags: (fd: number, flags: number) => {

@@ -8,7 +8,7 @@ import { execFileSync } from "node:child_process"
 import { closeSync, openSync } from "node:fs"
 import { Socket } from "node:net"
 
-/** Falls back to sockets on other systems, and if no named pipes can be created. */
+/** Starts a process with pipes. Falls back to sockets outside Linux, or if named pipes cannot be created. */
 export const spawn = Effect.fnUntraced(function* (command: ChildProcess.StandardCommand) {
   const pipes = process.platform === "linux" ? yield* Effect.option(openPipes()) : Option.none()
   if (Option.isNone(pipes)) {

@@ -147,7 +147,7 @@ const malformedValues = ({ malformed }: Observations): ReadonlyArray<AnomalyCase
  */
 const allowed: ReadonlySet<string> = new Set(["int-send-skip"])
 
-/** Anomalies of messages that no poll returned. */
+/** Anomalies about records that no poll returned. They are undecided if the history lacks the result of a poll. */
 const needsAllPolls: ReadonlySet<string> = new Set(["unseen", "lost-write"])
 
 /** Whether a successful poll has no result in the history, like the final polls in older versions of Maelstrom. */

@@ -130,7 +130,7 @@ export const lostCommits = (observations: Observations, binding: ClientBinding):
         begin: operation.index
       }))
   )
-  /** One log at one node. */
+  /** A grouping key for the pair of a node and a log. */
   const placeOf = ({ log, operation }: OffsetSince): string => `${nodeIndex(operation, binding)} ${log.key}`
   const highestListed = highestBefore(lists, placeOf)
   const highestOwn = highestBefore(acknowledged, placeOf)

@@ -342,7 +342,7 @@ describe("Refusals", () => {
 })
 
 describe("Refusals after a wait", () => {
-  it("may be due to a late message, unless messages are punctual", () => {
+  it("are excused if a delayed message may have caused them", () => {
     const [begin, end, invocation, completion] = tinyHistory(...answered, ...refused)
     const isFound = (seconds: number, isPunctual: boolean) => {
       const late = { ...completion!, time: invocation!.time + seconds * 1e9 }

@@ -42,7 +42,7 @@ describe("the results of a run", () => {
     assert.isNumber(serverMessagesPerOperation)
   })
 
-  it("of Maelstrom are kept for several workloads", () => {
+  it("are tested with Maelstrom's recorded results of more than three workloads", () => {
     assert.isAbove(new Set(all.map(({ workload }) => workload)).size, 3)
   })
 })

@@ -21,7 +21,7 @@ const results = (...entries: ReadonlyArray<TinyEntry>) =>
 const all = (value: number) => ({ minimum: value, median: value, p95: value, p99: value, maximum: value })
 
 describe("SetFull", () => {
-  it("calls an element stable if the last read contains it, with no latency if every later read does", () => {
+  it("calls an element stable, with a latency of 0, if every read after its addition contains it", () => {
     const { validity, stableCount, stableLatencies } = results(...add(1), ...read(1))
     assert.deepStrictEqual([validity, stableCount], [true, 1])
     assert.deepStrictEqual(stableLatencies, all(0))

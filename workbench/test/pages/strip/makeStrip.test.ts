@@ -139,7 +139,7 @@ describe("the strip of the smallest run", () => {
     })
   )
 
-  it.effect("opens at the retry that replaced a newer value, and not at the loss that it made up for", () =>
+  it.effect("opens at the retry that overwrote a newer value, not at the lost message that caused the retry", () =>
     Effect.gen(function* () {
       const { cells, message } = decisiveOf(yield* smallest("6b", fixture("6b-resend"), { "time-limit": "1" }))
       assert.isFalse(message!.isLost)
