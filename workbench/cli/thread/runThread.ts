@@ -45,5 +45,5 @@ export const runThread = Effect.fn("runThread")(
   },
   Effect.scoped,
   Effect.provide([handlers, NodeWorkerRunner.layer]),
-  Effect.catchTag("WorkerError", () => cannotRun("thread is a command for the threads of a test with --seeds"))
+  Effect.catchTag("WorkerError", () => cannotRun("thread is an internal command, used by test --seeds"))
 )

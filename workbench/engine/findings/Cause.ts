@@ -129,7 +129,7 @@ const causes = {
         ],
   "intact-disk": ({ at, node }: Moment) => [
     `${node} did not return it after its crash at ${seconds(at)}, though its disk lost nothing`,
-    "Does the node write every value before it answers? Does it read all back after a restart, unchanged?"
+    "Does the node write every value before it answers? After a restart, does it read every value back unchanged?"
   ],
   "dropped-value": ({ at, node }: Moment) => [
     `Even ${node}, which acknowledged the value and did not crash, did not return it at ${seconds(at)}`,
@@ -192,7 +192,7 @@ const causes = {
     "Acknowledge an addition only once it is on the disk, in a store, or at another node."
   ],
   "forgotten-additions": (facts: Additions) => [
-    `That total lacks exactly ${additions(facts.additions)}, acknowledged before a crash of the same node`,
+    `That total lacks exactly ${additions(facts.additions)}, acknowledged by a node that then crashed`,
     "How does a restarted node get its earlier additions back? Can its new count replace the old one at other nodes?"
   ],
   "uncounted-additions": (facts: Additions & { node: string; before: number; after: number }) => [

@@ -25,8 +25,8 @@ export const sets = {
   },
   "never-read": {
     headline: "Nothing was tested.",
-    meaning: "No value was in the last reads. The verdict is unknown.",
-    sentence: () => "No value was in a read that began after all reads without it, so nothing was tested"
+    meaning: "The last reads contained none of the values. The verdict is unknown.",
+    sentence: () => "The last reads confirmed no value, so nothing was tested"
   },
   duplicated: {
     headline: "One number, twice.",

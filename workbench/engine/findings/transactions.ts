@@ -158,7 +158,7 @@ export const transactions = {
       (facts.last === undefined
         ? `${T(1)} was asked to write ${state(facts)} and then to change it, and its answer does not have both writes`
         : `${T(1)} ${wrote(facts)} and then ${replaced(facts)} ${label(facts.last)}`) +
-      `, but ${facts.isOwn ? "it" : T(2)} read ${facts.over === "lists" ? "the list as it was in between" : "the intermediate value"}`,
+      `, but ${facts.isOwn ? "it" : T(2)} read ${facts.over === "lists" ? "an intermediate state of the list" : "the intermediate value"}`,
     questions: [
       "A transaction wrote a key twice, and a client read the first value. How could only the last one ever appear?",
       "Collect the writes of a transaction, and apply them in one step at its end, on other nodes as well."

@@ -164,7 +164,7 @@ describe("the cause of a wrong total", () => {
     add(1, 1)
     assert.strictEqual(
       Finding.explanation(end(2, { disks: { n0: [], n1: [] } })),
-      "That total lacks exactly the addition of 3 at n0 (10.000 s), acknowledged before a crash of the same node."
+      "That total lacks exactly the addition of 3 at n0 (10.000 s), acknowledged by a node that then crashed."
     )
   })
 
