@@ -34,7 +34,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "4-plus-again": /^An addition counts more than once\./,
   "5a-highest": "valid",
   "5b-1": /^Where does a node look for the records of a log/,
-  "5b-3": /even if another client is not as far\?$/,
+  "5b-3": /even if another client has committed a lower one\?$/,
   "5b-even-odd": /^A client got records on both sides of the missing one\./,
   // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c-store": /^A message between the nodes can carry many requests\./,
