@@ -53,7 +53,7 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* run(["thread"])
       assert.deepStrictEqual([stdout, code], ["", 2])
-      assert.match(stderr, /^glomers[^\n]+threads[^\n]*\n$/)
+      assert.strictEqual(stderr, "glomers: thread is an internal command, used by test --seeds\n")
     })
   )
 
