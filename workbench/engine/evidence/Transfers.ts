@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 import { AnyBody, Init } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { getOrInsert } from "../collections/MultiMap.ts"
+import { append, getOrInsert } from "../collections/MultiMap.ts"
 import { firstWhere } from "../collections/Sorted.ts"
 import { allNodes, type Call, type ClientBinding, nodeName } from "../history/History.ts"
 import { type Journal, type Loss, type NumberedMessage, SentMessage } from "../network/Journal.ts"
@@ -93,16 +93,24 @@ export const counterparts = (transfers: ReadonlyArray<RawTransfer>) => {
   const linkOf = ({ message: { dest, src } }: RawTransfer) => (src < dest ? `${src} ${dest}` : `${dest} ${src}`)
   const unpaired = Map.groupBy(transfers, linkOf)
   const pairs = new Map<RawTransfer, RawTransfer>()
+  /** A node may reuse a `msg_id`. Prompt replies then answer its requests in order, and a late reply the last one. */
+  const answeredBy = ({ sent }: RawTransfer, requests: Array<RawTransfer>) => {
+    while (requests.length > 1 && (pairs.has(requests[0]!) || arrival(requests[0]!) < sent - reaction)) {
+      requests.shift()
+    }
+    return arrival(requests[0]!) <= sent ? requests[0] : requests.at(-1)
+  }
   return (transfer: RawTransfer | undefined): RawTransfer | undefined => {
     const link = transfer === undefined ? "" : linkOf(transfer)
-    const open = new Map<string, RawTransfer>()
+    const open = new Map<string, Array<RawTransfer>>()
     for (const each of unpaired.get(link) ?? []) {
       const { body, dest, src } = each.message
-      const request = open.get(`${dest} ${JSON.stringify(body.in_reply_to)}`)
+      const requests = open.get(`${dest} ${JSON.stringify(body.in_reply_to)}`)
+      const request = requests && answeredBy(each, requests)
       if (request !== undefined) {
         pairs.set(each, request).set(request, pairs.get(request) ?? each)
       } else if (body.msg_id !== undefined && !isLost(each)) {
-        open.set(`${src} ${JSON.stringify(body.msg_id)}`, each)
+        append(open, `${src} ${JSON.stringify(body.msg_id)}`, each)
       }
     }
     unpaired.delete(link)

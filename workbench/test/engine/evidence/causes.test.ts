@@ -417,6 +417,20 @@ describe("the cause of too many messages", () => {
     )
   })
 
+  it("is the share of repeats even if all requests have the same msg_id", () => {
+    const { call, explain, send } = script("broadcast")
+    const values = [7, 8, 9]
+    values.forEach((message) => call(0, { type: "broadcast", message }, message, {}))
+    for (let round = 0; round < 50; round++) {
+      values.forEach((value) => send("n0", "n1", { type: "news", value, msg_id: 1 }, true, 1000))
+      values.forEach(() => send("n1", "n0", { type: "news_ok", in_reply_to: 1 }, true, 1000))
+    }
+    assert.match(
+      Finding.explanation(explain({ kind: "too-many-messages", measured: 100, limit: 30 }))!,
+      /^98 % repeat values that were acknowledged/
+    )
+  })
+
   it("is the message that a node repeats to a node that it cannot reach", () => {
     const { explain, fault, send } = script("broadcast")
     // The most frequent message arrives, but most messages do not.
