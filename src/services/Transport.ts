@@ -336,4 +336,4 @@ const makeTest = Effect.fnUntraced(function* (
 })
 
 /** A copy of a message, as it arrives after being encoded and decoded. */
-const throughJson = (message: Message): Message => JSON.parse(JSON.stringify(message)) as Message
+const throughJson = (message: Message): Message => parseJson(JSON.stringify(message)) as Message

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Layer, Schema, Sink, Stdio, Stream } from "effect"
 import { TestClock } from "effect/testing"
+import { parseJson } from "../../src/protocol/Json.ts"
 import type { Body } from "../../src/protocol/Message.ts"
 import { Echo } from "../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
@@ -9,6 +10,7 @@ import * as NodeProgram from "../../src/services/NodeProgram.ts"
 import { Transport } from "../../src/services/Transport.ts"
 import * as LogRecorder from "./LogRecorder.ts"
 import { echo } from "./testChallenges.ts"
+import * as TestNode from "./TestNode.ts"
 import { bytes, open, recording, textInput } from "./TestStdio.ts"
 import { settle } from "./settle.ts"
 
@@ -54,6 +56,14 @@ describe("a node and hostile input", () => {
       const payload = `[9007199254740993,-12345678901234567890,{"a":18446744073709551615},"9007199254740993",1e300]`
       const { written } = yield* answers(textInput(init, asks(1, payload)))
       assert.include(written, payload.replace("1e300", "1e+300"))
+    })
+  )
+
+  it.effect("keeps integers of more than 53 bits in a test node too", () =>
+    Effect.gen(function* () {
+      const node = yield* TestNode.start(echo)
+      const reply = yield* node.ask({ type: "echo", echo: parseJson("9007199254740993") })
+      assert.strictEqual(JSON.stringify(reply["echo"]), "9007199254740993")
     })
   )
 

@@ -51,7 +51,7 @@ const find = (setting: Setting): ReadonlyArray<Call> => {
   )
   return unanswered.filter((call) => {
     const request = requestOf(call)?.message
-    const answers = replies.get(`${request?.src} ${request?.body.msg_id}`) ?? []
+    const answers = replies.get(`${request?.src} ${JSON.stringify(request?.body.msg_id)}`) ?? []
     return answers.length > 0 && answers.every(({ message: { body } }) => isDefinite(body))
   })
 }
