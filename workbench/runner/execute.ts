@@ -3,7 +3,7 @@ import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/6-transactions/AbortRate.ts"
 import { Durability } from "../../src/services/Storage.ts"
 import { idleFaults } from "../engine/nemesis/FaultsInForce.ts"
-import type { Watch } from "../engine/nodes/guest/Watch.ts"
+import * as Watch from "../engine/nodes/guest/Watch.ts"
 import type { NodeFailed } from "../engine/nodes/NodeHost.ts"
 import * as SimulatedTest from "../engine/run/SimulatedTest.ts"
 import type { TestRecord } from "../engine/run/TestProgram.ts"
@@ -43,7 +43,7 @@ export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: T
   if (plan.nodes.kind !== "guest" || record.journal.length > maxWatchedEntries) {
     return record
   }
-  const watch: Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
+  const watch = Watch.make()
   const again = yield* Effect.orElseSucceed(execute(plan, { watch }), () => undefined)
   return again?.journal.length === record.journal.length ? { ...record, watch } : record
 })

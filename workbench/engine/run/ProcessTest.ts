@@ -30,7 +30,7 @@ export const run = Effect.fn("ProcessTest.run")(function* (
     latency: options.latency,
     latencyDistribution: options.latencyDist
   })
-  const watch: Watch.Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
+  const watch = Watch.make()
   const host = yield* ProcessNodes.make({ ...program, network }, (node, lines) =>
     Watch.noteLog(watch, node, lines, { journal: network.journal, timeNanos: timeline.nowNanos() })
   )

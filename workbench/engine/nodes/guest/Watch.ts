@@ -16,6 +16,8 @@ export interface Watch {
   readonly sources: Map<string, string>
 }
 
+export const make = (): Watch => ({ turns: [], sentFrom: new Map(), sources: new Map() })
+
 /** Everything that a node did after one event. `position` is the length of the journal when the turn began. */
 export interface Turn {
   readonly node: string

@@ -74,7 +74,7 @@ export const make = Effect.fnUntraced(function* (
   const loseLogs = (error: PlatformError.PlatformError) => {
     const isFirst = !hasLostLogs
     hasLostLogs = true
-    const warning = `what nodes print on stderr can no longer be stored: ${Files.describe(error)}`
+    const warning = `the logs of nodes can no longer be stored: ${Files.describe(error)}`
     return isFirst ? Effect.logWarning(warning) : Effect.void
   }
   /** Opens the file for the stderr of a node. */

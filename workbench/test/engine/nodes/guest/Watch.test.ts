@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs"
 import type { Program } from "../../../../engine/nodes/guest/Guest.ts"
 import * as JavaScript from "../../../../engine/nodes/guest/JavaScript.ts"
 import * as Script from "../../../../engine/nodes/guest/Script.ts"
-import type { Watch } from "../../../../engine/nodes/guest/Watch.ts"
+import * as Watch from "../../../../engine/nodes/guest/Watch.ts"
 import * as SimulatedTest from "../../../../engine/run/SimulatedTest.ts"
 import { workloads } from "../../../../engine/workloads/Workloads.ts"
 import { planOf } from "../../../../runner/ScenarioPlan.ts"
@@ -35,7 +35,7 @@ node.run()`
 
 const operations = JSON.stringify(["a", "b"].map((value, at) => ({ time: at * 1e8, client: 0, f: "echo", value })))
 
-const run = Effect.fnUntraced(function* (program: Program, watch?: Watch) {
+const run = Effect.fnUntraced(function* (program: Program, watch?: Watch.Watch) {
   const { options } = yield* planOf({ challenge: "1", flags: { operations } })
   return yield* SimulatedTest.run(program, workloads.echo, options, watch && { watch })
 })
@@ -50,7 +50,7 @@ describe("a watched run", () => {
     }
   ])("equals the unwatched run, and records variables, logs and the lines that sent messages: %#", ({ file, make }) =>
     Effect.gen(function* () {
-      const watch: Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
+      const watch = Watch.make()
       const { journal } = yield* run(make(), watch)
       assert.strictEqual(JSON.stringify(journal), JSON.stringify((yield* run(make())).journal))
 

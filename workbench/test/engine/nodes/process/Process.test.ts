@@ -267,7 +267,7 @@ describe("Process", () => {
         yield* Effect.forEach(nodes, (node) => logged(node, /(node is)/))
       }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => void warnings.push(message))])))
       assert.lengthOf(warnings, 1)
-      assert.match(String(warnings[0]), /^what nodes print on stderr can no longer be stored: .*ENOSPC/)
+      assert.match(String(warnings[0]), /^the logs of nodes can no longer be stored: .*ENOSPC/)
     }).pipe(Effect.provide(NodeServices.layer))
   )
 

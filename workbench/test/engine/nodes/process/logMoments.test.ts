@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import type { JournalEntry } from "../../../../engine/network/Journal.ts"
-import { noteLog, type Watch } from "../../../../engine/nodes/guest/Watch.ts"
+import * as Watch from "../../../../engine/nodes/guest/Watch.ts"
 import * as ProcessTest from "../../../../engine/run/ProcessTest.ts"
 import * as TestOptions from "../../../../engine/run/TestOptions.ts"
 import { workloads } from "../../../../engine/workloads/Workloads.ts"
@@ -25,8 +25,8 @@ const journal = [
 
 /** The position in the journal of a line that a node logs at this time. */
 const positionOf = (node: string, millis: number): number => {
-  const watch: Watch = { turns: [], sentFrom: new Map(), sources: new Map() }
-  noteLog(watch, node, ["a line"], { journal, timeNanos: millis * 1e6 })
+  const watch = Watch.make()
+  Watch.noteLog(watch, node, ["a line"], { journal, timeNanos: millis * 1e6 })
   return watch.turns[0]!.position
 }
 
