@@ -294,7 +294,8 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
     },
     realpath: (path: PathLike) => {
       calls.lstat(path)
-      return locate(path).path
+      const place = locate(path)
+      return place.entry === undefined ? RealFs.realpathSync(place.path) : place.path
     },
     readlink: (path: PathLike) => {
       const place = locate(path)

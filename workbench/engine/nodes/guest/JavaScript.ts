@@ -32,7 +32,8 @@ export const program = (file: string, args: ReadonlyArray<string>): Program => {
     // Without a listener, Node warns on this process's stderr when a guest handles a rejection late.
     process.on("rejectionHandled", () => {})
   }
-  return (machine) => start(file, args, machine)
+  // Maelstrom also resolves symbolic links, so `process.argv[1]` names the main module.
+  return (machine) => start(realpathSync(file), args, machine)
 }
 
 /** The guest whose code is running, including its asynchronous continuations. */
@@ -60,7 +61,7 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With a top-level `await`, the main module may still be running when the test ends.
-  run(() => makeLoader(realpathSync(file), context, modules, loop, machine.watcher).load().catch(loop.fail))
+  run(() => makeLoader(file, context, modules, loop, machine.watcher).load().catch(loop.fail))
   return {
     deliver: (lines) => run(() => modules.writeToStdin(lines)),
     readsChunks: modules.readsChunks,
@@ -256,7 +257,11 @@ const commonJsParameters = ["exports", "require", "module", "__filename", "__dir
 const sources = new Map<string, string>()
 
 const sourceOf = (path: string): string =>
-  getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? Module.stripTypeScriptTypes(textOf(path)) : textOf(path)))
+  getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? withoutTypes(path) : textOf(path)))
+
+/** `sourceUrl` names the file in syntax errors. The comment that it appends would rename the file in stack traces. */
+const withoutTypes = (path: string): string =>
+  Module.stripTypeScriptTypes(textOf(path), { sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
 
 const textOf = (path: string): string => readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
 

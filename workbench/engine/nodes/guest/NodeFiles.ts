@@ -76,6 +76,9 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
       (error: unknown) => loop.run(() => callback(error))
     )
   })
+  for (const { realpath } of [synchronous, withCallbacks]) {
+    Object.assign(realpath, { native: realpath })
+  }
   const exists = (path: RealFs.PathLike) => Result.isSuccess(Result.try(() => calls.access(path)))
   const streamOptions = (given: unknown) => ({
     ...((typeof given === "string" ? { encoding: given } : given) as { fd?: number; encoding?: BufferEncoding }),
@@ -119,7 +122,9 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
       super()
       this.fd = fd
       for (const [method, call] of Object.entries(methods)) {
-        Object.defineProperty(this, method, { value: (...args: Array<any>) => promised[call](this.fd, ...args) })
+        const value = (...args: Array<unknown>) =>
+          this.fd < 0 ? Promise.reject(closedError(call)) : promised[call](this.fd, ...args)
+        Object.defineProperty(this, method, { value })
       }
     }
     close = async () => {
@@ -209,6 +214,8 @@ export const mapFunctions = (
   Record.map(module as Readonly<Record<string, unknown>>, (value, name) =>
     typeof value === "function" ? change(value as AnyFunction, name) : value
   )
+
+const closedError = (syscall: string): Error => Object.assign(new Error("file closed"), { code: "EBADF", syscall })
 
 /** The error that Node throws if the system call behind a function fails. */
 const ioError = (name: string): Error =>

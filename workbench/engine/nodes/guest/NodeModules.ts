@@ -8,7 +8,6 @@ import { Buffer } from "node:buffer"
 import { Console } from "node:console"
 import * as Crypto from "node:crypto"
 import { EventEmitter } from "node:events"
-import { realpathSync } from "node:fs"
 import { createRequire, isBuiltin } from "node:module"
 import { constants } from "node:os"
 import { relative, resolve } from "node:path"
@@ -25,7 +24,7 @@ type Exports = Readonly<Record<string, unknown>>
 
 export type NodeModules = ReturnType<typeof make>
 
-/** Creates the globals and modules for one start of a guest, given its main module and arguments. */
+/** Creates the globals and modules for one start of a guest, given the real path of its main module. */
 export const make = (machine: Machine, loop: EventLoop, file: string, args: ReadonlyArray<string>) => {
   const { timers } = loop
   const performance = { ...loop.performance, ...measuresOf(loop.performance.now) }
@@ -174,7 +173,7 @@ export const make = (machine: Machine, loop: EventLoop, file: string, args: Read
     loop,
     home,
     temporary,
-    program: realpathSync(file),
+    program: file,
     stdin,
     adopt: (value) => adopt(value),
     print: (fd, bytes) => void (fd === 1 ? stdout : stderr).write(bytes)

@@ -104,8 +104,11 @@ describe("a simulated program", () => {
 
   it.effect.each([
     { name: "main.cjs", isMain: "require.main === module && !module.parent" },
-    { name: "main.mjs", isMain: "import.meta.main" }
-  ])("is the main module behind a symbolic link: $name", ({ isMain, name }) =>
+    { name: "main.mjs", isMain: "import.meta.main" },
+    { name: "main.mjs", isMain: "process.argv[1] === import.meta.filename" },
+    { name: "main.cjs", isMain: `require("fs").realpathSync(__dirname + "-link/main.cjs") === __filename` },
+    { name: "main.cjs", isMain: `require("fs").realpathSync.native(process.argv[1]) === __filename` }
+  ])("is the main module behind a symbolic link: $isMain", ({ isMain, name }) =>
     Effect.gen(function* () {
       const folder = dirname(write({ [name]: `if (${isMain}) import("./node.mjs")`, "node.mjs": nodeOf("echo") }))
       symlinkSync(folder, `${folder}-link`)
@@ -129,6 +132,7 @@ describe("a simulated program", () => {
     Effect.gen(function* () {
       const error = yield* Effect.flip(ask(write({ "node.ts": nodeOf("Word.Hi", `enum Word { Hi = "hi" }`) })))
       assert.match(error.message, /enum is not supported in strip-only mode/)
+      assert.match("log" in error ? error.log[0]! : "", /node\.ts:3$/)
     })
   )
 
