@@ -236,9 +236,16 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const fs = yield* FileSystem.FileSystem
         const folder = yield* maelstromRun(yield* fs.makeTempDirectoryScoped(), "g-set", "gs-ok-1")
         yield* fs.remove(`${folder}/results.edn`)
+        // Jepsen stores the history, then stops the nodes, which throws before any checker runs.
+        const log = [
+          "INFO\t[jepsen test runner] jepsen.core: Command line:\nlein run test -w g-set --bin node.mjs",
+          "INFO\t[jepsen test runner] jepsen.core: Run complete, writing",
+          "WARN\t[jepsen test runner] jepsen.core: Test crashed!\n" +
+            "clojure.lang.ExceptionInfo: Node n0 crashed with exit status 0. Before crashing, it wrote to STDOUT:\n"
+        ]
         yield* fs.writeFileString(
           `${folder}/jepsen.log`,
-          "Node n0 crashed with exit status 0. Before crashing, it wrote"
+          log.map((line) => `2026-01-02 03:04:05,678{GMT}\t${line}\n`).join("")
         )
         const { code, stderr } = yield* invoke(["check", folder])
         assert.strictEqual(code, 2)

@@ -7,6 +7,7 @@ import { parsed, temporaryDirectory } from "../Printed.ts"
 import { run } from "../Process.ts"
 
 const echo = `${import.meta.dirname}/../../fixtures/guests/echo.wasm`
+const logsItsError = `${import.meta.dirname}/../../fixtures/differences/logs-its-error.mjs`
 
 const test = (line: string) =>
   Effect.flatMap(temporaryDirectory, (out) => run(["test", "--out", out, ...line.split(" ")]))
@@ -35,6 +36,14 @@ layer(services, { excludeTestServices: true, timeout: "60 seconds" })("a command
     Effect.gen(function* () {
       const { stderr } = yield* test("3d --node-count 2 --time-limit 1 --json")
       assert.strictEqual(stderr, "glomers: the limits of 3d are not checked with --node-count\n")
+    })
+  )
+
+  it.effect("shows the error on the stderr of a process that never answers a request", () =>
+    Effect.gen(function* () {
+      const { code, stdout } = yield* test(`1 --bin ${process.execPath} --time-limit 1 --rate 20 -- ${logsItsError}`)
+      assert.strictEqual(code, 1)
+      assert.match(stdout, /n0 wrote to stderr:\n +TypeError: Cannot read properties of undefined/)
     })
   )
 

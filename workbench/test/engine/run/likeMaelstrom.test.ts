@@ -44,7 +44,7 @@ describe("a program in simulated time, as under Maelstrom", () => {
     Effect.gen(function* () {
       const crashes = { nemesis: ["crash"], nemesisInterval: "500 millis" } as const
       const settings = { workload: "unique-ids", nodeCount: 1, rate: 200, timeLimit: "4 seconds", ...crashes } as const
-      assert.lengthOf(yield* failingSeeds("late-count", 3, settings), 3)
+      assert.lengthOf(yield* failingSeeds("late-count", 8, settings), 8)
     })
   )
 
@@ -75,6 +75,8 @@ describe("a program in simulated time, as under Maelstrom", () => {
       const { anomalies } = yield* test("wide-ids", settings, id)
       assert.strictEqual(anomalies[0]!.name, "lost")
       assert.include(JSON.stringify(anomalies[0]!.messages), `"msg_id":${id}`)
+      const counted = yield* test("wide-ids", { ...settings, workload: "g-counter" }, id, "counter")
+      assert.strictEqual(counted.anomalies[0]!.name, "final-read-unacceptable")
     })
   )
 
