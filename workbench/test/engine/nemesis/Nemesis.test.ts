@@ -23,11 +23,12 @@ interface Settings extends Partial<
   readonly faults?: Faults
   /** The number of nodes that use their disk. */
   readonly disks?: number
+  readonly duringSync?: (then: () => void) => void
 }
 
 /** A nemesis, and a cluster of nodes that only record its faults. */
 const cluster = Effect.fnUntraced(function* (kinds: ReadonlyArray<Nemesis.Kind>, settings: Settings = {}) {
-  const { count = 5, disks = count, faults = Network.reliable, seed = "1", ...options } = settings
+  const { count = 5, disks = count, duringSync, faults = Network.reliable, seed = "1", ...options } = settings
   const events: Array<() => void> = []
   const network = Network.make(
     { nowNanos: () => 0, after: (_delay, event) => void events.push(event) },
@@ -57,6 +58,7 @@ const cluster = Effect.fnUntraced(function* (kinds: ReadonlyArray<Nemesis.Kind>,
       pause: become(id, "paused"),
       resume: become(id, "running"),
       disk: {
+        ...(duringSync && { duringSync }),
         isUsed: () => index < disks,
         setFault: (fault) => void (fault === undefined ? diskFaults.delete(id) : diskFaults.set(id, fault))
       },
@@ -219,6 +221,21 @@ describe("Nemesis", () => {
       const partitions = yield* cluster(["partition"], { targets: ["all"] })
       yield* runFor(partitions.nemesis, 400)
       assert.strictEqual(new Set(partitions.entries.map(({ value }) => value).filter(isPartition)).size, 4)
+    })
+  )
+
+  it.effect("aims every second crash at a sync, and the others at any moment", () =>
+    Effect.gen(function* () {
+      const aimed: Array<number> = []
+      const crashes = () => steps.filter(([, state]) => state === "crashed").length
+      const duringSync = (then: () => void): void => {
+        aimed.push(crashes())
+        then()
+      }
+      const { nemesis, steps } = yield* cluster(["crash"], { count: 1, duringSync })
+      yield* runFor(nemesis, 100)
+      assert.isAbove(crashes(), 15)
+      assert.deepStrictEqual(aimed.slice(0, 8), [0, 2, 4, 6, 8, 10, 12, 14])
     })
   )
 

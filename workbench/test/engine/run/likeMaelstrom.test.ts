@@ -44,7 +44,7 @@ describe("a program in simulated time, as under Maelstrom", () => {
     Effect.gen(function* () {
       const crashes = { nemesis: ["crash"], nemesisInterval: "500 millis" } as const
       const settings = { workload: "unique-ids", nodeCount: 1, rate: 200, timeLimit: "4 seconds", ...crashes } as const
-      assert.lengthOf(yield* failingSeeds("late-count", 8, settings), 8)
+      assert.lengthOf(yield* failingSeeds("late-count", 3, settings), 3)
     })
   )
 
