@@ -148,8 +148,19 @@ export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Reco
     [Symbol.asyncDispose] = this.close
   }
 
-  const simulated = {
+  // Node's classes would use the real disk. Packages such as graceful-fs extend them, and call them without `new`.
+  const [ReadStream, WriteStream] = [RealFs.ReadStream, RealFs.WriteStream].map((real) =>
+    withArguments(real, ([path, given]) => [path, streamOptions(given)])
+  )
+  const simulated: Readonly<Record<string, unknown>> = {
     ...callbacks,
+    ReadStream,
+    WriteStream,
+    FileReadStream: ReadStream,
+    FileWriteStream: WriteStream,
+    // Added in Node 24.6.
+    Utf8Stream:
+      RealFs.Utf8Stream && withArguments(RealFs.Utf8Stream, ([given]) => [{ ...(given as object), fs: simulated }]),
     ...Object.fromEntries(Object.entries(synchronous).map(([name, work]) => [`${name}Sync`, work])),
     existsSync: exists,
     openAsBlob: async (path: RealFs.PathLike) => new Blob([await asynchronous.readFile(path)]),
@@ -198,6 +209,13 @@ const methods = {
 
 const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
   result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
+
+/** A class that receives changed arguments. */
+const withArguments = (real: Function, change: (args: Array<unknown>) => Array<unknown>): Function =>
+  new Proxy(real, {
+    apply: (_, self, args) => Reflect.apply(real, self, change(args)),
+    construct: (_, args, target) => Reflect.construct(real, change(args), target)
+  })
 
 /** The rest of `node:fs`: constants and classes as they are, functions as stubs that throw. */
 const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : stubOf(name)))
