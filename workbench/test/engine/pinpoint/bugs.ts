@@ -182,7 +182,7 @@ export const bugs: ReadonlyArray<Bug> = [
     ...go("broadcast-reply"),
     kind: "message",
     workload: "broadcast",
-    options: { ...usual, rate: 2, nodeCount: 2, concurrency: 2 }
+    options: { ...usual, rate: 5, nodeCount: 2, concurrency: 2 }
   },
   { ...go("counter-timer"), kind: "timer", workload: "g-counter", options: { ...one, rate: 15 } },
   { ...go("log-offset"), kind: "message", workload: "kafka", options: { ...one, rate: 20 } },
