@@ -59,6 +59,8 @@ const bundle = async (input: string, format: "esm" | "iife"): Promise<string> =>
     platform: "browser",
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),
+    // Effect's `ConfigProvider` reads `import.meta.env`, which only a module has.
+    transform: { define: format === "iife" ? { "import.meta": "{}" } : {} },
     output: { format, minify: true }
   })
   return output[0].code.replaceAll("</script", String.raw`<\/script`)
