@@ -89,6 +89,7 @@ export const failure = (failed: RunFailed): string =>
 export const details = (report: TestReport, program: ReadonlyArray<string> = ["npx", "glomers"]): string => {
   const { anomalies, warnings, limits, stored, strict, traffic, valid } = report
   const missed = limits.filter(({ ok }) => !ok)
+  const explained = missed.find(({ id }) => id === "serverMessagesPerOperation") ?? missed.at(-1)
   const faults = untouched(report)
   // If the smallest run proves the problem, the findings of the whole run get a line each.
   const told = report.smallest?.evidence === undefined ? EvidenceText.lines : (each: Evidence) => [`  ${oneLine(each)}`]
@@ -106,7 +107,7 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
     ...missed.map(({ id, limit, measured }) =>
       [
         `  limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`,
-        ...(id === "serverMessagesPerOperation" && traffic?.cause ? [Finding.explanation(traffic)] : [])
+        ...(id === explained?.id && traffic?.cause ? [Finding.explanation(traffic)] : [])
       ].join(" ")
     ),
     // Replies that clients cannot use come before the losses that follow from them.

@@ -65,7 +65,7 @@ const reportOf = (workload: WorkloadName) =>
     warnings: Schema.Array(Evidence),
     /** Why the run is invalid. */
     anomalies: Schema.Array(Evidence),
-    /** A breakdown of the nodes' messages, if they exceeded the limit. */
+    /** The messages behind a missed limit: a breakdown if there were too many, or else the route of a slow value. */
     traffic: Schema.optionalKey(Evidence),
     /** The smallest run that fails in the same way, stored in `smallestFolder`; absent if none was searched for. */
     smallest: Schema.optionalKey(SmallestRun),

@@ -7,6 +7,7 @@ import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
 import { pair, parsed, type RawTransfer, Transfer } from "../engine/evidence/Transfers.ts"
 import { allNodes, type ClientBinding } from "../engine/history/History.ts"
 import { fromText } from "../engine/json/ExactNumber.ts"
+import { list } from "../engine/findings/Description.ts"
 import * as FaultsInForce from "../engine/nemesis/FaultsInForce.ts"
 import { isClient } from "../engine/network/Network.ts"
 import type { TestOptions } from "../engine/run/TestOptions.ts"
@@ -259,7 +260,7 @@ const inFlightAt = ({ message: { dest: node }, received: time = 0 }: RawTransfer
 const sentence = (cause: Cause): string => {
   switch (cause.kind) {
     case "crashed":
-      return `Then ${FaultsInForce.list(cause.fault.nodes)} crashed.`
+      return `Then ${list(cause.fault.nodes)} crashed.`
     case "began":
       return `Then ${cause.fault.description}.`
     case "ended":

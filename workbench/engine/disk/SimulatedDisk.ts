@@ -30,10 +30,14 @@ export interface FaultyDisk {
   readonly crashes?: ReadonlyArray<Crash>
 }
 
-/** A crash, with the files that lost unsynced changes, or even synced data that was being overwritten. */
+/**
+ * A crash, with the `files` that lost unsynced changes, or even synced data that was being overwritten. `left` lists
+ * all files after the crash, with their content if that is a short text.
+ */
 export interface Crash {
   readonly timeNanos: number
   readonly files: ReadonlyArray<{ readonly file: string; readonly lost: "synced" | "unsynced" }>
+  readonly left: ReadonlyArray<{ readonly file: string; readonly size: number; readonly text?: string }>
 }
 
 export type Volume = ReturnType<ReturnType<typeof make>["attach"]>
@@ -238,10 +242,16 @@ export const make = (timeline: Timeline, random: Random.Random) => {
         return lost === undefined ? [] : { file, lost }
       })
       if (isUsed) {
-        crashes.push({ timeNanos: timeline.nowNanos(), files })
+        const left = [...folder.seen].flatMap(([file, content]) => (file.endsWith("/") ? [] : summary(file, content)))
+        crashes.push({ timeNanos: timeline.nowNanos(), files, left })
       }
     }
   }
+}
+
+const summary = (file: string, content: SimulatedFile): Crash["left"][number] => {
+  const text = content.size <= 60 ? new TextDecoder().decode(content.read()) : "\0"
+  return { file, size: content.size, ...(/^[\s!-~]*$/.test(text) && { text }) }
 }
 
 type Done<A> = (result: A | undefined) => void

@@ -1,8 +1,11 @@
 /** Finds the cause of an anomaly in the messages, stores and disks of a run. Without proof, an anomaly has no cause. */
 import { isMalformed, problemIn } from "../checkers/Composite.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { payload } from "../findings/Cause.ts"
+import type { Finding } from "../findings/kinds.ts"
 import type { Call } from "../history/History.ts"
 import { same } from "../json/JsonValue.ts"
+import * as Knowledge from "./Knowledge.ts"
 import type { Reason, Run } from "./Run.ts"
 import * as Stores from "./Stores.ts"
 import { wrongTotal } from "./Totals.ts"
@@ -31,12 +34,14 @@ export const reasonFor = (
       return Traffic.repetition(run)
     case "too-many-messages":
       return Traffic.waste(run)
+    case "too-slow":
+      return Traffic.slowRoute(run)
     case "final-read-unacceptable":
       return concerned[0] && wrongTotal(run, concerned[0])
     case "copies-disagree":
-      return dispute(lives, finding.key, ...finding.reads.flatMap(({ read }) => read))
+      return dispute(lives, finding.key, finding.reads, ...finding.reads.flatMap(({ read }) => read))
     case "unheard-writes":
-      return dispute(lives, finding.key, finding.value)
+      return dispute(lives, finding.key, [finding], finding.value)
   }
   const failed = concerned.find(({ completion }) => completion?.type !== "ok")
   if (failed !== undefined) {
@@ -51,8 +56,31 @@ export const reasonFor = (
   return (
     holders.map(([node]) => silence(run, node)).find((reason) => reason !== undefined) ??
     (life && reader && isMissing.has(finding?.kind) ? loss(run, life, reader) : undefined) ??
-    (isRace ? Stores.race(run, concerned) : undefined)
+    (isRace ? Stores.race(run, concerned) : undefined) ??
+    (finding && unaware(run, finding, concerned))
   )
+}
+
+/** Why a node did not know what it needed for a right answer. */
+const unaware = (run: Run, finding: Finding, concerned: ReadonlyArray<Call>): Reason | undefined => {
+  const wrong = run.callAt(finding.entry ?? -1)
+  switch (finding.kind) {
+    case "duplicated-id":
+      return Knowledge.reuse(run, concerned, "id")
+    case "inconsistent-offsets":
+      return Knowledge.sameOffset(run, concerned)
+    case "int-poll-skip":
+    case "poll-skip": {
+      const record = { key: finding.key, value: finding.values[0], hasOffset: true } as const
+      return wrong && Knowledge.lateRecord(run, wrong, record, finding.offsets[0]!)
+    }
+    case "lost-commit":
+      return wrong && Knowledge.keptCommit(run, run.callAt(finding.since)!, wrong)
+    case "nonlinearizable":
+    case "wrong-refusal":
+      return finding.f === "read" ? wrong && Knowledge.localRead(run, wrong, finding, concerned) : undefined
+  }
+  return undefined
 }
 
 /** Why a read lacks a value. */
@@ -66,7 +94,12 @@ const loss = (run: Run, life: Told, read: Call): Reason | undefined =>
 const isMissing = new Set<unknown>(["lost", "forgotten", "sets-disagree", "unseen", "lost-record", "hidden-records"])
 
 /** Whether the values of a key on which nodes disagree reached all nodes, or one of the values was lost on its way. */
-const dispute = (lives: ReadonlyArray<Told>, key: unknown, ...values: ReadonlyArray<unknown>): Reason | undefined => {
+const dispute = (
+  lives: ReadonlyArray<Told>,
+  key: unknown,
+  reads: ReadonlyArray<{ readonly node: string; readonly read: unknown }>,
+  ...values: ReadonlyArray<unknown>
+): Reason | undefined => {
   const disputed = lives.filter((life) => same(life.key, key) && values.some((value) => same(life.value, value)))
   for (const { carriers, had, lacked, value } of disputed) {
     const lost = carriers.find(({ message: { dest } }) => lacked.includes(dest) && had.every(([node]) => node !== dest))
@@ -75,8 +108,25 @@ const dispute = (lives: ReadonlyArray<Told>, key: unknown, ...values: ReadonlyAr
     }
   }
   const messages = disputed.flatMap(({ carriers }) => carriers.slice(1).find((each) => !isLost(each)) ?? [])
-  const hasArrived = disputed.length > 0 && disputed.every(({ fate }) => fate === "everywhere")
-  return hasArrived ? { cause: { kind: "writes-arrived", key }, messages, explainsAll: true } : undefined
+  if (disputed.length === 0 || disputed.some(({ fate }) => fate !== "everywhere")) {
+    return undefined
+  }
+  const arrivals = disputed.slice(0, 2).flatMap(({ had, value }) => {
+    const lacking = reads.find(({ read }) => ![read].flat().some((each) => same(each, value)))
+    const since = (life?: Pick<Told, "had">) => life?.had.find(([node]) => node === lacking?.node)?.[1]
+    const kept = disputed.find((other) => same(other.value, lacking?.read))
+    const other = kept && { kept: kept.value, since: since(kept)! }
+    return lacking ? Object.assign({ node: lacking.node, value, at: since({ had })! }, other) : []
+  })
+  const versions = messages.map(versionOf)
+  const tie = versions.length === 2 && versions[0] === versions[1] ? versions[0] : undefined
+  return { cause: { kind: "writes-arrived", key, arrivals, ...(tie && { tie }) }, messages, explainsAll: true }
+}
+
+/** The field of a message that is named like a version, with its number, if the message has only one version. */
+const versionOf = ({ message }: RawTransfer): string | undefined => {
+  const [only, ...others] = new Set(payload(message.body).match(/"(time|timestamp|ts|version|clock)":[\d.]+/gi))
+  return others.length === 0 ? only : undefined
 }
 
 /** A read that lacks a value at the only node that had it, with the first message that this node received later. */

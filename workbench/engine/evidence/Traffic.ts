@@ -1,10 +1,10 @@
-/** Explains excess traffic: which messages make up most of it. */
+/** Explains excess traffic by the messages that make up most of it, and slow values by their route. */
 import { getOrInsert } from "../collections/MultiMap.ts"
 import { payload, type Use } from "../findings/Cause.ts"
 import { isClient } from "../network/Network.ts"
 import type { Reason, Run } from "./Run.ts"
 import { arrival, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
-import { valueFinder } from "./ValueLife.ts"
+import { valueFinder, verified } from "./ValueLife.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
 export const repetition = ({ counterpart, culpritOf, transfers }: Run): Reason | undefined => {
@@ -111,6 +111,39 @@ export const waste = ({ calls, counterpart, transfers, workload }: Run): Reason 
   }
   return { cause: { kind: "traffic", ...shares, ...sentOf(example) }, messages: [example], explainsAll: true }
 }
+
+/** The route to the last node of the slowest of some values from the middle of a run. */
+export const slowRoute = (run: Run): Reason | undefined => {
+  const writes = run.calls.filter(({ invocation }) => run.workload.written?.(invocation).length === 1)
+  const born = writes.slice(writes.length / 2, writes.length / 2 + sampleSize).flatMap((call) => {
+    const request = run.requestOf(call)
+    const { key, value } = run.workload.written!(call.invocation)[0]!
+    return request === undefined ? [] : { key, value, request }
+  })
+  const routes = verified(born, run, Infinity).flatMap(({ carriers, fate, value }) => {
+    const firsts = new Map<string, RawTransfer>()
+    for (const each of carriers.toSorted((left, right) => Math.sign(arrival(left) - arrival(right)) || 0)) {
+      getOrInsert(firsts, each.message.dest, () => each)
+    }
+    const hops: Array<RawTransfer> = []
+    let hop = [...firsts.values()].findLast(({ message }) => run.nodes.includes(message.dest))!
+    for (; isBetweenServers(hop); hop = firsts.get(hop.message.src)!) {
+      hops.unshift(hop)
+    }
+    return fate === "everywhere" && hops.length > 0 ? { value, hops, took: arrival(hops.at(-1)!) - arrival(hop) } : []
+  })
+  const [slowest] = routes.toSorted((left, right) => right.took - left.took)
+  if (slowest === undefined) {
+    return undefined
+  }
+  const { hops, took, value } = slowest
+  const transit = hops.reduce((sum, hop) => sum + arrival(hop) - hop.sent, 0)
+  const ends = { src: hops[0]!.message.src, dest: hops.at(-1)!.message.dest }
+  const cause = { kind: "slow-route", value, ...ends, hops: hops.length, took, transit } as const
+  return { cause, messages: hops, explainsAll: true }
+}
+
+const sampleSize = 20
 
 const percent = (part: number, whole: number): number => Math.round((100 * part) / whole)
 

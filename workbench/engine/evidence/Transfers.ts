@@ -43,7 +43,8 @@ export interface RawTransfer {
   readonly loss?: Loss
 }
 
-export const isBetweenServers = ({ message: { dest, src } }: RawTransfer): boolean => !isClient(src) && !isClient(dest)
+export const isBetweenServers = ({ message: { dest, src } }: Pick<RawTransfer, "message">): boolean =>
+  !isClient(src) && !isClient(dest)
 
 export const isLost = ({ received }: Pick<RawTransfer, "received">): boolean => received === undefined
 

@@ -6,6 +6,7 @@
  */
 import type { Body } from "../../../src/protocol/Message.ts"
 import { truncate } from "../../../src/protocol/Text.ts"
+import type { Crash } from "../disk/SimulatedDisk.ts"
 import { canonical, label } from "../json/JsonValue.ts"
 import { list, seconds } from "./Description.ts"
 
@@ -81,6 +82,31 @@ type Additions = { additions: ReadonlyArray<Addition> }
 /** `count` messages, the first of them at `at`, whose numbers add up to `amount`. */
 type Messages = Sent & { amount: number; count: number; at: number }
 
+/** The files that a crash left on a disk, and those that lost changes in it. */
+type Disk = { left: Crash["left"]; damaged: ReadonlyArray<string> }
+
+const held = ({ damaged, left }: Disk): string =>
+  (damaged.length > 0 ? `The crash lost changes to ${list(damaged.slice(0, 3))}, and its` : "After the crash its") +
+  ` disk held ${left.length === 0 ? "no file" : left.length > 3 ? `${left.length} files` : list(left.map(fileWith))}`
+
+const fileWith = ({ file, size, text }: Crash["left"][number]): string =>
+  `the file ${file} with ${text === undefined ? `${size} bytes` : JSON.stringify(text)}`
+
+/** `node` returned a higher offset at the time `at`, and `origin` assigned the one that it skipped. */
+type Skipped = Moment & { offset: string; origin: string }
+
+/** A value reached a node that does not return it. The node returns `kept`, which it had `since` that time. */
+type Arrival = Moment & { value: unknown; kept?: unknown; since?: number }
+
+const received = ({ at, kept, node, since = at, value }: Arrival): string =>
+  `${node} received ${canonical(value)} at ${seconds(at)}` +
+  (since === at ? "" : since < at ? ` and kept ${canonical(kept)}` : `, before ${canonical(kept)}`)
+
+const uniqueVersions =
+  "Give each update a version that no other has: a number above all that the node has seen, and the name of the node."
+
+const confirmReads = "Let one node answer all requests for a key, or let a majority confirm each answer."
+
 /** For each kind of cause its sentence, without the full stop. In a list, hints for the node's author follow it. */
 const causes = {
   "late-reply": ({ body, dest, src, took, waited }: Sent & { took: number; waited: number }) =>
@@ -114,6 +140,54 @@ const causes = {
     `${share} % ${uses[use][0]}${replies > 0 ? ", or answer such a message" : ""}. ` +
       `One of them is ${quote(body)} from ${src} to ${dest}`,
     uses[use][1]
+  ],
+  "slow-route": (facts: Omit<Sent, "body"> & Record<"hops" | "took" | "transit", number> & { value: unknown }) => [
+    `For example, ${canonical(facts.value)} took ${seconds(facts.took)} and ${facts.hops} hop${facts.hops === 1 ? "" : "s"} ` +
+      `from ${facts.src} to ${facts.dest}` +
+      (facts.took - facts.transit < 1e6
+        ? ""
+        : `, and waited at nodes for ${seconds(facts.took - facts.transit)} of that`),
+    2 * facts.transit < facts.took
+      ? "Most of that time passed at nodes. How long does a node wait before it passes on a new value?"
+      : "Every hop takes time. To which nodes could a node send a value, so that it needs fewer hops?"
+  ],
+  "reused-after-crash": ({ at, disk, node, what }: Moment & { what: "id" | "offset"; disk?: Disk }) => [
+    `${node} gave out that ${what} before its crash at ${seconds(at)}, and again after its restart${disk ? `. ${held(disk)}` : ""}`,
+    `How does a restarted node know which ${what}s it has given out before?`,
+    what === "id"
+      ? "Sync an upper limit to the disk before giving out the ids below it, and continue from that limit after a restart."
+      : "Sync a record to the disk before acknowledging it, and read the log back after a restart."
+  ],
+  "assigned-alone": ({ nodes }: { nodes: ReadonlyArray<string> }) =>
+    `${list(nodes)} each assigned that offset alone: neither heard from another node or a store before it answered`,
+  "late-offset": ({ assigned, at, node, offset, origin }: Skipped & { assigned: number }) => [
+    `${node} returned a higher offset at ${seconds(at)}, before ${origin} acknowledged offset ${offset} at ${seconds(assigned)}`,
+    "Clients continue after the last offset that they got. Can a record still get a lower offset than one that a poll has returned?",
+    "Let one node assign the offsets of a log in order. Or let a poll stop at the first offset that may still be filled."
+  ],
+  "record-in-transit": ({ arrived, at, node, offset, origin }: Skipped & { arrived: number | null }) => [
+    `${node} returned a higher offset at ${seconds(at)}, but the record with offset ${offset} from ${origin} ` +
+      (arrived === null ? "was lost on its way there" : `reached it only afterwards, at ${seconds(arrived)}`),
+    "Clients continue after the last offset that they got. How does a node know that it has all records before the one that it returns?",
+    "Number the records of a log without gaps, and let a poll stop at the first offset that the node lacks."
+  ],
+  "kept-commit": ({ at, node }: Moment) => [
+    `The commit never left ${node}: after receiving it at ${seconds(at)}, ${node} sent nothing to another node and wrote to no store`,
+    "A client may commit at one node and ask another. Where does that other node find the commit?",
+    "Keep commits in a store that always returns the latest value, such as lin-kv, or send them to the other nodes."
+  ],
+  "cached-read": ({ answered, at, body, dest, src }: Sent & { at: number; answered: number }) => [
+    `${dest} answered at ${seconds(answered)} without waiting for another node or a store. It had last fetched that key at ${seconds(at)}, when ${src} replied ${quote(body)}`,
+    "The node answers with a value that it fetched earlier. How does it learn that the key has changed since?",
+    confirmReads
+  ],
+  "missed-write": (facts: Moment & { origin: string; value: unknown; arrived: number | null }) => [
+    `${facts.node} answered without waiting for another node or a store. ${facts.origin} had acknowledged ${canonical(facts.value)} at ${seconds(facts.at)}, but that write ` +
+      (facts.arrived === null
+        ? `had not reached ${facts.node}`
+        : `reached ${facts.node} only at ${seconds(facts.arrived)}`),
+    "A write is acknowledged before every node has it. How can a node know that its own copy is the latest?",
+    confirmReads
   ],
   "damaged-file": ({ at, file, lost, node }: Moment & { file: string; lost: "synced" | "unsynced" }) =>
     lost === "synced"
@@ -205,10 +279,24 @@ const causes = {
     `Every message that carried ${canonical(value)} of key ${label(key)} to ${node} was lost`,
     ...resend
   ],
-  "writes-arrived": ({ key }: { key: unknown }) => [
-    `The writes in question to key ${label(key)} reached every node`,
-    "The updates arrived, and still the nodes return different values. Does a node store an update where reads look for it? What decides which of two updates is newer?",
-    "Use keys of the same type everywhere: those of a JSON object are strings. Give each update a version that no other has: a number above all that the node has seen, and the name of the node."
+  "writes-arrived": ({
+    arrivals = [],
+    key,
+    tie
+  }: {
+    key: unknown
+    arrivals?: ReadonlyArray<Arrival>
+    tie?: string
+  }) => [
+    `The writes in question to key ${label(key)} reached every node` +
+      (arrivals.length === 0 ? "" : `: ${arrivals.map(received).join("; ")}`) +
+      (tie === undefined ? "" : `. Both writes were sent with ${tie}`),
+    ...(tie === undefined
+      ? [
+          "The updates arrived, and still the nodes return different values. Does a node store an update where reads look for it? What decides which of two updates is newer?",
+          `Use keys of the same type everywhere: those of a JSON object are strings. ${uniqueVersions}`
+        ]
+      : ["Two updates have the same version. Which of the two does each node keep then?", uniqueVersions])
   ]
 }
 

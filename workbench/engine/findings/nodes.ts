@@ -102,6 +102,11 @@ export const nodes = {
     sentence: ({ limit, measured }: { measured: number; limit: number }) =>
       `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit})`
   },
+  "too-slow": {
+    headline: "Too late.",
+    meaning: "Values took longer to reach all nodes than the challenge allows.",
+    sentence: () => "Values took too long to reach all nodes"
+  },
   "failed-after-crash": {
     headline: "A node did not survive a crash.",
     meaning: "A node ended or broke the protocol after the test had crashed and restarted it. The test is stopped.",

@@ -6,6 +6,7 @@
  */
 import { Predicate, Schema } from "effect"
 import { append } from "../collections/MultiMap.ts"
+import { list } from "../findings/Description.ts"
 import type { History, Operation } from "../history/History.ts"
 import type { Faults } from "../network/Fate.ts"
 import type { Loss } from "../network/Journal.ts"
@@ -205,10 +206,6 @@ const sentences = (links: ReadonlyArray<Link>, how: string, mutual: boolean): Re
       return left.length === 0 ? [] : [`${list(dests)} ${dests.length === 1 ? "was" : "were"} ${how} ${list(left)}`]
     })
 }
-
-/** Joins names: `n0`, `n0 and n1`, `n0, n1 and n2`. */
-export const list = (names: ReadonlyArray<string>): string =>
-  names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`
 
 /** The names of faults that began but never struck a node or a link, in order. */
 export const idleFaults = (history: History): ReadonlyArray<string> => {

@@ -7,7 +7,7 @@ import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 import { judgeBy, type Options } from "./TestResult.ts"
 
-/** Judges a record, and selects the smallest proof for each kind of anomaly, and for too many messages. */
+/** Judges a record, and selects the smallest proof for each kind of anomaly, and for a missed limit. */
 export const judged = (workload: AnyWorkload, options: TestOptions, record: TestRecord, judging: Options) => {
   const result = judgeBy(workload, options, record, judging)
   const run = { ...record, ...options, workload }
@@ -16,7 +16,8 @@ export const judged = (workload: AnyWorkload, options: TestOptions, record: Test
       ? []
       : found({ kind: "too-many-messages", measured, limit })
   )
-  const [traffic] = Evidence.select(excess, run)
+  const isSlow = !record.stopped && result.limits.some(({ id, ok }) => !ok && id !== "serverMessagesPerOperation")
+  const [traffic] = Evidence.select(excess.length === 0 && isSlow ? [found({ kind: "too-slow" })] : excess, run)
   const logs = new Map(Object.entries(record.storedLogs ?? record.logs))
 
   /** A handler that throws leaves its request unanswered, and only stderr shows why. Each log is shown once. */

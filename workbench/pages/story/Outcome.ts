@@ -1,7 +1,7 @@
 /** The summary of a run: its verdict in a few words, the reason, and the cluster's final state. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import { list } from "../../engine/findings/Description.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
-import { list } from "../../engine/nemesis/FaultsInForce.ts"
 import * as Figure from "../report/Figure.ts"
 import type { PageData } from "../report/PageData.ts"
 import * as Moment from "./Moment.ts"
@@ -52,9 +52,12 @@ export const make = (data: PageData): Outcome => {
             ...spread,
             { text: missed.some(({ unit }) => unit === "ms") ? "Too late." : "Too many messages.", isBad: true }
           ],
-          lead: missed
-            .map((figure) => (figure.unit === "messages" && traffic ? Finding.lead(traffic) : limitInWords(figure)))
-            .join(" ")
+          lead: [
+            ...missed.map((figure) =>
+              figure.unit === "messages" && traffic ? Finding.lead(traffic) : limitInWords(figure)
+            ),
+            ...(traffic?.cause?.kind === "slow-route" ? [Finding.explanation(traffic)] : [])
+          ].join(" ")
         }
   }
   const { headline, shown } = Finding.passed(new Set(data.operations.f))

@@ -1,5 +1,5 @@
 /** The sentence of each step, and the notes on the lines of the program. They use only facts from the messages. */
-import { list } from "../../engine/nemesis/FaultsInForce.ts"
+import { list } from "../../engine/findings/Description.ts"
 import { isClient } from "../../engine/network/Network.ts"
 import type { Hop, Run, Step } from "./Steps.ts"
 import type { Mark, Words } from "./Strip.ts"

@@ -89,8 +89,10 @@ export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undef
 export const adviceOn = (id: string, run: Judged, code: string | undefined): string => {
   const { data } = run
   const problem = Finding.first(data.summary)
+  const { traffic } = data.summary
+  const ofLimit = traffic?.cause?.kind === "slow-route" ? Finding.questions(traffic)[0] : tasks[id]!.question
   const question =
-    (problem ? (crashIn(data, problem) ?? Finding.questions(problem)[0]) : tasks[id]!.question) ??
+    (problem ? (crashIn(data, problem) ?? Finding.questions(problem)[0]) : ofLimit) ??
     "Which is the first step that differs from what you expected?"
   if (code === undefined) {
     return question

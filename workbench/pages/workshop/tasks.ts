@@ -75,7 +75,8 @@ export const tasks: { readonly [challenge: string]: Task } = {
   "3d": {
     title: "Twenty-five, and fast",
     text: "Now there are 25 nodes, and each message takes a tenth of a second. Every number must be everywhere within 0.6 s, and half of them within 0.4 s, with fewer than 30 messages for each request. A node may talk to all others, not only to its neighbours.",
-    question: "From one corner to the other a number passes eight links. Who could tell whom, so that it takes fewer?",
+    question:
+      "Which nodes could send a number to which others, so that it needs few hops and reaches each node only once?",
     hints: [
       "Each hop takes 0.1 s, so a number has time for three or four hops. You need not follow the topology.",
       "The node that a client tells can send to all of node.ids at once. The others then need not pass anything on."

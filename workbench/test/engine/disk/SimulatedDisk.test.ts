@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
+import { SimulatedFile } from "../../../engine/disk/SimulatedDisk.ts"
 import { sweep } from "../../sweep.ts"
 import { fork, run } from "./machine.ts"
 
@@ -36,6 +37,25 @@ describe("SimulatedDisk", () => {
         yield* log.sync
         disk.crash()
         assert.deepStrictEqual((yield* open).recovered, [0])
+      })
+    )
+  )
+
+  it.effect("lists the files that a crash leaves, with their content if that is a short text", () =>
+    run("1", ({ disk }) =>
+      Effect.gen(function* () {
+        const volume = disk.attach((wake) => wake())
+        for (const [name, byte] of Object.entries({ count: 54, log: 0 })) {
+          const file = new SimulatedFile()
+          file.append(Uint8Array.of(byte))
+          volume.change((entries) => void entries.set(name, file))
+          yield* Effect.callback<void>((resume) => volume.sync(file)(() => resume(Effect.void)))
+        }
+        disk.crash()
+        assert.deepStrictEqual(disk.crashes?.[0]?.left, [
+          { file: "count", size: 1, text: "6" },
+          { file: "log", size: 1 }
+        ])
       })
     )
   )

@@ -18,11 +18,13 @@ const script = (workload: WorkloadName) => {
     history.push({ index: history.length, time, ...entry } as Operation)
     return history.at(-1)!
   }
-  const send = (src: string, dest: string, body: object, arrives = true, pause = 1e9): void => {
+  /** Returns a function that delivers the message later. */
+  const send = (src: string, dest: string, body: object, arrives = true, pause = 1e9): (() => void) => {
     const message = { id: id++, src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }
     const sent = { timeNanos: time, event: "send", message, size: 1 } as const
     journal.push(sent, ...(arrives ? [{ ...sent, event: "recv" } as const] : []))
     time += pause
+    return () => void journal.push({ ...sent, event: "recv", timeNanos: time })
   }
   const nemesis = (f: string, value: unknown) => record({ type: "info", process: "nemesis", f, value })
 
@@ -235,13 +237,17 @@ const lose = (files: SimulatedDisk.Crash["files"]) => {
   const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
   const harmless = {
     timeNanos: fault("crash", ["crashed", ["n0"]]),
-    files: [{ file: "other", lost: "synced" } as const]
+    files: [{ file: "other", lost: "synced" } as const],
+    left: []
   }
   call(0, { type: "read" }, null, { messages: [7] }, [7])
   const timeNanos = fault("crash", ["crashed", ["n0"]])
   const read = call(0, { type: "read" }, null, { messages: [] }, [])
   const lost = { kind: "forgotten", node: "n0", value: 7, seen: sent.index, entry: read.index } as const
-  return { timeNanos, evidence: explain(lost, [sent, read], { disks: { n0: [harmless, { timeNanos, files }] } }) }
+  return {
+    timeNanos,
+    evidence: explain(lost, [sent, read], { disks: { n0: [harmless, { timeNanos, files, left: [] }] } })
+  }
 }
 
 const losses = (change: (file: SimulatedDisk.SimulatedFile) => void) =>
@@ -400,6 +406,246 @@ describe("the cause of an anomaly of transactions", () => {
     const facts = { over: "registers", key: 8, value: 14, read: null, node: "n0", origin: "n1" } as const
     const { cause, faults } = explain({ kind: "unheard-writes", ...facts }, [write, txn(0, ["r", 8, null])])
     assert.deepStrictEqual([cause?.kind, faults], ["writes-arrived", undefined])
+  })
+})
+
+const crossed = (times: readonly [number, number]) => {
+  const { call, explain, send } = script("txn-rw-register")
+  const txn = (node: number, step: unknown) => call(node, { type: "txn", txn: [step] } as Body, [step], {})
+  const writes = [txn(0, ["w", 8, 14]), txn(1, ["w", 8, 15])]
+  send("n0", "n1", { type: "copy", key: 8, value: 14, time: times[0] })
+  send("n1", "n0", { type: "copy", key: 8, value: 15, time: times[1] })
+  const reads = [14, 15].map((read, node) => ({ node: `n${node}`, read }))
+  const facts = { over: "registers", key: 8, count: 1, of: 1, reads } as const
+  return Finding.explanation(explain({ kind: "copies-disagree", ...facts }, writes))
+}
+
+describe("the cause of different final reads", () => {
+  const arrivals =
+    "The writes in question to key 8 reached every node: n1 received 14 at 24.000 s and kept 15; " +
+    "n0 received 15 at 25.000 s and kept 14."
+
+  it("says when each node received the write that it does not return", () => {
+    assert.strictEqual(crossed([100, 101]), arrivals)
+  })
+
+  it("names the version if both writes have the same", () => {
+    assert.strictEqual(crossed([100, 100]), `${arrivals} Both writes were sent with "time":100.`)
+  })
+})
+
+const ids = () => {
+  const run = script("unique-ids")
+  return {
+    ...run,
+    generate: (node: number, during = () => {}) => run.call(node, { type: "generate" }, null, { id: 7 }, 7, {}, during),
+    crash: () => run.fault("crash", ["crashed", ["n0"]]),
+    duplicate: (operations: ReadonlyArray<Operation>, more: Partial<Evidence.Setting> = {}) =>
+      Finding.explanation(run.explain({ kind: "duplicated-id", value: 7, count: 2, nodes: [] }, operations, more))
+  }
+}
+
+describe("the cause of a duplicate id", () => {
+  it("is the crash between its two uses, with the content of the disk if that is known", () => {
+    const { crash, duplicate, generate } = ids()
+    const [first, timeNanos, second] = [generate(0), crash(), generate(0)]
+    const withDisk = (...crashes: Array<SimulatedDisk.Crash>) => duplicate([first, second], { disks: { n0: crashes } })
+    const reused = "n0 gave out that id before its crash at 22.000 s, and again after its restart."
+    const left = [{ file: "count", size: 1, text: "6" }]
+    assert.strictEqual(duplicate([first, second]), reused)
+    assert.strictEqual(withDisk(), `${reused} After the crash its disk held no file.`)
+    assert.strictEqual(
+      withDisk({ timeNanos, files: [{ file: "count", lost: "unsynced" }], left }),
+      `${reused} The crash lost changes to count, and its disk held the file count with "6".`
+    )
+  })
+
+  it("is no crash if the node also repeats the id without one", () => {
+    const { crash, duplicate, generate } = ids()
+    const [first, , second] = [generate(0), crash(), generate(0), generate(0)]
+    assert.isUndefined(duplicate([first, second]))
+  })
+
+  it("is no crash if another node gave out the id, or if the node asked a store", () => {
+    const [two, asking] = [ids(), ids()]
+    const [first, , other] = [two.generate(0), two.crash(), two.generate(1)]
+    assert.isUndefined(two.duplicate([first, other]))
+    const [own] = [asking.generate(0), asking.crash()]
+    assert.isUndefined(asking.duplicate([own, asking.generate(0, () => asking.store.read("n0", "next", 7))]))
+  })
+})
+
+const logs = () => {
+  const run = script("kafka")
+  const poll = (during = () => {}) =>
+    run.call(0, { type: "poll" }, [["poll"]], { msgs: {} }, [["poll", {}]], {}, during)
+  return {
+    ...run,
+    poll,
+    append: (node: number, msg: number, offset: number, during = () => {}) =>
+      run.call(node, { type: "send", key: "9", msg }, [["send", "9", msg]], { offset }, undefined, {}, during),
+    copy: (arrives: boolean) => run.send("n1", "n0", { type: "copy", key: "9", msg: 15 }, arrives),
+    skip: (polled: Operation) => {
+      const facts = { key: "9", values: [15], offsets: ["1"], process: 0, entry: polled.index }
+      return run.explain({ kind: "poll-skip", ...facts, after: "poll" }, [polled])
+    }
+  }
+}
+
+describe("the cause of two records at one offset", () => {
+  const conflict = { kind: "inconsistent-offsets", key: "9", offset: "0", values: [1, 2] } as const
+  it.each([
+    { asks: false, cause: { kind: "assigned-alone", nodes: ["n0", "n1"] } as const },
+    { asks: true, cause: undefined }
+  ])("is that two nodes assigned it alone, unless one asked a store: $asks", ({ asks, cause }) => {
+    const { append, explain, store } = logs()
+    const sends = [append(0, 1, 0), append(1, 2, 0, () => asks && store.read("n1", "next", 0))]
+    assert.deepStrictEqual(explain(conflict, sends).cause, cause)
+  })
+
+  it.each([
+    { crashes: true, kind: "reused-after-crash" },
+    { crashes: false, kind: undefined }
+  ])("is a crash between two sends to one node: $crashes", ({ crashes, kind }) => {
+    const { append, explain, fault } = logs()
+    const first = append(0, 1, 0)
+    fault("crash", ["crashed", [crashes ? "n0" : "n1"]])
+    assert.strictEqual(explain(conflict, [first, append(0, 2, 0)]).cause?.kind, kind)
+  })
+})
+
+describe("the cause of a skipped record", () => {
+  it.each([
+    { offset: 1, said: "n0 returned a higher offset at 11.000 s, before n1 acknowledged offset 1 at 23.000 s." },
+    { offset: 5, said: undefined }
+  ])("is a later send, if that returned the skipped offset: $offset", ({ offset, said }) => {
+    const { append, poll, skip } = logs()
+    const polled = poll()
+    append(1, 15, offset)
+    assert.strictEqual(Finding.explanation(skip(polled)), said)
+  })
+
+  it("is a copy that arrived after the poll", () => {
+    const { append, copy, poll, skip } = logs()
+    append(1, 15, 1)
+    const [deliver, polled] = [copy(false), poll()]
+    deliver()
+    assert.strictEqual(
+      Finding.explanation(skip(polled)),
+      "n0 returned a higher offset at 24.000 s, but the record with offset 1 from n1 reached it only afterwards, at 25.000 s."
+    )
+  })
+
+  it("is unknown if the copy arrived in time", () => {
+    const { append, copy, poll, skip } = logs()
+    append(1, 15, 1)
+    copy(true)
+    assert.isUndefined(skip(poll()).cause)
+  })
+
+  it("is unknown if the node fetches records, and did so only later", () => {
+    const { append, ask, poll, skip } = logs()
+    append(1, 15, 1)
+    const polled = poll()
+    ask("n0", "n1", { type: "page", key: "9" }, { type: "page_ok", records: [15] })
+    assert.isUndefined(skip(polled).cause)
+  })
+})
+
+describe("the cause of a commit that another node does not list", () => {
+  it.each([
+    { dest: "lin-kv", type: "read", kind: "kept-commit" },
+    { dest: "lin-kv", type: "write", kind: undefined },
+    { dest: "n1", type: "read", kind: undefined }
+  ])("is that it never left its node, unless that node sent a $type to $dest: $kind", ({ dest, kind, type }) => {
+    const { ask, call, explain, poll, send } = logs()
+    const polled = poll(() => ask("c0", "n0", { type: "commit_offsets" }, { type: "commit_offsets_ok" }))
+    send("n0", dest, { type, key: "9" })
+    const list = call(1, { type: "list_committed_offsets" }, ["9"], { offsets: {} })
+    const facts = { key: "9", node: "n1", acknowledger: "n0", committed: "0", since: polled.index, entry: list.index }
+    assert.strictEqual(explain({ kind: "lost-commit", ...facts }, [polled, list]).cause?.kind, kind)
+  })
+})
+
+const register = () => {
+  const run = script("lin-kv")
+  return {
+    ...run,
+    write: (node: number) => run.call(node, { type: "write", key: 0, value: 4 }, [0, 4], {}),
+    fetch: () => run.ask("n1", "n0", { type: "read", key: 0 }, { type: "read_ok", value: 3 }),
+    staleRead: (write: Operation, during = () => {}, afterwards = () => {}) => {
+      const read = run.call(1, { type: "read", key: 0 }, [0, null], { value: 3 }, [0, 3], {}, during)
+      afterwards()
+      const facts = { key: 0, f: "read", value: 3, isRefused: false, held: [[4]], before: 1, isShort: false }
+      return run.explain({ kind: "nonlinearizable", ...facts, entry: read.index }, [write, read])
+    }
+  }
+}
+
+describe("the cause of a read of an old value", () => {
+  it("is the earlier reply that the node answered from", () => {
+    const { fetch, staleRead, write } = register()
+    fetch()
+    assert.strictEqual(
+      Finding.explanation(staleRead(write(0))),
+      "n1 answered at 23.000 s without waiting for another node or a store. It had last fetched that key at 0.000 s, " +
+        'when n0 replied {"type":"read_ok","value":3}.'
+    )
+  })
+
+  it("is unknown if the node asked again", () => {
+    const { fetch, staleRead, write } = register()
+    fetch()
+    assert.isUndefined(staleRead(write(0), fetch).cause)
+  })
+
+  it("is a write that reached the node only after the read", () => {
+    const { send, staleRead, write } = register()
+    const written = write(0)
+    send("n0", "n1", { type: "hello" })
+    const deliver = send("n0", "n1", { type: "copy", key: 0, value: 4 }, false)
+    assert.strictEqual(
+      Finding.explanation(staleRead(written, undefined, deliver)),
+      "n1 answered without waiting for another node or a store. n0 had acknowledged 4 at 11.000 s, but that write " +
+        "reached n1 only at 26.000 s."
+    )
+  })
+
+  it.each([
+    { body: { type: "copy", key: 0, value: 4 }, arrives: false, kind: "missed-write" },
+    { body: { type: "copy", key: 0, value: 4 }, arrives: true, kind: undefined },
+    { body: { type: "copy", packed: "0=4" }, arrives: true, kind: undefined }
+  ])("is a missed write only if no message can have brought it: $body, $arrives", ({ arrives, body, kind }) => {
+    const { send, staleRead, write } = register()
+    const written = write(0)
+    send("n0", "n1", body, arrives)
+    assert.strictEqual(staleRead(written).cause?.kind, kind)
+  })
+
+  it("is unknown if the node itself acknowledged the write", () => {
+    const { staleRead, write } = register()
+    assert.isUndefined(staleRead(write(1)).cause)
+  })
+})
+
+const relay = (arrives: boolean) => {
+  const { call, explain, send } = script("broadcast")
+  call(0, { type: "broadcast", message: 7 }, 7, {})
+  send("n0", "n1", { type: "news", value: 7 }, false)()
+  send("n1", "n2", { type: "news", value: 7 }, arrives)
+  return Finding.explanation(explain({ kind: "too-slow" }, [], { nodeCount: 3, concurrency: 3 }))
+}
+
+describe("the cause of slow values", () => {
+  it("is the route of a value to the last node, with the time that it waited", () => {
+    assert.strictEqual(
+      relay(true),
+      "For example, 7 took 3.000 s and 2 hops from n0 to n2, and waited at nodes for 2.000 s of that."
+    )
+  })
+
+  it("is unknown if no value is seen to reach every node", () => {
+    assert.isUndefined(relay(false))
   })
 })
 

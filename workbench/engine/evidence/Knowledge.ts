@@ -1,0 +1,164 @@
+/** Explains a wrong answer by what its node could know: which messages had reached it, and what a crash had left. */
+import { Function } from "effect"
+import { logs } from "../findings/logs.ts"
+import type { Call } from "../history/History.ts"
+import { label, same } from "../json/JsonValue.ts"
+import type { Written } from "../workloads/Workload.ts"
+import type { Reason, Run } from "./Run.ts"
+import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
+import * as ValueLife from "./ValueLife.ts"
+
+/** A node that gave out an id or an offset before a crash and again after it, and what its disk held by then. */
+export const reuse = (run: Run, calls: ReadonlyArray<Call>, what: "id" | "offset"): Reason | undefined => {
+  const [first, second] = calls.flatMap((call) => answerTo(run, call) ?? [])
+  if (first === undefined || second?.node !== first.node || !second.isAlone) {
+    return undefined
+  }
+  const { crashes, disks, originNanos = 0 } = run
+  const { node } = first
+  const crashBetween = (from: number, to: number) => crashes.get(node)?.findLast((at) => from <= at && at <= to)
+  const at = crashBetween(first.reply.sent, second.request.sent)
+  // If the node also repeats this id without a crash, the crash explains nothing.
+  const times = run.calls.flatMap((call) =>
+    run.nodeOf(call) === node && same(call.completion?.value, calls[0]!.completion?.value) ? endOf(call) : []
+  )
+  if (at === undefined || times.slice(1).some((time, index) => crashBetween(times[index]!, time) === undefined)) {
+    return undefined
+  }
+  const crash = disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - at) < 1e3)
+  // A disk records no crash before its first use.
+  const isUnused = disks?.[node]?.every(({ timeNanos }) => timeNanos - originNanos > at) === true
+  const disk = crash ? { left: crash.left, damaged: crash.files.map(({ file }) => file) } : isUnused && emptyDisk
+  return { cause: { kind: "reused-after-crash", what, node, at, ...(disk && { disk }) }, messages: [] }
+}
+
+const emptyDisk = { left: [], damaged: [] }
+
+/** Two sends that got the same offset, from one node around a crash or from two nodes that asked no server. */
+export const sameOffset = (run: Run, calls: ReadonlyArray<Call>): Reason | undefined => {
+  const answers = calls.filter(({ invocation }) => invocation.f === "send").flatMap((call) => answerTo(run, call) ?? [])
+  const nodes = [...new Set(answers.map(({ node }) => node))].toSorted()
+  if (answers.length !== 2 || nodes.length === 1) {
+    return answers.length === 2 ? reuse(run, calls, "offset") : undefined
+  }
+  return answers.every(({ isAlone }) => isAlone)
+    ? { cause: { kind: "assigned-alone", nodes }, messages: [] }
+    : undefined
+}
+
+/** A record that a poll skipped because it was still on its way to that node, or had no offset yet. */
+export const lateRecord = (run: Run, poll: Call, record: Written, offset: string): Reason | undefined => {
+  const send = run.writerOf(record)
+  const [shown, assigned] = [answerTo(run, poll), send && answerTo(run, send)]
+  if (!shown || !assigned || label(assigned.reply.message.body["offset"]) !== offset) {
+    return undefined
+  }
+  const facts = { offset, origin: assigned.node, node: shown.node, at: shown.reply.sent }
+  if (assigned.reply.message.id > shown.reply.message.id) {
+    return { cause: { kind: "late-offset", ...facts, assigned: assigned.reply.sent }, messages: [], calls: [send!] }
+  }
+  const [life] = ValueLife.verified([{ ...record, request: assigned.request }], run, Infinity)
+  const carriers = life?.carriers.filter(({ message }) => message.dest === shown.node) ?? []
+  const [first] = carriers.toSorted((left, right) => Math.sign(arrivalIn(run, left) - arrivalIn(run, right)) || 0)
+  // A node that fetches records could have asked for this one in time.
+  return first && first.message.body.in_reply_to === undefined && arrivalIn(run, first) > shown.position
+    ? {
+        cause: { kind: "record-in-transit", ...facts, arrived: first.received ?? null },
+        messages: [first],
+        calls: [send!]
+      }
+    : undefined
+}
+
+/** A commit that another node does not list, if the node that acknowledged it has passed nothing on since. */
+export const keptCommit = (run: Run, poll: Call, list: Call): Reason | undefined => {
+  const [commit, listed] = [poll, list].map((call, index) => answerTo(run, call, logs["lost-commit"].calls[index]))
+  if (!commit || !listed || commit.node === listed.node) {
+    return undefined
+  }
+  const isPassedOn = (each: RawTransfer) =>
+    each.message.src === commit.node &&
+    each.message.id > commit.request.message.id &&
+    each.message.id < listed.reply.message.id &&
+    isBetweenServers(each) &&
+    !(each.message.dest.endsWith("-kv") && each.message.body.type === "read")
+  return run.transfers.some(isPassedOn)
+    ? undefined
+    : { cause: { kind: "kept-commit", node: commit.node, at: commit.reply.sent }, messages: [] }
+}
+
+/** A read that a node answered without asking, from a copy that it had fetched or before a newer write reached it. */
+export const localRead = (
+  run: Run,
+  read: Call,
+  { key, value }: Written,
+  others: ReadonlyArray<Call>
+): Reason | undefined => {
+  const answer = answerTo(run, read)
+  if (!answer?.isAlone) {
+    return undefined
+  }
+  const { node, position, request } = answer
+  const toNode = run.transfers.filter((each) => each.message.dest === node)
+  const isFetched = (each: RawTransfer) => {
+    const asked = isBetweenServers(each) && arrivalIn(run, each) < position && run.counterpart(each)
+    return (
+      asked &&
+      asked.message.id < each.message.id &&
+      same(asked.message.body["key"], key) &&
+      "value" in each.message.body
+    )
+  }
+  const copy = toNode.findLast(isFetched)
+  if (copy !== undefined && same(copy.message.body["value"], value)) {
+    const cause = { kind: "cached-read", ...sentOf(copy), at: arrival(copy), answered: answer.reply.sent } as const
+    return { cause, messages: [run.counterpart(copy)!, copy] }
+  }
+  const write = others.findLast((call) => call.completion?.type === "ok" && endOf(call) <= request.sent)
+  const [newer] = write ? (run.workload.rewritten?.(write.invocation) ?? []) : []
+  const written = newer && answerTo(run, write!)
+  if (!written || written.node === node) {
+    return undefined
+  }
+  const since = toNode.filter((each) => isBetweenServers(each) && each.sent >= written.request.sent)
+  const valuesIn = ValueLife.valueFinder([newer], run.transfers)
+  const carriers = since.filter(({ message }) => valuesIn(message.body, message.body["key"]).length > 0)
+  // Without a recognised carrier, any message may have brought the value.
+  const isInTime = (each: RawTransfer) => arrivalIn(run, each) < position
+  if ((carriers.length > 0 ? carriers : since).some(isInTime)) {
+    return undefined
+  }
+  const late = carriers.find((each) => !isLost(each) && each.sent <= answer.reply.sent)
+  const facts = { node, origin: written.node, value: newer.value, at: written.reply.sent }
+  return { cause: { kind: "missed-write", ...facts, arrived: late?.received ?? null }, messages: late ? [late] : [] }
+}
+
+/**
+ * A client's request of this type, and the node's reply with its position in the journal. The node answered `isAlone`
+ * if no message of a server reached it between the two.
+ */
+const answerTo = (run: Run, call: Call, type = call.invocation.f) => {
+  const request = run.exchange(call).find((each) => !isBetweenServers(each) && each.message.body.type === type)
+  const reply = run.counterpart(request)
+  if (request === undefined || reply === undefined) {
+    return undefined
+  }
+  const node = run.nodeOf(call)
+  const position = positions(run).send.get(reply.message.id)!
+  const meanwhile = run.journal!.slice(arrivalIn(run, request), position)
+  const isAlone = !meanwhile.some(
+    ({ event, message }) => event === "recv" && message.dest === node && isBetweenServers({ message })
+  )
+  return { node, request, reply, position, isAlone }
+}
+
+/** The position of a message's arrival in the journal, which is infinite for a lost message. */
+const arrivalIn = (run: Run, { message }: RawTransfer): number => positions(run).recv.get(message.id) ?? Infinity
+
+/** Without latency many events have the same time, and only their positions in the journal give their order. */
+const positions = Function.memoize(({ journal = [] }: Run) => {
+  const byEvent = { send: new Map<number, number>(), recv: new Map<number, number>() }
+  // If a message arrives twice, the first time counts.
+  journal.forEach(({ event, message: { id } }, at) => byEvent[event].set(id, byEvent[event].get(id) ?? at))
+  return byEvent
+})
