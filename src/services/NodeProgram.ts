@@ -93,13 +93,14 @@ export const run = Effect.fnUntraced(function* <E>(
     self = { id: node.id, waiting }
     return Effect.uninterruptibleMask((restore) =>
       Effect.matchCauseEffect(restore(build), {
-        onSuccess: () => {
+        onSuccess: Effect.fnUntraced(function* () {
+          yield* Handlers.reply(transport, init, Init.replyType, {})
+          // A request that arrives during this loop joins the list, so it cannot overtake an earlier request.
+          for (const request of waiting) {
+            yield* handlers.dispatch(request)
+          }
           self = { id: node.id }
-          return Effect.andThen(
-            Handlers.reply(transport, init, Init.replyType, {}),
-            Effect.forEach(waiting, handlers.dispatch, { discard: true })
-          )
-        },
+        }),
         onFailure: (cause) => {
           self = undefined
           const error = Option.getOrElse(Option.filter(Cause.findErrorOption(cause), isRpcError), () =>

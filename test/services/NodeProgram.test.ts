@@ -98,6 +98,27 @@ describe("NodeProgram", () => {
       })
     )
 
+    it.effect("lets no request overtake the held requests, even if Effect preempts the fiber that answers them", () =>
+      Effect.gen(function* () {
+        const ready = yield* Deferred.make<void>()
+        const node = yield* TestNode.run(Layer.merge(echo, Layer.effectDiscard(Deferred.await(ready))))
+        yield* node.deliver("c1", "n1", { type: "init", msg_id: 0, node_id: "n1", node_ids: ["n1"] })
+        // Effect preempts a fiber after 2,048 operations.
+        const held = 5000
+        const deliver = (id: number) => node.deliver("c1", "n1", { type: "echo", msg_id: id, echo: id })
+        for (let id = 1; id <= held; id++) {
+          yield* deliver(id)
+        }
+        yield* settle
+
+        yield* Deferred.succeed(ready, undefined)
+        yield* Effect.repeat(Effect.yieldNow, { until: () => node.sent.length > 0 })
+        yield* deliver(held + 1)
+        yield* Effect.repeat(Effect.yieldNow, { until: () => node.sent.length === held + 2 })
+        assert.strictEqual(node.sent.at(-1)!.body.in_reply_to, held + 1)
+      })
+    )
+
     it.effect("lets the challenge call other nodes while it is being built", () =>
       Effect.gen(function* () {
         const challenge = Layer.unwrap(
