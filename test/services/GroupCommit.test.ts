@@ -20,6 +20,9 @@ const makeSlow = () => {
 
 const fork = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.forkChild(effect, { startImmediately: true })
 
+/** Advances the clock second by second, and lets a batch start before each. */
+const seconds = (count: number) => Effect.replicateEffect(Effect.andThen(settle, TestClock.adjust("1 second")), count)
+
 describe("GroupCommit.make", () => {
   it.effect("commits the first item at once, batches later items, and returns each item's own result", () =>
     Effect.gen(function* () {
@@ -43,9 +46,9 @@ describe("GroupCommit.make", () => {
     Effect.gen(function* () {
       const { batches, run } = makeSlow()
       const group = yield* GroupCommit.make({ max: 2, run })
-      const fibers = yield* Effect.forEach(["a", "b", "c", "d", "e"], (item) => fork(group.submit(item)))
-      yield* TestClock.adjust("10 seconds")
-      assert.deepStrictEqual(yield* Effect.forEach(fibers, Fiber.join), ["A", "B", "C", "D", "E"])
+      const results = ["a", "b", "c", "d", "e"].map((item) => group.submitUnsafe(item))
+      yield* seconds(3)
+      assert.deepStrictEqual(yield* Effect.all(results), ["A", "B", "C", "D", "E"])
       assert.deepStrictEqual(batches, [["a", "b"], ["c", "d"], ["e"]])
     })
   )
@@ -66,9 +69,9 @@ describe("GroupCommit.make", () => {
     Effect.gen(function* () {
       const { run } = makeSlow()
       const group = yield* GroupCommit.make({ max: 2, run })
-      const fibers = yield* Effect.forEach(["a", "bad", "b", "deadly", "c"], (item) => fork(group.submit(item)))
-      yield* TestClock.adjust("10 seconds")
-      const exits = yield* Effect.forEach(fibers, Fiber.await)
+      const results = ["a", "bad", "b", "deadly", "c"].map((item) => group.submitUnsafe(item))
+      yield* seconds(3)
+      const exits = yield* Effect.forEach(results, Effect.exit)
       assert.deepStrictEqual(exits.slice(0, 2), [Exit.fail("bad"), Exit.fail("bad")])
       for (const exit of exits.slice(2, 4)) {
         assert.isTrue(Exit.isFailure(exit) && Cause.squash(exit.cause) === "deadly")

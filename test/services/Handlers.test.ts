@@ -171,6 +171,7 @@ describe("Handlers", () => {
       ]) {
         yield* node.deliver("c1", "n1", body)
       }
+      yield* settle
       yield* node.ask({ type: "echo", echo: "last" })
       yield* settle
       assert.deepStrictEqual(handled, ["one-way", "last"])

@@ -46,6 +46,8 @@ describe("a node on stdin and stdout", () => {
         program({
           stdin: Stream.range(0, 999).pipe(
             Stream.rechunk(1),
+            // A node that is still starting reads on without writing, so the test lets it start first.
+            Stream.tap((i) => (i === 1 ? settle : Effect.void)),
             Stream.map((i) => {
               read += 50
               return bytes((i === 0 ? init : "") + lines(range(i * 50 + 1, i * 50 + 50)).join(""))

@@ -44,7 +44,14 @@ describe("a call", () => {
             return [Exit.isSuccess(exit), (yield* Clock.currentTimeMillis) - start] as const
           }).pipe(Effect.forkChild({ startImmediately: true }))
         )
-        yield* Effect.forEach(Array(201), () => TestClock.adjust(1), { discard: true })
+        const dueMillis = given.flatMap(({ isAnsweredAfterMillis = 0, startsMillis, timeoutMillis }) =>
+          [0, isAnsweredAfterMillis, timeoutMillis].map((after) => startsMillis + after)
+        )
+        for (let millis = 0; millis <= 200; millis++) {
+          // The test clock does not wait for a fiber that was preempted.
+          yield* dueMillis.includes(millis) ? settle : Effect.void
+          yield* TestClock.adjust(1)
+        }
         const ended = yield* Fiber.joinAll(fibers)
         for (const [i, { isAnsweredAfterMillis: answeredAfter, startsMillis, timeoutMillis }] of given.entries()) {
           const after = Math.min(answeredAfter ?? timeoutMillis, timeoutMillis)
