@@ -21,7 +21,7 @@ const processes = [
   "workbench/test/engine/nodes/{guest,process}/**/*.test.ts"
 ]
 
-/** Each runs over a few seeds, or with `SWEEP=all` over all of them. */
+/** Property tests over many seeds. */
 const sweeps = "workbench/test/**/*.sweep.test.ts"
 
 /** Every command line of the docs, as it is written there. */
@@ -32,6 +32,14 @@ const longProjects = [
   { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
   { name: "slow", include: [slow], globalSetup },
   { name: "docs", include: [docs], globalSetup },
+  // The tests of the services again, with random orders of fibers. Those of `storage` start processes or no fibers.
+  {
+    name: "fibers",
+    include: ["test/services/**/*.test.ts"],
+    exclude: ["test/services/storage/**"],
+    setupFiles: ["workbench/exports/fibers.ts"],
+    repeats: Number(process.env["SEEDS"] ?? 3)
+  },
   // Node loads these files itself. Vite turns every import into a getter, which costs a fifth of the time.
   { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup, experimental: { viteModuleRunner: false } }
 ]

@@ -1,6 +1,6 @@
 /**
- * The seeds of a property test: all of them in the project `sweeps` (`npm run test:all`), and in `npm test` the first
- * ten, or the first `quick` if a run takes long.
+ * The seeds of a property test: all of them with `SWEEP=all`, which the project `sweeps` sets. Otherwise the first ten,
+ * or the first `quick`.
  */
 export const sweep = (count: number, quick = 10): ReadonlyArray<string> =>
   Array.from({ length: process.env["SWEEP"] === "all" ? count : Math.min(count, quick) }, (_, index) =>

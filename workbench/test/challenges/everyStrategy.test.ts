@@ -24,27 +24,6 @@ describe.each(challenges)("a small test of $id", (challenge) => {
       assert.isAbove(history.length, 100)
     })
   )
-
-  it.effect.each(Object.entries(challenge.strategies))("is valid with random orders of fibers: %s", ([, { layer }]) =>
-    Effect.gen(function* () {
-      const nodeCount = Math.min(challenge.flags.nodeCount, 3)
-      for (let seed = 1; seed <= Number(process.env["SEEDS"] ?? 1); seed++) {
-        const { history, problems } = yield* run(layer, challenge.workload, {
-          ...official(challenge),
-          nodeCount,
-          concurrency: 4 * nodeCount,
-          // With fewer operations, some seeds have no successful compare-and-set.
-          rate: challenge.id === "lin-kv" ? 100 : 30,
-          timeLimit: "2 seconds",
-          nemesis: [],
-          fibers: "random",
-          seed: String(seed)
-        })
-        assert.deepStrictEqual(problems, [], `seed ${seed}`)
-        assert.isAbove(history.length, 20)
-      }
-    })
-  )
 })
 
 describe.each(challenges)("the strategies of $id", (challenge) => {

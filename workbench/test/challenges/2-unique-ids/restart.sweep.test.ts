@@ -4,7 +4,7 @@ import { challenge2 } from "../../../../src/challenges/2-unique-ids/challenge.ts
 import { sweep } from "../../sweep.ts"
 import { crashes, run } from "../runs.ts"
 
-const seeds = sweep(40, 4)
+const seeds = sweep(40)
 
 describe("unique ids over restarts", () => {
   for (const [strategy, nemesis] of [

@@ -5,7 +5,7 @@ import type { Settings } from "../../../engine/run/TestOptions.ts"
 import { sweep } from "../../sweep.ts"
 import { run } from "../runs.ts"
 
-const seeds = sweep(40, 3)
+const seeds = sweep(40)
 
 /** Clients wait five seconds for a crashed node. With this many clients, some always reach a node that is up. */
 const options = { nodeCount: 3, concurrency: 120, rate: 60, timeLimit: "10 seconds" } as const

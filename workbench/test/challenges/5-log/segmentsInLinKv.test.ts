@@ -63,7 +63,7 @@ describe("a log whose owner is silent", () => {
       const slow = yield* owner(store)
       const { asked, node } = yield* besideSilent(store)
       const sent = yield* askWithTime(node, { type: "send", key: foreign, msg: "first here" })
-      // The owner does not know of the record yet, and receives the request late.
+      // The request reaches the owner late, and the owner has not seen the record yet.
       const [request] = asked
       assert.strictEqual(request!.type, "forward_send")
       const late = yield* askWithTime(slow, withoutId(request!))

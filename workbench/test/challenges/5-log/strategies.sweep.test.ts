@@ -11,7 +11,7 @@ import * as Simulation from "../../../engine/run/Simulation.ts"
 import { sweep } from "../../sweep.ts"
 import { crashes, run, unreliable } from "../runs.ts"
 
-const seeds = sweep(2, 1)
+const seeds = sweep(2)
 
 const options = {
   nodeCount: 3,
@@ -223,7 +223,7 @@ describe("the log's strategies", () => {
 
 describe("leaderless logs", () => {
   it.effect("never reuse an offset, skip no record, and agree on all nodes if nodes restart", () =>
-    Effect.forEach(sweep(20, 2), (seed) =>
+    Effect.forEach(sweep(20), (seed) =>
       Effect.gen(function* () {
         const layer = challenge5c.strategies["leaderless"]!.layer
         const faults = { nemesis: ["crash"], nemesisInterval: "0.7 seconds" } as const

@@ -9,7 +9,7 @@ import * as Simulation from "../../../engine/run/Simulation.ts"
 import { run, unreliable } from "../runs.ts"
 import { sweep } from "../../sweep.ts"
 
-const seeds = sweep(3, 1)
+const seeds = sweep(3)
 
 const options = {
   nodeCount: 3,

@@ -103,6 +103,6 @@ describe("Journal", () => {
           }
         })
       ),
-    { arbitrary: { runs: sweep(100, 15).length } }
+    { arbitrary: { runs: sweep(100).length } }
   )
 })

@@ -84,7 +84,7 @@ describe("Replication", () => {
 
   it.effect("exchanges the missed items between two halves within seconds of each partition", () =>
     Effect.forEach(
-      sweep(20, 3).map((count) => String(Number(count) - 1)),
+      sweep(20).map((count) => String(Number(count) - 1)),
       (seed) =>
         Cluster.run({ size: 20, seed }, (cluster) =>
           Effect.gen(function* () {

@@ -17,7 +17,7 @@ describe("Replication", () => {
       `delivers ${items} items everywhere within 5 s at a loss of one third, ${quiet} after the last item: ${name}`,
       () =>
         Effect.forEach(
-          sweep(10, 2),
+          sweep(10),
           (seed) =>
             Cluster.run({ size: 25, seed, topology: topologies[name]!, latency: 100 }, (cluster) =>
               Effect.gen(function* () {

@@ -1,0 +1,38 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { challenges } from "../../../src/challenges/registry.ts"
+import { sweep } from "../sweep.ts"
+import { official, run } from "./runs.ts"
+
+/**
+ * The published design `primary-seq` reads committed offsets from `seq-kv`, and can list a stale one with any order of
+ * fibers. `primary.test.ts` shows that flaw. The same code runs here as `primary`, which has no stale reads.
+ */
+const isKnownFlaw = (strategy: string, problem: string): boolean =>
+  strategy === "primary-seq" && problem.startsWith("lost-commit:")
+
+describe.each(challenges)("a small test of $id", (challenge) => {
+  it.effect.each(Object.entries(challenge.strategies))(
+    "finds no race in 50 random orders of fibers: %s",
+    ([name, { layer }]) =>
+      Effect.gen(function* () {
+        const nodeCount = Math.min(challenge.flags.nodeCount, 3)
+        for (const seed of sweep(50)) {
+          const { history, problems } = yield* run(layer, challenge.workload, {
+            ...official(challenge),
+            nodeCount,
+            concurrency: 4 * nodeCount,
+            // With fewer operations, some seeds have no successful compare-and-set.
+            rate: challenge.id === "lin-kv" ? 100 : 30,
+            timeLimit: "2 seconds",
+            nemesis: [],
+            fibers: "random",
+            seed
+          })
+          const unexpected = problems.filter((problem) => !isKnownFlaw(name, problem))
+          assert.deepStrictEqual(unexpected, [], `seed ${seed}`)
+          assert.isAbove(history.length, 20)
+        }
+      })
+  )
+})
