@@ -44,12 +44,14 @@ describe("a call", () => {
             return [Exit.isSuccess(exit), (yield* Clock.currentTimeMillis) - start] as const
           }).pipe(Effect.forkChild({ startImmediately: true }))
         )
-        const dueMillis = given.flatMap(({ isAnsweredAfterMillis = 0, startsMillis, timeoutMillis }) =>
-          [0, isAnsweredAfterMillis, timeoutMillis].map((after) => startsMillis + after)
+        const dueMillis = new Set(
+          given.flatMap(({ isAnsweredAfterMillis = 0, startsMillis, timeoutMillis }) =>
+            [0, isAnsweredAfterMillis, timeoutMillis].map((after) => startsMillis + after)
+          )
         )
         for (let millis = 0; millis <= 200; millis++) {
           // The test clock does not wait for a fiber that was preempted.
-          yield* dueMillis.includes(millis) ? settle : Effect.void
+          yield* dueMillis.has(millis) ? settle : Effect.void
           yield* TestClock.adjust(1)
         }
         const ended = yield* Fiber.joinAll(fibers)
