@@ -46,7 +46,12 @@ export const reasonFor = (
   const failed = concerned.find(({ completion }) => completion?.type !== "ok")
   if (failed !== undefined) {
     const futile = finding?.kind === "never-succeeded" ? concerned : []
-    return silence(run, run.nodeOf(failed)) ?? lateReply(run, failed) ?? failedHandler(run, futile)
+    return (
+      (finding && unaware(run, finding, concerned)) ??
+      silence(run, run.nodeOf(failed)) ??
+      lateReply(run, failed) ??
+      failedHandler(run, futile)
+    )
   }
   const life = lives.length === 1 ? lives[0] : undefined
   // A node that has stopped answering may keep a value to itself.

@@ -593,6 +593,13 @@ describe("the cause of a read of an old value", () => {
     )
   })
 
+  it("is found even if the write has no known outcome", () => {
+    const { call, fetch, staleRead } = register()
+    fetch()
+    const write = call(0, { type: "write", key: 0, value: 4 }, [0, 4], {}, [0, 4], { type: "info" })
+    assert.strictEqual(staleRead(write).cause?.kind, "cached-read")
+  })
+
   it("is unknown if the node asked again", () => {
     const { fetch, staleRead, write } = register()
     fetch()
