@@ -84,7 +84,7 @@ export const keptCommit = (run: Run, poll: Call, list: Call): Reason | undefined
     !(each.message.dest.endsWith("-kv") && each.message.body.type === "read")
   return run.transfers.some(isPassedOn)
     ? undefined
-    : { cause: { kind: "kept-commit", node: commit.node, at: commit.reply.sent }, messages: [] }
+    : { cause: { kind: "kept-commit", node: commit.node, at: arrival(commit.request) }, messages: [] }
 }
 
 /** A read that a node answered without asking, from a copy that it had fetched or before a newer write reached it. */

@@ -135,7 +135,7 @@ export const valueFinder = (values: ReadonlyArray<Written>, transfers: ReadonlyA
       for (const index of indexes.get(value) ?? []) {
         const { hasOffset = false, key } = values[index]!
         const isOfKey = key === undefined ? !withoutValues?.has(fieldOf(body, path)) : isNear(path, untyped(key), about)
-        if (isOfKey && !(hasOffset && isOffset(path))) {
+        if (isOfKey && !(hasOffset && (isOffset(path) || isInOtherLog(path, untyped(key))))) {
           found.add(index)
         }
       }
@@ -216,6 +216,13 @@ const isOffset = (path: ReadonlyArray<Step>): boolean => {
   return Array.isArray(within)
     ? within.length === 2 && name === 0 && Array.isArray(path.at(-2)?.within)
     : path.some((step) => /offset/i.test(String(step.name)))
+}
+
+/** Whether a value is in a list of pairs under the name of another log, where its offset may look like the key. */
+const isInOtherLog = (path: ReadonlyArray<Step>, key: string): boolean => {
+  const [log, records, pair] = path.slice(-3)
+  const isPair = Array.isArray(records?.within) && Array.isArray(pair?.within) && pair.within.length === 2
+  return isPair && Predicate.isString(log!.name) && /^\d+$/.test(log!.name) && log!.name !== key
 }
 
 /**

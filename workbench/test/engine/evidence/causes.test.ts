@@ -329,6 +329,15 @@ describe("the cause of a record that no poll returned", () => {
     assert.strictEqual(explain(unseen, [sent]).life?.fate, fate)
   })
 
+  it.each([
+    { msgs: { "1": [[0, 2]] }, fate: "everywhere" },
+    { msgs: { "3": [[1, 2]] }, fate: "kept" }
+  ])("does not take an offset of another log for the key: $fate", ({ fate, msgs }) => {
+    const { explain, send, sent } = log()
+    send("n0", "n1", { type: "copy", msgs })
+    assert.strictEqual(explain(unseen, [sent]).life?.fate, fate)
+  })
+
   it("is the write to a store that replaced the record without having read it", () => {
     const { explain, send, sent } = log()
     for (const [node, value] of [
