@@ -3,6 +3,7 @@ import { Function } from "effect"
 import { logs } from "../findings/logs.ts"
 import type { Call } from "../history/History.ts"
 import { label, same } from "../json/JsonValue.ts"
+import { isClient } from "../network/Network.ts"
 import type { Written } from "../workloads/Workload.ts"
 import type { Reason, Run } from "./Run.ts"
 import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
@@ -85,6 +86,26 @@ export const keptCommit = (run: Run, poll: Call, list: Call): Reason | undefined
   return run.transfers.some(isPassedOn)
     ? undefined
     : { cause: { kind: "kept-commit", node: commit.node, at: arrival(commit.request) }, messages: [] }
+}
+
+/** The latest poll that ended at an offset which a node then listed as committed, though no client had committed it. */
+export const polledOffset = (run: Run, list: Call, key: string, offset: string): Reason | undefined => {
+  const listed = answerTo(run, list, logs["phantom-commit"].calls[1])
+  const endsThere = ({ message }: RawTransfer) => {
+    const records = (message.body["msgs"] as Partial<Record<string, unknown>> | null | undefined)?.[key]
+    return Array.isArray(records) && label(records.at(-1)?.[0]) === offset
+  }
+  const reply =
+    listed &&
+    run.transfers.findLast(
+      (each) => each.message.id < listed.reply.message.id && isClient(each.message.dest) && endsThere(each)
+    )
+  return (
+    reply && {
+      cause: { kind: "polled-offset", node: reply.message.src, at: reply.sent },
+      messages: [run.counterpart(reply) ?? [], reply].flat()
+    }
+  )
 }
 
 /** A read that a node answered without asking, from a copy that it had fetched or before a newer write reached it. */

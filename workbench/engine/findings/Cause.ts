@@ -176,6 +176,10 @@ const causes = {
     "A client may commit at one node and ask another. Where does that other node find the commit?",
     "Keep commits in a store that always returns the latest value, such as lin-kv, or send them to the other nodes."
   ],
+  "polled-offset": ({ at, node }: Moment) => [
+    `That is the last offset of a poll that ${node} had answered at ${seconds(at)}`,
+    "A client may poll records and crash before it has processed them. Does the node take a poll, or the end of a log, for a commit?"
+  ],
   "cached-read": ({ answered, at, body, dest, src }: Sent & { at: number; answered: number }) => [
     `${dest} answered at ${seconds(answered)} without waiting for another node or a store. It had last fetched that key at ${seconds(at)}, when ${src} replied ${quote(body)}`,
     "The node answers with a value that it fetched earlier. How does it learn that the key has changed since?",

@@ -576,6 +576,19 @@ describe("the cause of a commit that another node does not list", () => {
   })
 })
 
+describe("the cause of a listed offset that no client committed", () => {
+  it.each([
+    { listed: "4", said: "That is the last offset of a poll that n0 had answered at 11.000 s." },
+    { listed: "3", said: undefined }
+  ])("is a poll that ended at that offset: $listed", ({ listed, said }) => {
+    const { call, explain } = logs()
+    call(0, { type: "poll" }, [["poll"]], { msgs: { "9": [3, 4].map((offset) => [offset, 10 + offset]) } })
+    const list = call(1, { type: "list_committed_offsets" }, ["9"], { offsets: { "9": Number(listed) } })
+    const evidence = explain({ kind: "phantom-commit", key: "9", listed, entry: list.index }, [list])
+    assert.strictEqual(Finding.explanation(evidence), said)
+  })
+})
+
 const register = () => {
   const run = script("lin-kv")
   return {
