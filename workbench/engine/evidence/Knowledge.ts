@@ -1,9 +1,9 @@
 /** Explains a wrong answer by what its node could know: which messages had reached it, and what a crash had left. */
-import { Function } from "effect"
+import { Function, Predicate } from "effect"
+import type { Body } from "../../../src/protocol/Message.ts"
 import { logs } from "../findings/logs.ts"
 import type { Call } from "../history/History.ts"
 import { label, same } from "../json/JsonValue.ts"
-import { isClient } from "../network/Network.ts"
 import type { Written } from "../workloads/Workload.ts"
 import type { Reason, Run } from "./Run.ts"
 import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
@@ -95,11 +95,7 @@ export const polledOffset = (run: Run, list: Call, key: string, offset: string):
     const records = (message.body["msgs"] as Partial<Record<string, unknown>> | null | undefined)?.[key]
     return Array.isArray(records) && label(records.at(-1)?.[0]) === offset
   }
-  const reply =
-    listed &&
-    run.transfers.findLast(
-      (each) => each.message.id < listed.reply.message.id && isClient(each.message.dest) && endsThere(each)
-    )
+  const reply = listed && run.transfers.findLast((each) => each.message.id < listed.reply.message.id && endsThere(each))
   return (
     reply && {
       cause: { kind: "polled-offset", node: reply.message.src, at: reply.sent },
@@ -153,6 +149,34 @@ export const localRead = (
   const facts = { node, origin: written.node, value: newer.value, at: written.reply.sent }
   return { cause: { kind: "missed-write", ...facts, arrived: late?.received ?? null }, messages: late ? [late] : [] }
 }
+
+/** A message that arrived between two reads and after a newer one, with a number that is lower by at least `drop`. */
+export const overtaken = (run: Run, reads: ReadonlyArray<Call>, drop: number): Reason | undefined => {
+  const [first, second] = reads.map((read) => answerTo(run, read))
+  const toNode = run.transfers.filter((each) => isBetweenServers(each) && each.message.dest === first?.node)
+  const isBetween = (each: RawTransfer) =>
+    arrivalIn(run, each) > first!.position && arrivalIn(run, each) < second!.position
+  for (const older of second === undefined ? [] : toNode.filter(isBetween)) {
+    const { body, id, src } = older.message
+    const fields = Object.keys(body).filter((name) => name !== "msg_id" && name !== "in_reply_to")
+    const isHigher = (other: Body) =>
+      other.type === body.type && fields.some((name) => numberOf(other[name]) - numberOf(body[name]) >= drop)
+    const newer = toNode.findLast(
+      (each) =>
+        each.message.src === src &&
+        each.message.id > id &&
+        arrivalIn(run, each) < first!.position &&
+        isHigher(each.message.body)
+    )
+    if (newer !== undefined) {
+      const facts = { ...sentOf(older), at: arrival(older), newer: newer.message.body }
+      return { cause: { kind: "overtaken-message", ...facts }, messages: [newer, older], explainsAll: true }
+    }
+  }
+  return undefined
+}
+
+const numberOf = (json: unknown): number => (Predicate.isNumber(json) ? json : Number.NaN)
 
 /**
  * A client's request of this type, and the node's reply with its position in the journal. The node answered `isAlone`

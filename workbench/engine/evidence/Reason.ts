@@ -81,6 +81,8 @@ const unaware = (run: Run, finding: Finding, concerned: ReadonlyArray<Call>): Re
     }
     case "lost-commit":
       return wrong && Knowledge.keptCommit(run, run.callAt(finding.since)!, wrong)
+    case "went-back":
+      return Knowledge.overtaken(run, concerned, finding.before - Number(finding.returned))
     case "phantom-commit":
       return wrong && Knowledge.polledOffset(run, wrong, finding.key, finding.listed)
     case "nonlinearizable":

@@ -176,6 +176,11 @@ const causes = {
     "A client may commit at one node and ask another. Where does that other node find the commit?",
     "Keep commits in a store that always returns the latest value, such as lin-kv, or send them to the other nodes."
   ],
+  "overtaken-message": ({ at, body, dest, newer, src }: Sent & { at: number; newer: Body }) => [
+    `Between the two reads, at ${seconds(at)}, ${dest} received ${quote(body)} from ${src}. It already had ${quote(newer)}, which ${src} had sent later`,
+    "Messages may overtake each other. Can an older number replace a newer one?",
+    "Keep the highest number of each node, or send a version with it and ignore older versions."
+  ],
   "polled-offset": ({ at, node }: Moment) => [
     `That is the last offset of a poll that ${node} had answered at ${seconds(at)}`,
     "A client may poll records and crash before it has processed them. Does the node take a poll, or the end of a log, for a commit?"

@@ -232,6 +232,22 @@ describe("the cause of a wrong total", () => {
   })
 })
 
+describe("the cause of a total that went back", () => {
+  it.each([
+    { older: 3, overtaken: true, kind: "overtaken-message" },
+    { older: 4, overtaken: true, kind: undefined },
+    { older: 3, overtaken: false, kind: undefined }
+  ])("is an overtaken message whose number is low enough: $older, $overtaken", ({ kind, older, overtaken }) => {
+    const { explain, read, send } = counter()
+    const deliver = send("n1", "n0", { type: "count", count: older }, !overtaken)
+    send("n1", "n0", { type: "count", count: 5 })
+    const first = read(0, 5)
+    const second = overtaken ? (deliver(), read(0, 3)) : read(0, 3)
+    const finding = { kind: "went-back", node: "n0", before: 5, returned: 3 } as const
+    assert.strictEqual(explain(finding, [first, second]).cause?.kind, kind)
+  })
+})
+
 const lose = (files: SimulatedDisk.Crash["files"]) => {
   const { call, explain, fault } = script("broadcast")
   const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
@@ -586,6 +602,14 @@ describe("the cause of a listed offset that no client committed", () => {
     const list = call(1, { type: "list_committed_offsets" }, ["9"], { offsets: { "9": Number(listed) } })
     const evidence = explain({ kind: "phantom-commit", key: "9", listed, entry: list.index }, [list])
     assert.strictEqual(Finding.explanation(evidence), said)
+  })
+
+  it("is also a poll that another node had forwarded", () => {
+    const { ask, call, explain } = logs()
+    ask("n1", "n0", { type: "poll" }, { type: "poll_ok", msgs: { "9": [[4, 14]] } })
+    const list = call(1, { type: "list_committed_offsets" }, ["9"], { offsets: { "9": 4 } })
+    const { cause } = explain({ kind: "phantom-commit", key: "9", listed: "4", entry: list.index }, [list])
+    assert.deepInclude(cause, { kind: "polled-offset", node: "n0" })
   })
 })
 
