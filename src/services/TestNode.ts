@@ -2,7 +2,7 @@
  * Runs a single node in a test. The test calls the node and controls time.
  *
  * ```ts
- * it.effect("knows what it was told", () =>
+ * it.effect("returns a value that was broadcast", () =>
  *   Effect.gen(function* () {
  *     const node = yield* TestNode.start(layer)
  *     yield* node.call(Broadcast.broadcast, { message: 7 })

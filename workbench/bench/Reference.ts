@@ -1,7 +1,7 @@
 /**
  * Figures of an earlier commit that those of this one are compared with, and the machine that they were measured on.
  *
- * CPU time is in yardsticks, so that it compares with what any other machine takes.
+ * CPU time is in yardsticks, so that figures from different machines can be compared.
  */
 import { Effect, FileSystem, Schema } from "effect"
 

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- checkers`: what it takes to judge long histories, how that grows, and how it compares with an
+ * `npm run bench -- checkers`: the cost of judging long histories, how that cost grows, and how it compares with an
  * earlier commit.
  *
  * Each row is `glomers check` of the built program, from the file to the verdict, for histories of a correct store.
@@ -64,7 +64,7 @@ export const checkers = Command.make(
           : "")
     )
   })
-).pipe(Command.withDescription("Measure what long histories take to be judged"))
+).pipe(Command.withDescription("Measure the CPU time and memory for judging long histories"))
 
 /** Workloads whose histories would fill a disk at 100,000 operations. */
 const readsAll: ReadonlySet<WorkloadName> = new Set(["broadcast", "g-set"])

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- workbench`: what tests in the workbench cost, challenge by challenge, and how that compares with an
+ * `npm run bench -- workbench`: the cost of a test of each challenge in the workbench, compared with an
  * earlier commit.
  *
  * Times are those of all processors, compiler and garbage collector included, so that they say the same however busy

@@ -42,7 +42,7 @@ export class Nats extends Context.Service<Nats, Effect.Success<ReturnType<typeof
 
 const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
   const connection = yield* Effect.acquireRelease(connect(settings), (connection) =>
-    // Sends what was published before, if the server still answers.
+    // Sends the messages that are still buffered, if the server still answers.
     Effect.promise(() => connection.flush().catch(() => {})).pipe(
       Effect.timeoutOption("1 second"),
       Effect.andThen(Effect.promise(() => connection.close()))

@@ -20,7 +20,7 @@
  * have received nothing that is not on its disk (`outputCommit` of `Replication`).
  *
  * Without a disk, a restarted node no longer knows which offsets it assigned, so it rejects sends and lists until it
- * has caught up. It is then above everything that any poll has returned, because polls only return what is below all
+ * has caught up. Its clock is then above every offset that a poll has returned, since polls return offsets below all
  * watermarks. It also has to skip offsets that it may have assigned without replicating them. No cluster appends more
  * than `ticksPerMilli` records a millisecond on average, so it continues at the tick that corresponds to the present
  * time. Two limits remain: if all reachable nodes have crashed too, logs start again at 0; and if the node's clock was

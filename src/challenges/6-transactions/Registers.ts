@@ -17,8 +17,8 @@ export const make = <Version>(compare: (a: Version, b: Version) => number) => {
 
   return {
     /**
-     * Runs transactions one after another without changing the registers. A read returns what the same transactions
-     * wrote before it, or else the value of the register, or null. `writes` are not applied yet.
+     * Runs transactions one after another without changing the registers. A read returns the last value that these
+     * transactions wrote, or else the value of the register, or null. `writes` are not applied yet.
      */
     execute: (txns: ReadonlyArray<ReadonlyArray<MicroOperation>>) => {
       const written = MutableHashMap.empty<Schema.Json, Schema.Json>()

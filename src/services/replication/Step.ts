@@ -4,8 +4,8 @@
  * is the shell around it.
  *
  * Every node appends its items to a log of its own, and pushes new items along the topology once. Every message also
- * reports how many items of each log its sender has. These counts reveal what was lost, what has arrived, and what can
- * be dropped.
+ * reports how many items of each log its sender has. These counts reveal which items were lost, which have arrived,
+ * and which can be dropped.
  *
  * In this example n0 appends "a" and "b". `have` has a count for each log. A run is the index of a log, the number of
  * the first item, and the items. The transcripts in `test/services/replication/transcripts` continue this example.

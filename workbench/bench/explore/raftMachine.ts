@@ -2,7 +2,7 @@
  * Raft as a machine whose states can be searched, with the invariants of Ongaro's thesis (figure 3.2), and linearizable
  * answers to clients.
  *
- * Disks keep at once what they are given. Reads go by read index, which trusts no clock, or by leases.
+ * Disks store every write at once. Reads go by read index, which trusts no clock, or by leases.
  */
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Message } from "../../../src/services/raft/Message.ts"

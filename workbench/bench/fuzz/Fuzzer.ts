@@ -2,7 +2,7 @@
  * Sends a node valid requests in the midst of hostile input, and looks whether each is answered once.
  *
  * The node reads lines as under Maelstrom, in simulated time, so that a seed gives the same run each time. It has a
- * store, and peers that say nothing but forgeries: what the node has sent to them, changed at random.
+ * store, and peers that send only forgeries: the node's own messages to them, changed at random.
  */
 import { Cause, Effect, Layer, Logger, Queue, type Random, Sink, Stdio, Stream } from "effect"
 import type { Message } from "../../../src/protocol/Message.ts"

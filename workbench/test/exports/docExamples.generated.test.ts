@@ -104,7 +104,7 @@ Layer.succeed(Durability, "synced")
   }))
 )
 
-it.effect("knows what it was told", () =>
+it.effect("returns a value that was broadcast", () =>
   Effect.gen(function* () {
     const node = yield* TestNode.start(layer)
     yield* node.call(Broadcast.broadcast, { message: 7 })

@@ -1,7 +1,7 @@
 /**
  * Primary–backup: a node sends the values of its clients to all others at once, and chooses one of them at random as
  * the backup for each value. Every four seconds, a node repeats the values that it is the backup for, in one message to
- * all. A slow full sync between all nodes repairs what is lost even then.
+ * all. A slow full sync between all nodes restores the values that are lost even then.
  *
  * After a published solution of 3d and 3e, of which only the description is known. A value takes one hop and n − 1
  * messages. Repeats and syncs add n(n − 1) messages in each period, the syncs also without load.

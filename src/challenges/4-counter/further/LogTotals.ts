@@ -2,7 +2,7 @@
  * One total for each replicated log. Their sum is the counter.
  *
  * This is a G-counter or PN-counter whose entries are named after a node and its incarnation, so a restarted node does
- * not overwrite what it had added before. Of two totals of the same log, the one with more items is newer. Every
+ * not overwrite its earlier additions. Of two totals of the same log, the one with more items is newer. Every
  * incarnation that has added something keeps an entry: some tens of bytes for each restart.
  */
 import { Schema } from "effect"

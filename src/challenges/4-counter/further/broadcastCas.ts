@@ -7,7 +7,7 @@
  * node repeats a compare-and-set that timed out, it checks whether the first attempt was applied.
  *
  * It does not survive a crash. A restarted node cannot tell which additions its copy contains, so it starts with an
- * empty copy, and adds what its peers still have.
+ * empty copy, and applies the additions that its peers still have.
  */
 import { Effect, Schema } from "effect"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"

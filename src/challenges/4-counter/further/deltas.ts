@@ -1,5 +1,5 @@
 /**
- * A counter without a store: every addition is sent to every node, and every node adds up what it receives.
+ * A counter without a store: every addition is sent to every node, and every node sums the additions.
  *
  * Replication sends additions in batches and delivers each once, identified by its node and its number in that node's
  * log. `Durability` determines when an addition is acknowledged. With `memory`, the default, this happens at once, and

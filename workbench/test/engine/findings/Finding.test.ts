@@ -26,7 +26,7 @@ describe("the hints for an anomaly", () => {
     assert.match(Finding.questions(ofRegister)[0]!, /told that the write failed/)
   })
 
-  it("do not claim that a value never arrived where only the final reads are known", () => {
+  it("do not claim that a value never arrived if only the final reads are known", () => {
     const evidence = proof({ kind: "copies-disagree", over: "registers", key: 7, count: 1, of: 1, reads: [] })
     assert.match(Finding.questions(evidence)[0]!, /^Did every node receive every update/)
   })

@@ -38,7 +38,7 @@ describe("JepsenKeys", () => {
     assert.strictEqual(JSON.stringify(Schema.encodeSync(Outer)(decoded)), JSON.stringify(encoded))
   })
 
-  it("decodes what it encoded", () => {
+  it("decodes its own encoding", () => {
     assert.deepStrictEqual(Schema.decodeUnknownSync(Outer)(encoded), decoded)
   })
 

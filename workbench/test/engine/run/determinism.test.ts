@@ -68,7 +68,7 @@ describe.each(subjects)("a test of $workload", (subject) => {
     })
   )
 
-  it.effect("does not depend on what else runs in the process", () =>
+  it.effect("does not depend on other runs in the same process", () =>
     Effect.gen(function* () {
       const alone = yield* run(subject, "a seed")
       const [among] = yield* Effect.all([run(subject, "a seed"), run(subject, "another"), run(subject, "a third")], {
