@@ -80,8 +80,13 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
 
 /** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
-  const received = Finding.first(data.summary)?.messages.map(({ message: { body } }) => body["text"]) ?? []
-  const error = errors.find((text) => received.includes(text.split("\n")[0])) ?? errors[0]
+  const { messages = [], operations = [] } = Finding.first(data.summary) ?? {}
+  // A long proof has no messages, but its operations record their errors.
+  const received = new Set([
+    ...messages.map(({ message }) => message.body["text"]),
+    ...operations.flatMap(({ error }) => error)
+  ])
+  const error = errors.find((text) => received.has(text.split("\n")[0])) ?? errors[0]
   return error === undefined ? undefined : mistakeIn(error, code)
 }
 

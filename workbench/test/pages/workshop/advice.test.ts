@@ -207,6 +207,23 @@ node.on("txn", (src, { txn }) => {
     })
   )
 
+  it.effect("names the error of the handler that failed in the proof, even if the proof is too long for messages", () =>
+    Effect.gen(function* () {
+      const program = `
+node.on("topology", () => ({}))
+node.on("broadcast", () => inBroadcast)
+node.on("read", () => inRead)`
+      const { code, run } = test("3a", program, { rate: "50" })
+      const judged = yield* run
+      const [first] = judged.data.summary.anomalies
+      const own = first!.operations[0]!.f === "read" ? "inRead" : "inBroadcast"
+      assert.isEmpty(first!.messages)
+      for (const errors of [judged.errors, judged.errors.toReversed()]) {
+        assert.include(adviceOn("3a", { ...judged, errors }, code), own)
+      }
+    })
+  )
+
   it.effect("does not mistake a long answer for another node's request", () =>
     Effect.gen(function* () {
       const program = broadcast(`if (to !== node.id) node.call(to, { values: seen, type: "all" })`)
