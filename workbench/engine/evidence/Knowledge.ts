@@ -6,7 +6,7 @@ import type { Call } from "../history/History.ts"
 import { label, same } from "../json/JsonValue.ts"
 import type { Written } from "../workloads/Workload.ts"
 import type { Reason, Run } from "./Run.ts"
-import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
+import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentDuring, sentOf } from "./Transfers.ts"
 import * as ValueLife from "./ValueLife.ts"
 
 /** A node that gave out an id or an offset before a crash and again after it, and what its disk held by then. */
@@ -177,6 +177,43 @@ export const overtaken = (run: Run, reads: ReadonlyArray<Call>, drop: number): R
 }
 
 const numberOf = (json: unknown): number => (Predicate.isNumber(json) ? json : Number.NaN)
+
+/**
+ * A write of the value that `wrong` found, which its node reported as failed and no write of the `proof` replaced.
+ * Clients write few different values, so it is blamed only if a server executed it or all writes of that value failed.
+ */
+export const failedWrite = (run: Run, wrong: Call, found: Written, proof: ReadonlyArray<Call>): Reason | undefined => {
+  const isFound = ({ key, value }: Written) => same(key, found.key) && same(value, found.value)
+  const begun = run.calls.filter(({ invocation }) => invocation.time <= endOf(wrong))
+  const writers = begun.filter(({ invocation }) => run.workload.rewritten?.(invocation).some(isFound))
+  const failed = writers.filter(({ completion }) => completion?.type === "fail")
+  const isCurrent = (call: Call) => proof.every((other) => other === wrong || other.invocation.time <= endOf(call))
+  return failed
+    .filter(isCurrent)
+    .flatMap((call): Reason | [] => {
+      const { reply, request } = answerTo(run, call) ?? {}
+      const [code, done] = [Number(reply?.message.body["code"]), request && execution(run, call, request)]
+      // Correct nodes refuse a missing key (20) and a failed comparison (22) all the time.
+      if (!request || !reply || (!done && (failed.length < writers.length || code === 20 || code === 22))) {
+        return []
+      }
+      const facts = { ...sentOf(request), code, at: reply.sent, executor: done?.message.src ?? null }
+      const messages = done ? [run.counterpart(done)!, done, reply] : [reply]
+      return { cause: { kind: "failed-write", ...facts }, messages, calls: [call] }
+    })
+    .at(-1)
+}
+
+/** The successful reply of a server to which a node forwarded a request, unless another client sent the same. */
+const execution = ({ counterpart, requestOf, transfers, calls }: Run, call: Call, request: RawTransfer) => {
+  const { body, dest: node } = request.message
+  const isSame = ({ message }: RawTransfer) => same({ ...message.body, msg_id: 0 }, { ...body, msg_id: 0 })
+  const meanwhile = calls.filter((other) => other.invocation.time <= endOf(call) && endOf(other) >= request.sent)
+  const asked = meanwhile.map(requestOf).filter((each) => each?.message.dest === node && isSame(each))
+  const forwarded = sentDuring(call, transfers).filter((each) => each.message.src === node && isSame(each))
+  const isDone = (reply?: RawTransfer) => reply?.message.body.type === `${body.type}_ok` && reply.sent <= endOf(call)
+  return asked.length === 1 ? forwarded.map(counterpart).find(isDone) : undefined
+}
 
 /**
  * A client's request of this type, and the node's reply with its position in the journal. The node answered `isAlone`

@@ -85,7 +85,12 @@ const unaware = (run: Run, finding: Finding, concerned: ReadonlyArray<Call>): Re
       return Knowledge.overtaken(run, concerned, finding.before - Number(finding.returned))
     case "phantom-commit":
       return wrong && Knowledge.polledOffset(run, wrong, finding.key, finding.listed)
-    case "nonlinearizable":
+    case "nonlinearizable": {
+      const { f, isUnwrittenZero, key, value } = finding
+      const found = { key, value: f === "cas" && Array.isArray(value) ? value[0] : value }
+      const failed = wrong && !isUnwrittenZero ? Knowledge.failedWrite(run, wrong, found, concerned) : undefined
+      return failed ?? (f === "read" ? wrong && Knowledge.localRead(run, wrong, found, concerned) : undefined)
+    }
     case "wrong-refusal":
       return finding.f === "read" ? wrong && Knowledge.localRead(run, wrong, finding, concerned) : undefined
   }
@@ -97,7 +102,7 @@ const loss = (run: Run, life: Told, read: Call): Reason | undefined =>
   rejectedReply(run, life) ??
   diskLoss(run, life) ??
   Stores.erased(run, life.carriers) ??
-  (life.key === undefined ? dropped(run, life, read) : outdatedCopy(run, life, read))
+  (life.key === undefined ? (dropped(run, life, read) ?? notPassedOn(run, life)) : outdatedCopy(run, life, read))
 
 /** The kinds of anomalies in which clients miss a value. */
 const isMissing = new Set<unknown>(["lost", "forgotten", "sets-disagree", "unseen", "lost-record", "hidden-records"])
@@ -147,6 +152,16 @@ const dropped = (run: Run, { fate, had, replies }: Told, read: Call): Reason | u
   const next = transfers.find((each) => isBetweenServers(each) && each.message.dest === node && each.sent > since)
   return fate === "kept" && at > since && !crashes.get(node)?.length && replies.every(({ sent }) => sent < at)
     ? { cause: { kind: "dropped-value", node, at }, messages: next ? [next] : [], calls: [own!] }
+    : undefined
+}
+
+/** A value that only its first node sent, and only to some of the other nodes. */
+const notPassedOn = ({ nodes }: Run, { carriers, fate, forgot, had, value }: Told): Reason | undefined => {
+  const [node, sent] = [carriers[0]!.message.dest, carriers.slice(1)]
+  const receivers = had.flatMap(([other]) => (other === node ? [] : other))
+  const isDirect = sent.every(({ message: { dest, src } }) => src === node && dest !== node && nodes.includes(dest))
+  return fate === "partial" && forgot.length === 0 && isDirect
+    ? { cause: { kind: "not-passed-on", node, value, receivers }, messages: [] }
     : undefined
 }
 

@@ -209,18 +209,43 @@ const takenBack = ({ failed, lack, traffic, unknown }: Counter): Reason | undefi
   )
 }
 
-/** The additions that make up the lack: all before a crash of their node, all small enough, or all of other nodes. */
-const missing = ({ acknowledged, crashes, lack, reader, unknown }: Counter): Reason | undefined => {
+/** The additions that make up the lack: all before a crash, all small enough, all of peers, or the only selection. */
+const missing = (counter: Counter): Reason | undefined => {
+  const { acknowledged, crashes, lack, reader, unknown } = counter
   const forgotten = acknowledged.filter(({ ended, node }) => crashes.get(node)?.some((at) => at >= ended))
   const onlyGrows = acknowledged.every(({ amount }) => amount > 0)
   const small = acknowledged.filter(({ amount }) => !onlyGrows || amount <= lack)
   const foreign = onlyGrows ? acknowledged.filter(({ node }) => node !== reader) : []
-  const suspects = unknown.length > 0 ? [] : [small, foreign]
+  const suspects = unknown.length > 0 ? [] : [small, foreign, onlyGrows ? onlySelection(small, lack) : []]
   const absent = [forgotten, forgotten.filter(({ node }) => node === reader), ...suspects].find(
     (some) => some.length > 0 && sum(some) === lack
   )
   const kind = absent?.every((each) => forgotten.includes(each)) ? "forgotten-additions" : "missing-additions"
-  return absent && proved({ kind, additions: absent.map(factsOf) }, absent.slice(0, 3))
+  return absent && (dropped(counter, absent) ?? proved({ kind, additions: absent.map(factsOf) }, absent.slice(0, 3)))
+}
+
+/** The additions with this sum, or none if several selections have it. Only short lists are searched. */
+const onlySelection = (additions: ReadonlyArray<Counted>, amount: number): ReadonlyArray<Counted> => {
+  const selections = Array.from({ length: additions.length > 12 ? 0 : 2 ** additions.length }, (_, bits) =>
+    additions.filter((_addition, index) => (bits >> index) & 1)
+  ).filter((some) => sum(some) === amount)
+  return selections.length === 1 ? selections[0]! : []
+}
+
+/** Missing additions of one node that this node's own last read lacks too, if it uses no store and never crashed. */
+const dropped = (counter: Counter, absent: ReadonlyArray<Counted>): Reason | undefined => {
+  const { acknowledged, crashes, lack, nodes, reads, traffic } = counter
+  const { ended, node } = absent[0]!
+  const own = reads.findLast((read) => read.node === node && acknowledged.every((each) => each.ended <= read.at))
+  const received = traffic.filter((each) => each.message.dest === node && !isLost(each))
+  const [next] = received.filter((each) => arrival(each) >= ended).toSorted((a, b) => arrival(a) - arrival(b))
+  const isOwn = absent.every((each) => each.node === node) && own?.amount === sum(acknowledged) - lack
+  const isSelfReliant = !crashes.get(node)?.length && received.every(({ message }) => nodes.includes(message.src))
+  if (!isOwn || !isSelfReliant || next === undefined || arrival(next) > own.at) {
+    return undefined
+  }
+  const facts = { additions: absent.map(factsOf), ...sentOf(next), total: own.amount, at: own.at }
+  return proved({ kind: "dropped-additions", ...facts }, [...absent.slice(0, 3), own], next)
 }
 
 /** The first total that is higher than all additions until then, and the last addition of the surplus amount. */

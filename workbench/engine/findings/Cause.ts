@@ -146,7 +146,8 @@ const causes = {
       `from ${facts.src} to ${facts.dest}` +
       (facts.took - facts.transit < 1e6
         ? ""
-        : `, and waited at nodes for ${seconds(facts.took - facts.transit)} of that`),
+        : `, and waited at nodes for ${seconds(facts.took - facts.transit)} of that`) +
+      ". The measured latency can be lower, because it ends at the last read that lacked the value",
     2 * facts.transit < facts.took
       ? "Most of that time passed at nodes. How long does a node wait before it passes on a new value?"
       : "Every hop takes time. To which nodes could a node send a value, so that it needs fewer hops?"
@@ -198,6 +199,18 @@ const causes = {
     "A write is acknowledged before every node has it. How can a node know that its own copy is the latest?",
     confirmReads
   ],
+  "failed-write": ({
+    at,
+    body,
+    code,
+    dest,
+    executor
+  }: Sent & { code: number; at: number; executor: string | null }) => [
+    `That assumes that failed operations have no effect. But ${dest} answered ${quote(body)} with error ${code} at ${seconds(at)}, ` +
+      (executor === null ? "and only failed operations wrote that value" : `although ${executor} had executed it`),
+    "That error tells the client that its request has no effect, now or later. Can the node be sure of that?",
+    "If a request may have taken effect, for example after a timeout, answer with error 0 or 13, or not at all."
+  ],
   "damaged-file": ({ at, file, lost, node }: Moment & { file: string; lost: "synced" | "unsynced" }) =>
     lost === "synced"
       ? [
@@ -218,6 +231,8 @@ const causes = {
     `Even ${node}, which acknowledged the value and did not crash, did not return it at ${seconds(at)}`,
     "Does the node store the value? Does a message from another node replace its values instead of adding to them?"
   ],
+  "not-passed-on": ({ node, receivers, value }: { node: string; value: unknown; receivers: ReadonlyArray<string> }) =>
+    `${node} sent ${canonical(value)} only to ${list(receivers)}, and no node passed it on`,
   "outdated-copy": ({ at, body, dest, src, written }: Sent & { at: number; written: number }) => [
     `${src} asked ${dest} for ${quote(body)} at ${seconds(at)} and never again, but the record was sent at ${seconds(written)}`,
     "The node answers from a copy that it fetched earlier. How does it learn that the original has grown since?"
@@ -284,6 +299,12 @@ const causes = {
     "The node itself does not count an addition that it acknowledged. Can one addition replace another?"
   ],
   "missing-additions": (facts: Additions) => `That total lacks exactly ${additions(facts.additions)}`,
+  "dropped-additions": ({ at, body, dest, src, total, ...facts }: Additions & Sent & { total: number; at: number }) => [
+    `That total lacks exactly ${additions(facts.additions)}. Even ${dest}, which did not crash, returned ${total} at ${seconds(at)}. ` +
+      `The first message that it received from a peer after ${facts.additions.length === 1 ? "that" : "the first"} addition was ${quote(body)} from ${src}`,
+    "Does the node count every addition that it acknowledges? Can an older count from a peer replace a newer count?",
+    "Keep a count for each node. When counts arrive from a peer, keep the higher count for each node."
+  ],
   "write-did-not-arrive": ({ key, node, value }: { key: unknown; value: unknown; node: string }) => [
     `Every message that carried ${canonical(value)} of key ${label(key)} to ${node} was lost`,
     ...resend

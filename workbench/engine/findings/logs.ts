@@ -38,7 +38,7 @@ const skipWithin = (f: string) => ({
   ...skip,
   meaning: `The records of one ${f} leave out a record of the log.`,
   sentence: (facts: Step & Skip & { hasSeveralOffsets: boolean }, { by }: Citations) =>
-    `One ${f}${by(facts.process)} went from ${canonical(facts.from)} straight to ${canonical(facts.to)} of ` +
+    `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
     `${log(facts)} and skipped ${some(facts)}` +
     (facts.hasSeveralOffsets ? `, as ${canonical(facts.to)} has several offsets` : "")
 })

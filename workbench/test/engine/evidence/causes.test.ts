@@ -224,6 +224,38 @@ describe("the cause of a wrong total", () => {
     assert.strictEqual(end(-3).cause?.kind, kind)
   })
 
+  it.each([
+    { amounts: [1, 2, 4], returned: 2, absent: [1, 4] },
+    { amounts: [1, 2, 3], returned: 3, absent: undefined }
+  ])("is the only selection of $amounts that adds up to the missing amount", ({ absent, amounts, returned }) => {
+    const { add, end } = counter()
+    amounts.forEach((amount) => add(0, amount))
+    const { cause } = end(returned)
+    assert.deepStrictEqual(cause && "additions" in cause ? cause.additions.map(({ amount }) => amount) : cause, absent)
+  })
+
+  it("is an addition that its own node no longer counts, with the next message from a peer", () => {
+    const { add, end, read, send } = counter()
+    add(1, 1)
+    send("n0", "n1", { type: "counts", n1: 0 })
+    add(1, 2)
+    send("n0", "n1", { type: "counts", n1: 1 })
+    read(1, 1)
+    assert.strictEqual(
+      Finding.explanation(end(1)),
+      "That total lacks exactly the addition of 2 at n1 (23.000 s). Even n1, which did not crash, returned 1 at 36.000 s. " +
+        'The first message that it received from a peer after that addition was {"type":"counts","n1":1} from n0.'
+    )
+  })
+
+  it("does not blame the node of a missing addition if that node returns the right total", () => {
+    const { add, end, read, send } = counter()
+    add(1, 2)
+    send("n0", "n1", { type: "counts", n1: 0 })
+    read(1, 2)
+    assert.strictEqual(end(0).cause?.kind, "missing-additions")
+  })
+
   it("lists the additions of other nodes if exactly these are missing", () => {
     const { add, end } = counter()
     add(0, 1)
@@ -309,6 +341,21 @@ describe("the cause of a lost value", () => {
       alike: undefined
     }
     assert.strictEqual(explain({ kind: "lost", ...facts }, [sent, read]).cause?.kind, kind)
+  })
+
+  it.each([
+    { next: [], said: "n0 sent 7 only to n2, and no node passed it on." },
+    { next: ["n3"], said: "n1 never received 7." },
+    { next: ["lin-kv"], said: "n1 and n3 never received 7." }
+  ])("is that no receiver passed it on, unless a receiver sent it to $next", ({ next, said }) => {
+    const { call, explain, send } = script("broadcast")
+    const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
+    send("n0", "n2", { type: "gossip", value: 7 })
+    next.forEach((dest) => send("n2", dest, { type: "gossip", value: 7 }))
+    const read = call(1, { type: "read" }, null, { messages: [] }, [])
+    const facts = { node: "n1", value: 7, known: sent.index, wasAcknowledged: true, began: read.index }
+    const lost = { kind: "lost", ...facts, alike: undefined } as const
+    assert.strictEqual(Finding.explanation(explain(lost, [sent, read], { nodeCount: 4, concurrency: 4 })), said)
   })
 
   it("is not the disk if that lost nothing", () => {
@@ -681,6 +728,61 @@ describe("the cause of a read of an old value", () => {
   })
 })
 
+/** A register with a write of 3 that n0 answers with an error, perhaps after n1 has confirmed the write. */
+const failing = () => {
+  const run = register()
+  const request = { type: "write", key: 0, value: 3 }
+  return {
+    ...run,
+    succeed: () => run.call(1, request, [0, 3], {}),
+    fail: (code: number, during = () => {}) =>
+      run.call(0, request, [0, 3], { type: "error", code }, [0, 3], { type: "fail" }, during),
+    forward: () => run.ask("n0", "n1", request, { type: "write_ok" }, false)
+  }
+}
+
+describe("the cause of a read of a value whose write failed", () => {
+  const assumption = "That assumes that failed operations have no effect. But n0 answered"
+
+  it("is that write if no other operation wrote the value", () => {
+    const { fail, staleRead, write } = failing()
+    const written = write(1)
+    fail(11)
+    assert.strictEqual(
+      Finding.explanation(staleRead(written)),
+      `${assumption} {"type":"write","key":0,"value":3} with error 11 at 23.000 s, and only failed operations wrote that value.`
+    )
+  })
+
+  it("is that write if another server had confirmed it", () => {
+    const { fail, forward, staleRead, succeed, write } = failing()
+    succeed()
+    const written = write(1)
+    fail(11, forward)
+    assert.strictEqual(
+      Finding.explanation(staleRead(written)),
+      `${assumption} {"type":"write","key":0,"value":3} with error 11 at 35.000 s, although n1 had executed it.`
+    )
+  })
+
+  it("is unknown if an earlier write of that value succeeded", () => {
+    const { fail, staleRead, succeed, write } = failing()
+    succeed()
+    const written = write(1)
+    fail(11)
+    assert.isUndefined(staleRead(written).cause)
+  })
+
+  it("is unknown if the write was refused, or replaced before the read", () => {
+    const [refused, replaced] = [failing(), failing()]
+    const written = refused.write(1)
+    refused.fail(22)
+    assert.isUndefined(refused.staleRead(written).cause)
+    replaced.fail(11, replaced.forward)
+    assert.isUndefined(replaced.staleRead(replaced.write(1)).cause)
+  })
+})
+
 const relay = (arrives: boolean) => {
   const { call, explain, send } = script("broadcast")
   call(0, { type: "broadcast", message: 7 }, 7, {})
@@ -693,7 +795,8 @@ describe("the cause of slow values", () => {
   it("is the route of a value to the last node, with the time that it waited", () => {
     assert.strictEqual(
       relay(true),
-      "For example, 7 took 3.000 s and 2 hops from n0 to n2, and waited at nodes for 2.000 s of that."
+      "For example, 7 took 3.000 s and 2 hops from n0 to n2, and waited at nodes for 2.000 s of that. " +
+        "The measured latency can be lower, because it ends at the last read that lacked the value."
     )
   })
 

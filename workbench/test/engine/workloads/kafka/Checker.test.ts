@@ -276,7 +276,7 @@ describe("Kafka", () => {
         errs: [{ key: "k", values: [1, 3], delta: 2, skipped: [2], op: 9 }]
       })
       assert.deepStrictEqual(evidenceFor(verdict, "int-poll-skip"), {
-        message: 'One poll by process 0 went from 1 straight to 3 of log "k" and skipped 2.',
+        message: 'One poll by process 0 went from record 1 straight to record 3 of log "k" and skipped 2.',
         indexes: [5, 9]
       })
     })
@@ -416,7 +416,7 @@ describe("Kafka", () => {
       assertAnomalies(verdict, ["duplicate", "int-poll-skip"])
       assert.strictEqual(
         evidenceFor(verdict, "int-poll-skip").message,
-        'One poll by process 0 went from 1 straight to 2 of log "k" and skipped 2, as 2 has several offsets.'
+        'One poll by process 0 went from record 1 straight to record 2 of log "k" and skipped 2, as 2 has several offsets.'
       )
     })
 
@@ -492,7 +492,8 @@ describe("Kafka", () => {
       })
       const verdict = check(assign(0, "k"), assign(1, "k"), sends("k", 4), long, short, finalPoll("k", 4))
       assert.deepStrictEqual(evidenceFor(verdict, "int-poll-skip"), {
-        message: 'One poll by process 0 went from 1 straight to 3 of log "k" and skipped 2 (the shortest of 2 cases).',
+        message:
+          'One poll by process 0 went from record 1 straight to record 3 of log "k" and skipped 2 (the shortest of 2 cases).',
         indexes: [7, 15]
       })
     })
