@@ -2,6 +2,7 @@
 import { Effect, FileSystem, Option } from "effect"
 import * as HistoryFile from "../../engine/history/HistoryFile.ts"
 import { CannotRun, cannotRun, orMissing } from "../../runner/CannotRun.ts"
+import { smallestFolder } from "../../runner/TestReport.ts"
 import * as Drawings from "../../pages/report/Drawings.ts"
 import { fileName } from "../../pages/report/PageData.ts"
 import * as StoredRuns from "../serve/StoredRuns.ts"
@@ -13,17 +14,24 @@ import type { parameters } from "./command.ts"
 export const openReport = Effect.fn("openReport")(function* ({ run }: Input<typeof parameters>) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.realPath(run).pipe(Effect.mapError(orMissing(`${run}: there is no such run`)))
+  // The page of a run copies the proof from the page of its smallest run, if there is such a run.
+  yield* Effect.ignore(written(`${folder}/${smallestFolder}`, `${run}/${smallestFolder}`))
+  yield* written(folder, run)
+  yield* drawn(folder)
+  yield* showPage(`${folder}/${fileName}`)
+})
+
+/** Creates the page of a run unless it exists. `run` is the folder as the user knows it. */
+const written = Effect.fnUntraced(function* (folder: string, run: string) {
+  const fileSystem = yield* FileSystem.FileSystem
   const page = `${folder}/${fileName}`
-  const exists = (file: string) => Effect.orElseSucceed(fileSystem.exists(file), () => false)
-  if (!(yield* exists(page))) {
+  if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
     const made = yield* Effect.mapError(StoredRuns.page(folder, run), CannotRun.because)
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
     }
     yield* Effect.mapError(fileSystem.writeFileString(page, made.value), CannotRun.because)
   }
-  yield* drawn(folder)
-  yield* showPage(page)
 })
 
 /**

@@ -43,6 +43,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
       const { stdout: page } = yield* run(["open", stored], { PATH: "" })
       assert.strictEqual(page, `${yield* fileSystem.realPath(stored)}/report.html`)
       assert.deepStrictEqual((yield* dataOf(stored)).shrunk?.strip, small.strip)
+
+      // Sources without a build store no page at all.
+      yield* fileSystem.remove(`${stored}/report.html`)
+      yield* fileSystem.remove(`${stored}/smallest/report.html`)
+      yield* run(["open", stored], { PATH: "" })
+      assert.isDefined((yield* dataOf(stored)).shrunk)
+      assert.strictEqual((yield* dataOf(`${stored}/smallest`)).summary.whole, "../report.html")
     }).pipe(Effect.provide(Bundle.layer))
   )
 
