@@ -85,7 +85,7 @@ export const Linearization = ({ picture: { before, misfit, operations } }: { rea
       <figcaption>
         <span>● an instant at which it could have taken place</span>
         <span>✕ fits nowhere</span>
-        {before.count > 0 && <span>{before.count} operations came before these</span>}
+        {before.count > 0 && <span>earlier operations: {before.count}</span>}
       </figcaption>
     </figure>
   )
