@@ -4,7 +4,7 @@ import { payloadOf } from "../../src/protocol/Message.ts"
 import { truncate } from "../../src/protocol/Text.ts"
 import * as StoredFormat from "../../src/services/StoredFormat.ts"
 import * as EvidenceText from "../engine/evidence/EvidenceText.ts"
-import { pair, parsed, type RawTransfer, Transfer } from "../engine/evidence/Transfers.ts"
+import { isBetweenServers, pair, parsed, type RawTransfer, Transfer } from "../engine/evidence/Transfers.ts"
 import { allNodes, type ClientBinding } from "../engine/history/History.ts"
 import { fromText } from "../engine/json/ExactNumber.ts"
 import { list } from "../engine/findings/Description.ts"
@@ -234,8 +234,6 @@ const happened = ({ end, from, isExplained, to, transfers }: Stretch, { about }:
 }
 
 const maxLines = 12
-
-const isBetweenServers = ({ message }: RawTransfer): boolean => !isClient(message.src) && !isClient(message.dest)
 
 const isSetup = ({ message }: RawTransfer): boolean => /^(init|topology)(_ok)?$/.test(String(message.body.type))
 

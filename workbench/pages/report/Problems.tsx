@@ -1,5 +1,6 @@
 /** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
 import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import { seconds } from "../../engine/findings/Description.ts"
 import { fate } from "../../engine/findings/fates.ts"
 import * as Finding from "../../engine/findings/Finding.ts"
 import { Copy } from "./Copy.tsx"
@@ -94,8 +95,6 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
     </article>
   )
 }
-
-const seconds = (nanos: number): string => `${(nanos / 1e9).toFixed(3)} s`
 
 const period = ({ from, to }: { readonly from: number; readonly to?: number }): string =>
   `${seconds(from)} to ${to === undefined ? "the end" : seconds(to)}`
