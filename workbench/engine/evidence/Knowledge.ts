@@ -1,5 +1,5 @@
 /** Explains a wrong answer by what its node could know: which messages had reached it, and what a crash had left. */
-import { Function, Predicate } from "effect"
+import { Predicate } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { logs } from "../findings/logs.ts"
 import type { Call } from "../history/History.ts"
@@ -30,7 +30,7 @@ export const reuse = (run: Run, calls: ReadonlyArray<Call>, what: "id" | "offset
   // A disk records no crash before its first use.
   const isUnused = disks?.[node]?.every(({ timeNanos }) => timeNanos - originNanos > at) === true
   const disk = crash ? { left: crash.left, damaged: crash.files.map(({ file }) => file) } : isUnused && emptyDisk
-  return { cause: { kind: "reused-after-crash", what, node, at, ...(disk && { disk }) }, messages: [] }
+  return reason({ kind: "reused-after-crash", what, node, at, ...(disk && { disk }) })
 }
 
 const emptyDisk = { left: [], damaged: [] }
@@ -42,9 +42,7 @@ export const sameOffset = (run: Run, calls: ReadonlyArray<Call>): Reason | undef
   if (answers.length !== 2 || nodes.length === 1) {
     return answers.length === 2 ? reuse(run, calls, "offset") : undefined
   }
-  return answers.every(({ isAlone }) => isAlone)
-    ? { cause: { kind: "assigned-alone", nodes }, messages: [] }
-    : undefined
+  return answers.every(({ isAlone }) => isAlone) ? reason({ kind: "assigned-alone", nodes }) : undefined
 }
 
 /** A record that a poll skipped because it was still on its way to that node, or had no offset yet. */
@@ -60,14 +58,10 @@ export const lateRecord = (run: Run, poll: Call, record: Written, offset: string
   }
   const [life] = ValueLife.verified([{ ...record, request: assigned.request }], run, Infinity)
   const carriers = life?.carriers.filter(({ message }) => message.dest === shown.node) ?? []
-  const [first] = carriers.toSorted((left, right) => Math.sign(arrivalIn(run, left) - arrivalIn(run, right)) || 0)
+  const [first] = carriers.toSorted((left, right) => Math.sign(arrival(left) - arrival(right)) || 0)
   // A node that fetches records could have asked for this one in time.
-  return first && first.message.body.in_reply_to === undefined && arrivalIn(run, first) > shown.position
-    ? {
-        cause: { kind: "record-in-transit", ...facts, arrived: first.received ?? null },
-        messages: [first],
-        calls: [send!]
-      }
+  return first && first.message.body.in_reply_to === undefined && !carriers.some(shown.had)
+    ? { ...reason({ kind: "record-in-transit", ...facts, arrived: first.received ?? null }, first), calls: [send!] }
     : undefined
 }
 
@@ -83,9 +77,8 @@ export const keptCommit = (run: Run, poll: Call, list: Call): Reason | undefined
     each.message.id < listed.reply.message.id &&
     isBetweenServers(each) &&
     !(each.message.dest.endsWith("-kv") && each.message.body.type === "read")
-  return run.transfers.some(isPassedOn)
-    ? undefined
-    : { cause: { kind: "kept-commit", node: commit.node, at: arrival(commit.request) }, messages: [] }
+  const facts = { node: commit.node, at: arrival(commit.request) }
+  return run.transfers.some(isPassedOn) ? undefined : reason({ kind: "kept-commit", ...facts })
 }
 
 /** The latest poll that ended at an offset which a node then listed as committed, though no client had committed it. */
@@ -96,12 +89,8 @@ export const polledOffset = (run: Run, list: Call, key: string, offset: string):
     return Array.isArray(records) && label(records.at(-1)?.[0]) === offset
   }
   const reply = listed && run.transfers.findLast((each) => each.message.id < listed.reply.message.id && endsThere(each))
-  return (
-    reply && {
-      cause: { kind: "polled-offset", node: reply.message.src, at: reply.sent },
-      messages: [run.counterpart(reply) ?? [], reply].flat()
-    }
-  )
+  const asked = run.counterpart(reply)
+  return reply && asked && reason({ kind: "polled-offset", node: reply.message.src, at: reply.sent }, asked, reply)
 }
 
 /** A read that a node answered without asking, from a copy that it had fetched or before a newer write reached it. */
@@ -109,40 +98,31 @@ export const localRead = (
   run: Run,
   read: Call,
   { key, value }: Written,
-  others: ReadonlyArray<Call>
+  all: ReadonlyArray<Call>
 ): Reason | undefined => {
   const answer = answerTo(run, read)
   if (!answer?.isAlone) {
     return undefined
   }
-  const { node, position, request } = answer
-  const toNode = run.transfers.filter((each) => each.message.dest === node)
-  const isFetched = (each: RawTransfer) => {
-    const asked = isBetweenServers(each) && arrivalIn(run, each) < position && run.counterpart(each)
-    return (
-      asked &&
-      asked.message.id < each.message.id &&
-      same(asked.message.body["key"], key) &&
-      "value" in each.message.body
-    )
-  }
-  const copy = toNode.findLast(isFetched)
+  const { had, node, request } = answer
+  const toNode = run.transfers.filter((each) => isBetweenServers(each) && each.message.dest === node)
+  const isOfKey = (reply: RawTransfer) => same(run.counterpart(reply)?.message.body["key"], key)
+  const copy = toNode.findLast((each) => had(each) && hasValue(each) && isOfKey(each))
   if (copy !== undefined && same(copy.message.body["value"], value)) {
-    const cause = { kind: "cached-read", ...sentOf(copy), at: arrival(copy), answered: answer.reply.sent } as const
-    return { cause, messages: [run.counterpart(copy)!, copy] }
+    const facts = { ...sentOf(copy), at: arrival(copy), answered: answer.reply.sent }
+    return reason({ kind: "cached-read", ...facts }, run.counterpart(copy)!, copy)
   }
-  const write = others.findLast((call) => call.completion?.type === "ok" && endOf(call) <= request.sent)
+  const write = all.findLast((call) => call.completion?.type === "ok" && endOf(call) <= request.sent)
   const [newer] = write ? (run.workload.rewritten?.(write.invocation) ?? []) : []
   const written = newer && answerTo(run, write!)
   if (!written || written.node === node) {
     return undefined
   }
-  const since = toNode.filter((each) => isBetweenServers(each) && each.sent >= written.request.sent)
+  const since = toNode.filter(({ sent }) => sent >= written.request.sent)
   const valuesIn = ValueLife.valueFinder([newer], run.transfers)
   const carriers = since.filter(({ message }) => valuesIn(message.body, message.body["key"]).length > 0)
   // Without a recognised carrier, any message may have brought the value.
-  const isInTime = (each: RawTransfer) => arrivalIn(run, each) < position
-  if ((carriers.length > 0 ? carriers : since).some(isInTime)) {
+  if ((carriers.length > 0 ? carriers : since).some(had)) {
     return undefined
   }
   const late = carriers.find((each) => !isLost(each) && each.sent <= answer.reply.sent)
@@ -150,24 +130,19 @@ export const localRead = (
   return { cause: { kind: "missed-write", ...facts, arrived: late?.received ?? null }, messages: late ? [late] : [] }
 }
 
+const hasValue = ({ message: { body } }: RawTransfer): boolean => body.in_reply_to !== undefined && "value" in body
+
 /** A message that arrived between two reads and after a newer one, with a number that is lower by at least `drop`. */
 export const overtaken = (run: Run, reads: ReadonlyArray<Call>, drop: number): Reason | undefined => {
   const [first, second] = reads.map((read) => answerTo(run, read))
   const toNode = run.transfers.filter((each) => isBetweenServers(each) && each.message.dest === first?.node)
-  const isBetween = (each: RawTransfer) =>
-    arrivalIn(run, each) > first!.position && arrivalIn(run, each) < second!.position
-  for (const older of second === undefined ? [] : toNode.filter(isBetween)) {
+  for (const older of first && second ? toNode.filter((each) => second.had(each) && !first.had(each)) : []) {
     const { body, id, src } = older.message
     const fields = Object.keys(body).filter((name) => name !== "msg_id" && name !== "in_reply_to")
     const isHigher = (other: Body) =>
       other.type === body.type && fields.some((name) => numberOf(other[name]) - numberOf(body[name]) >= drop)
-    const newer = toNode.findLast(
-      (each) =>
-        each.message.src === src &&
-        each.message.id > id &&
-        arrivalIn(run, each) < first!.position &&
-        isHigher(each.message.body)
-    )
+    const later = toNode.filter(({ message }) => message.src === src && message.id > id)
+    const newer = later.findLast((each) => first!.had(each) && isHigher(each.message.body))
     if (newer !== undefined) {
       const facts = { ...sentOf(older), at: arrival(older), newer: newer.message.body }
       return { cause: { kind: "overtaken-message", ...facts }, messages: [newer, older], explainsAll: true }
@@ -216,8 +191,9 @@ const execution = ({ counterpart, requestOf, transfers, calls }: Run, call: Call
 }
 
 /**
- * A client's request of this type, and the node's reply with its position in the journal. The node answered `isAlone`
- * if no message of a server reached it between the two.
+ * A client's request of this type, and the node's reply. `had` tells whether a message had reached the node by then.
+ * The node answered `isAlone` if no message of a server arrived after the request. Without latency many events have
+ * the same time, so their order comes from the journal.
  */
 const answerTo = (run: Run, call: Call, type = call.invocation.f) => {
   const request = run.exchange(call).find((each) => !isBetweenServers(each) && each.message.body.type === type)
@@ -226,21 +202,13 @@ const answerTo = (run: Run, call: Call, type = call.invocation.f) => {
     return undefined
   }
   const node = run.nodeOf(call)
-  const position = positions(run).send.get(reply.message.id)!
-  const meanwhile = run.journal!.slice(arrivalIn(run, request), position)
-  const isAlone = !meanwhile.some(
-    ({ event, message }) => event === "recv" && message.dest === node && isBetweenServers({ message })
-  )
-  return { node, request, reply, position, isAlone }
+  const end = run.journal!.findIndex(({ message }) => message.id === reply.message.id)
+  const inbox = run.journal!.slice(0, end).filter(({ event, message }) => event === "recv" && message.dest === node)
+  const ids = new Set(inbox.map(({ message }) => message.id))
+  const isAlone = !inbox
+    .slice(inbox.findIndex(({ message }) => message.id === request.message.id))
+    .some(isBetweenServers)
+  return { node, request, reply, isAlone, had: ({ message }: RawTransfer): boolean => ids.has(message.id) }
 }
 
-/** The position of a message's arrival in the journal, which is infinite for a lost message. */
-const arrivalIn = (run: Run, { message }: RawTransfer): number => positions(run).recv.get(message.id) ?? Infinity
-
-/** Without latency many events have the same time, and only their positions in the journal give their order. */
-const positions = Function.memoize(({ journal = [] }: Run) => {
-  const byEvent = { send: new Map<number, number>(), recv: new Map<number, number>() }
-  // If a message arrives twice, the first time counts.
-  journal.forEach(({ event, message: { id } }, at) => byEvent[event].set(id, byEvent[event].get(id) ?? at))
-  return byEvent
-})
+const reason = (cause: Reason["cause"], ...messages: ReadonlyArray<RawTransfer>): Reason => ({ cause, messages })

@@ -98,6 +98,8 @@ type Skipped = Moment & { offset: string; origin: string }
 /** A value reached a node that does not return it. The node returns `kept`, which it had `since` that time. */
 type Arrival = Moment & { value: unknown; kept?: unknown; since?: number }
 
+type Dispute = { key: unknown; arrivals?: ReadonlyArray<Arrival>; tie?: string }
+
 const received = ({ at, kept, node, since = at, value }: Arrival): string =>
   `${node} received ${canonical(value)} at ${seconds(at)}` +
   (since === at ? "" : since < at ? ` and kept ${canonical(kept)}` : `, before ${canonical(kept)}`)
@@ -309,15 +311,7 @@ const causes = {
     `Every message that carried ${canonical(value)} of key ${label(key)} to ${node} was lost`,
     ...resend
   ],
-  "writes-arrived": ({
-    arrivals = [],
-    key,
-    tie
-  }: {
-    key: unknown
-    arrivals?: ReadonlyArray<Arrival>
-    tie?: string
-  }) => [
+  "writes-arrived": ({ arrivals = [], key, tie }: Dispute) => [
     `The writes in question to key ${label(key)} reached every node` +
       (arrivals.length === 0 ? "" : `: ${arrivals.map(received).join("; ")}`) +
       (tie === undefined ? "" : `. Both writes were sent with ${tie}`),
