@@ -98,7 +98,9 @@ const loss = (run: Run, life: Told, read: Call): Reason | undefined =>
   rejectedReply(run, life) ??
   diskLoss(run, life) ??
   Stores.erased(run, life.carriers) ??
-  (life.key === undefined ? (dropped(run, life, read) ?? notPassedOn(run, life)) : outdatedCopy(run, life, read))
+  (life.key === undefined
+    ? (dropped(run, life, read) ?? leftOut(run, life) ?? notPassedOn(run, life))
+    : outdatedCopy(run, life, read))
 
 /** The kinds of anomalies in which clients miss a value. */
 const isMissing = new Set<unknown>(["lost", "forgotten", "sets-disagree", "unseen", "lost-record", "hidden-records"])
@@ -149,6 +151,22 @@ const dropped = (run: Run, { fate, had, replies }: Told, read: Call): Reason | u
   return fate === "kept" && at > since && !crashes.get(node)?.length && replies.every(({ sent }) => sent < at)
     ? { cause: { kind: "dropped-value", node, at }, messages: next ? [next] : [], calls: [own!] }
     : undefined
+}
+
+/** Batches to a node that lacks a value, sent by a node that had it, and of a type that carried it to other nodes. */
+const leftOut = ({ transfers }: Run, { carriers, fate, forgot, had, lacked, value }: Told): Reason | undefined => {
+  const hasValue = (field: unknown) => Array.isArray(field) && field.some((item) => same(item, value))
+  const type = carriers.slice(1).find(({ message }) => Object.values(message.body).some(hasValue))?.message.body.type
+  const since = new Map(fate === "partial" && forgot.length === 0 ? had : [])
+  const isBatch = ({ message: { body, dest, src }, sent }: RawTransfer) =>
+    body.type === type && lacked.includes(dest) && sent > (since.get(src) ?? Infinity)
+  const batch = transfers.find((each) => isBatch(each) && !isLost(each))
+  return (
+    batch && {
+      cause: { kind: "left-out", ...sentOf(batch), value, at: since.get(batch.message.src)! },
+      messages: [batch]
+    }
+  )
 }
 
 /** A value that only its first node sent, and only to some of the other nodes. */

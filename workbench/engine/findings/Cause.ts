@@ -61,7 +61,7 @@ const additions = (all: ReadonlyArray<Addition>): string =>
   ])
 
 export const resend = [
-  "The network may lose any message. How does the sender find out?",
+  "The network may lose any message. It may lose a second attempt too. How does the sender know that a message has arrived?",
   "Either the sender waits for an acknowledgement and sends again until there is one, or nodes compare from time to time what they have and send each other what is missing. The latter also helps a node that was unreachable for a long time."
 ]
 
@@ -128,7 +128,7 @@ const causes = {
     `. The first of ${facts.open} requests that it left open is ${quote(facts.body)} from ${facts.src}`,
   "repeated-message": ({ asked, body, dest, isOneLink, of, returned, senders, share, src }: Repetition) =>
     `${share} % of the last ${of} messages between servers were the same: ` +
-    `${isOneLink ? `${src} sent ${dest}` : `${list(senders)} sent`} ${quote(body)}` +
+    `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
     (asked ? `, one of them in reply to ${quote(asked)}` : "") +
     (returned ? `. ${returned.src} ${response(returned.body, body)}, and ${returned.dest} sent it again` : ""),
   "repeated-in-vain": ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) => [
@@ -232,6 +232,10 @@ const causes = {
   "dropped-value": ({ at, node }: Moment) => [
     `Even ${node}, which acknowledged the value and did not crash, did not return it at ${seconds(at)}`,
     "Does the node store the value? Does a message from another node replace its values instead of adding to them?"
+  ],
+  "left-out": ({ at, body, dest, src, value }: Sent & { at: number; value: unknown }) => [
+    `${src} had ${canonical(value)} from ${seconds(at)} on, but left it out of every ${body.type} that it then sent to ${dest}. The first that arrived was ${quote(body)}`,
+    "How does a node choose the values for a message? Can it skip a value, or take an unsent value for acknowledged?"
   ],
   "not-passed-on": ({ node, receivers, value }: { node: string; value: unknown; receivers: ReadonlyArray<string> }) =>
     `${node} sent ${canonical(value)} only to ${list(receivers)}, and no node passed it on`,

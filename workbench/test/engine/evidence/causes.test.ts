@@ -358,6 +358,29 @@ describe("the cause of a lost value", () => {
     assert.strictEqual(Finding.explanation(explain(lost, [sent, read], { nodeCount: 4, concurrency: 4 })), said)
   })
 
+  it.each([
+    {
+      later: { type: "share", values: [5, 6] },
+      said:
+        "n0 had 7 from 10.000 s on, but left it out of every share that it then sent to n1. " +
+        `The first that arrived was {"type":"share","values":[5,6]}.`
+    },
+    { later: { type: "ping", values: [] }, said: "n0 sent 7 only to n2, and no node passed it on." }
+  ])(
+    "is that later batches left it out, if they have the type of its other batches: $later.type",
+    ({ later, said }) => {
+      const { call, explain, send } = script("broadcast")
+      send("n0", "n1", { type: "share", values: [] }, true, 0)
+      const sent = call(0, { type: "broadcast", message: 7 }, 7, {})
+      send("n0", "n2", { type: "share", values: [6, 7] })
+      send("n0", "n1", later)
+      const read = call(1, { type: "read" }, null, { messages: [] }, [])
+      const facts = { node: "n1", value: 7, known: sent.index, wasAcknowledged: true, began: read.index }
+      const lost = { kind: "lost", ...facts, alike: undefined } as const
+      assert.strictEqual(Finding.explanation(explain(lost, [sent, read], { nodeCount: 3, concurrency: 3 })), said)
+    }
+  )
+
   it("is not the disk if that lost nothing", () => {
     assert.strictEqual(lose([]).evidence.cause?.kind, "intact-disk")
   })
