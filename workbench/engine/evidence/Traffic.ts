@@ -27,7 +27,7 @@ export const repetition = ({ counterpart, culpritOf, transfers }: Run): Reason |
     )
   }
   const asked = first.message.body.in_reply_to === undefined ? undefined : counterpart(first)
-  const returned = lastReturned(alike, last, counterpart)
+  const returned = first.message.src === first.message.dest ? undefined : lastReturned(alike, last, counterpart)
   return {
     cause: {
       kind: "repeated-message",

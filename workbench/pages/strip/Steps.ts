@@ -60,6 +60,8 @@ export const select = (run: Run, evidence: Evidence) => {
     (isProof(hop) || (isShort && !roles.has(hop.id) && journal[hop.sent]!.timeNanos < finalNanos))
   const lastAnswer = hops.findLast((hop) => isProof(hop) && isClient(hop.dest))?.sent ?? 0
   const hasEffect = (hop: Hop) => (changes.get(turnAfter(hop, run)!)?.length ?? 0) > 0
+  // A run that was stopped ends with messages in flight, which are not lost.
+  const isStopped = evidence.finding?.kind === "endless-messages" && evidence.cause?.kind !== "repeated-in-vain"
   const isShown = (hop: Hop): boolean => {
     if (isClient(hop.src) || isClient(hop.dest)) {
       return isProof(hop) || isAsked(hop.request ?? hop)
@@ -67,6 +69,7 @@ export const select = (run: Run, evidence: Evidence) => {
     const isFinal = isShort && journal[hop.sent]!.timeNanos >= finalNanos
     if (
       !nodes.includes(hop.src) ||
+      (isStopped && hop.arrived === undefined) ||
       (isFinal &&
         (!isAsked(hop.origin) ||
           positionOf(hop) > lastAnswer ||

@@ -24,11 +24,11 @@ import { notStarted, type Progress, type TestRecord } from "../../engine/run/Tes
 import { workloads } from "../../engine/workloads/Workloads.ts"
 
 /**
- * Stops programs that send several times as many messages as any limit allows. Endless messages are the most frequent
- * mistake of beginners, whose nodes forward values that they already have.
+ * Stops programs that send several times as many messages as any limit allows. The first messages are free, so that an
+ * endless exchange reaches the engine's own limit, and is judged and explained as on the command line.
  */
 const calm = ({ messages, seconds }: Progress) =>
-  messages <= 10_000 * (1 + seconds)
+  messages <= 60_000 + 10_000 * seconds
     ? Effect.void
     : cannotRun(
         `Your nodes sent ${messages} messages in less than ${(Math.floor(seconds * 10) + 1) / 10} s. Does a node pass on ` +

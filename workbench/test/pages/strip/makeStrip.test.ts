@@ -58,6 +58,16 @@ describe("the strip of the smallest run", () => {
     })
   )
 
+  it.effect("shows the message that repeats without end, and calls no message in flight lost", () =>
+    Effect.gen(function* () {
+      const scenario = { challenge: "3b", flags: { "node-count": "1", operations: atOnce([0, "broadcast", 7]) } }
+      const { data, outcome } = yield* NodeRun.run(scenario, programOf(fixture("3b-forward-forever")))
+      assert.include(outcome.lead, `were the same: n0 sent itself {"type":"broadcast","message":7}.`)
+      assert.match(textOf(decisiveOf(data.strip!)), /^n0 sends broadcast 7 to n0, \d+ times\.$/)
+      assert.notInclude(textsOf(data.strip!).join(), "lost")
+    })
+  )
+
   it.effect("opens at the lost message, with both attempts, the variables of both nodes and the sending line", () =>
     Effect.gen(function* () {
       const flags = { "node-count": "2", nemesis: "", interventions: "0 cut n0 n1", "time-limit": "5" }

@@ -230,8 +230,8 @@ async function later() {
             page,
             programOf("broadcast", "node.ids.forEach((id) => node.send(id, { ...body, msg_id: 0 }))", "src, body")
           )
-          assert.strictEqual(yield* run(page), "Your program stopped.")
-          assert.match(yield* textOf(page, ".reason"), /Does a node pass on a message that it has had already\?/)
+          assert.strictEqual(yield* run(page), "The nodes never stop sending.")
+          assert.match(yield* textOf(page, ".reason"), /messages between servers were the same: .*"type":"broadcast"/)
 
           yield* write(page, programOf("broadcast", 'void node.send("n0", { type: "news" })'))
           yield* run(page)
