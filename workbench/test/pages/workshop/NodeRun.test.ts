@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { readFileSync } from "node:fs"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
 import * as Scenario from "../../../runner/Scenario.ts"
 import { fromLink } from "../../runner/fromLink.ts"
@@ -13,6 +14,22 @@ describe("a link to a step of the playground", () => {
       const { data } = yield* NodeRun.run(scenarioOf(hash))
       assert.strictEqual(data.summary.anomalies[0]?.name, finding)
       assert.strictEqual(data.summary.isValid, finding === undefined)
+    })
+  )
+})
+
+describe("a visitor's program", () => {
+  it.effect("is stopped if it steadily sends far too many messages", () =>
+    Effect.gen(function* () {
+      const code = `import { Node } from "./maelstrom.mjs"
+        const node = new Node()
+        node.on("topology", () => void setInterval(() => node.ids.forEach((id) => node.send(id, { type: "ping" })), 1))
+        node.on("ping", () => {})
+        node.run()`
+      const library = readFileSync(`${import.meta.dirname}/../../../cli/init/templates/js/maelstrom.mjs`, "utf8")
+      const program = { files: { "node.mjs": code, "maelstrom.mjs": library } }
+      const error = yield* Effect.flip(NodeRun.run({ challenge: "3b", flags: { "node-count": "6" } }, program))
+      assert.match(error.text, /^Your nodes sent \d+ messages in less than/)
     })
   )
 })
