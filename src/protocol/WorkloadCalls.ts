@@ -66,7 +66,7 @@ export const Counter = Rpcs.make(
   Rpc.make(
     "read",
     { reply: { value: Schema.Int } },
-    { description: "Asks for the sum of all deltas that this node has received.", reply: { value: 12 } }
+    { description: "Asks for the sum of the deltas that clients have added at all nodes.", reply: { value: 12 } }
   )
 )
 
