@@ -16,7 +16,7 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
     return (
       <p class="quiet" role="status">
         {!run.outcome.isValid
-          ? "It passed a short test, and fails the official one."
+          ? "It passed a short test, and fails one of the 20 official tests."
           : found.isOver
             ? `It also passes ${found.tests} official tests.`
             : `Official tests passed so far: ${found.tests} of 20.`}

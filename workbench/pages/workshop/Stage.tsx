@@ -230,7 +230,7 @@ const speeds = [1, 0.2, 0.05, 0.01]
 /** How long the official test takes, if this run was shorter. */
 const official = ({ mainMicros }: Judged): string => {
   const limit = Number(State.entryOf(Session.place.peek().id)!.flags["time-limit"])
-  return mainMicros / 1e6 < limit ? ` The official test takes ${limit} s.` : ""
+  return mainMicros / 1e6 < limit ? ` The official test takes ${limit} s of the cluster’s time.` : ""
 }
 
 const Verdict = ({ run }: { readonly run: Judged }) => {
@@ -253,6 +253,7 @@ const Verdict = ({ run }: { readonly run: Judged }) => {
   const fate = problem?.cause === undefined && problem && Finding.explanation(problem)
   const reason = [intro, outcome.lead, fate].filter(Boolean).join(" ")
   const isPassed = isValid && isTask && Session.isOfficial()
+  const pending = Session.search.value?.isOver === false ? " More tests are running, and may still find a mistake." : ""
   const isBreakable = flags["interventions"] === undefined && data.nodeCount > 1
   const isPartial = isTask && !Session.isOfficial()
   const invitation = isPartial
@@ -267,7 +268,7 @@ const Verdict = ({ run }: { readonly run: Judged }) => {
       moment={moment}
       reason={
         isValid ? (
-          <Reason text={`${outcome.lead}${official(run)}`} question={invitation} />
+          <Reason text={`${outcome.lead}${official(run)}${pending}`} question={invitation} />
         ) : (
           <Reason text={reason} question={Session.isWay.value ? undefined : question} />
         )
