@@ -156,7 +156,9 @@ const proofOf = (run: Run, anomaly: Anomaly): Omit<Evidence, "count"> => {
 const blamed = (anomaly: Anomaly, concerned: ReadonlyArray<Call>): ReadonlyArray<Call> => {
   const { blames = anomaly.message === "" ? "none" : undefined } = Finding.description(anomaly)
   const { entry = anomaly.operations.at(-1)?.index } = anomaly.finding ?? {}
-  return concerned.filter(({ completion, invocation }) =>
+  // If final reads disagree, the writes before them are not to blame.
+  const finals = blames === "all" ? concerned.filter(({ invocation }) => invocation.final === true) : []
+  return (finals.length > 1 ? finals : concerned).filter(({ completion, invocation }) =>
     blames === undefined ? completion?.index === entry || invocation.index === entry : blames === "all"
   )
 }

@@ -321,7 +321,9 @@ const causes = {
       (tie === undefined ? "" : `. Both writes were sent with ${tie}`),
     ...(tie === undefined
       ? [
-          "The updates arrived, and still the nodes return different values. Does a node store an update where reads look for it? What decides which of two updates is newer?",
+          arrivals.length > 1 && arrivals.every(({ at, since = at }) => since > at)
+            ? "Each node keeps the update that reached it last. How can all nodes choose the same update, in any order of arrival?"
+            : "The updates arrived, and still the nodes return different values. Does a node store an update where reads look for it? What decides which of two updates is newer?",
           `Use keys of the same type everywhere: those of a JSON object are strings. ${uniqueVersions}`
         ]
       : ["Two updates have the same version. Which of the two does each node keep then?", uniqueVersions])

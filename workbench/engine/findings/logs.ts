@@ -51,7 +51,7 @@ const backWithin = (f: string) => ({
     `One ${f}${by(facts.process)} ` +
     (facts.isRepeated
       ? `repeated ${canonical(facts.from)} of ${log(facts)}`
-      : `went back from ${canonical(facts.from)} to ${canonical(facts.to)} of ${log(facts)}, which comes before it in the log`)
+      : `went back from record ${canonical(facts.from)} to record ${canonical(facts.to)} of ${log(facts)}, which comes before it in the log`)
 })
 
 const ofCommits = ["commit_offsets", "list_committed_offsets"]

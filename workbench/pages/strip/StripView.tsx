@@ -168,9 +168,12 @@ const held = (cell: Cell, name: string, isOpen: boolean, known: ReadonlyArray<st
   )
 }
 
-/** Leaves out names and spaces if a closed row has no room for them. */
-const shortened = (field: Field): Field =>
-  field.text.length <= 12 ? field : { ...field, text: field.text.replaceAll(/\b[a-z_]+: |(?<=,) /g, "") }
+/** Leaves out names, spaces and a long earlier value if a closed row has no room for them. */
+const shortened = ({ before, name, text }: Field): Field => ({
+  name,
+  text: text.length <= 12 ? text : text.replaceAll(/\b[a-z_]+: |(?<=,) /g, ""),
+  ...(before !== undefined && { before: before.length > 8 && text !== "" ? "" : before })
+})
 
 /** A value, after the value that it replaced. Numbers in `known` are underlined. */
 const valueOf = ({ before, text }: Field, known: ReadonlyArray<string> = []) => {

@@ -76,7 +76,8 @@ export const makeStrip = (
     const cells = lanes.map(({ isStore, name }, at): Cell => {
       const isDown = down.has(name)
       const held = isDown ? new Map<string, string>() : heldAt(name, until)
-      const state = Lanes.compared(held, heldAt(name, since))
+      // A write that is not shown must not look like the effect of this step.
+      const state = Lanes.compared(held, heldAt(name, isStore ? until - Number(at === to) : since))
       const noted = Lanes.compared(
         notes[at]!,
         new Map([...notesBefore[at]!].filter(([note, text]) => notes[at]!.get(note) === text))
@@ -86,7 +87,7 @@ export const makeStrip = (
       const brief =
         (at === own && isWrong ? undefined : main(state.filter(Lanes.isChanged))) ??
         noted.findLast(Lanes.isChanged) ??
-        (index === 0 || isLast ? main(state.filter(isLive)) : undefined)
+        ((index === 0 || isLast) && !(isStore && held.size > 1) ? main(state.filter(isLive)) : undefined)
       const turns = run.watch?.turns.filter(
         ({ node, position }) => node === name && since < position && position <= until
       )
@@ -182,7 +183,7 @@ const messageOf = ({ arrived, body, dest, src }: Hop, held: Values.Fields) => {
   }
 }
 
-/** Remarks on a stale read, on a write that replaced a value unseen, and on a refused `cas` that is not retried. */
+/** Remarks on a stale read, a write that is blind or has no effect, and a refused `cas` that is not retried. */
 const atStore = (hop: Hop, hops: ReadonlyArray<Hop>): Words | undefined => {
   const { body, origin, reply } = hop
   if (reply === undefined) {
@@ -193,6 +194,11 @@ const atStore = (hop: Hop, hops: ReadonlyArray<Hop>): Words | undefined => {
     return Captions.readText(reply) === stored
       ? undefined
       : [" That is out of date: the latest write was ", stored, "."]
+  }
+  const next = hops.find((other) => other.src === hop.src && other.origin === origin && other.sent > hop.sent)
+  const isIdle = body.type === "write" && Values.textOf(body["value"]) === stored
+  if (isIdle && next?.body.type === "read" && next.dest === hop.dest && atStore(next, hops) !== undefined) {
+    return [` The key already has that value, so this write changes nothing, and ${hop.src} may still read old values.`]
   }
   const own = hops.filter((other) => origin !== undefined && other.origin === origin && Lanes.isSameKey(other, hop))
   if (body.type === "cas") {

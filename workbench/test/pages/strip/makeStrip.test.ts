@@ -125,6 +125,41 @@ describe("the strip of the smallest run", () => {
     })
   )
 
+  it.effect("says that a write changed nothing if an old value is read after it, and mixes up no keys", () =>
+    Effect.gen(function* () {
+      const flags = { seed: "13", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
+      const strip = yield* smallest("4", fixture("4-same-sync"), flags)
+      const remarked = textsOf(strip).filter((text) => text.includes("changes nothing"))
+      assert.lengthOf(remarked, 1)
+      assert.match(remarked[0]!, /^n\d writes 1 to key "sync"\. The key already has that value, so this write changes/)
+      assert.isUndefined(strip.rows.at(-1)!.cells[strip.lanes.findIndex(({ isStore }) => isStore)]!.brief)
+    })
+  )
+
+  it.effect("marks a change in a store only at the step that made it", () =>
+    Effect.gen(function* () {
+      const flags = { seed: "2", nemesis: "", "time-limit": "0.1", operations: atOnce([0, "add", 2], [1, "add", 3]) }
+      const { lanes, rows } = yield* smallest("4", fixture("4-random-sync"), flags)
+      const store = lanes.findIndex(({ isStore }) => isStore)
+      const changing = rows.filter(({ cells }) => cells[store]!.fields.some(Lanes.isChanged))
+      assert.deepStrictEqual(new Set(changing.map(({ message }) => message!.type)), new Set(["write"]))
+    })
+  )
+
+  it.effect("blames the final reads that disagree and not the write, and asks about the order of updates", () =>
+    Effect.gen(function* () {
+      const code = fixture("6b-resend")
+      const scenario = { challenge: "6b", flags: { strict: "true", "time-limit": "1" } }
+      const run = (yield* NodeRun.smallest({ scenario, program: programOf(code) }))!
+      const wrong = run.data.strip!.rows.filter(({ cells }) => cells.some(({ isWrong }) => isWrong))
+      assert.deepStrictEqual(
+        wrong.map((row) => textOf(row).includes('"w"')),
+        [false, false]
+      )
+      assert.match(adviceOn("6b", run, code), /^Each node keeps the update that reached it last\./)
+    })
+  )
+
   it.effect("opens at the message that changed nothing, and names its handler and the equal timestamp", () =>
     Effect.gen(function* () {
       const strip = yield* smallest("6b", fixture("6b-newest-wins"), { "time-limit": "1" })
