@@ -198,6 +198,7 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   Delivery.forward(replica, sender, message)
   const peer = message.from === undefined ? sender : replica.peers.get(nodeIds[message.from]!)!
   const view = readView(replica, peer, message)
+  reopenIfOld(replica)
   if (view === undefined) {
     // Either one of the two nodes has restarted and the other does not know yet, or the message with the view was lost.
     sendViewAgain(replica, peer)
@@ -228,7 +229,6 @@ const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) 
   if (own.some((position) => have[position]! > logs.all[position]!.count)) {
     return log(replica, "Warn", `Dropped a message: ${peer.id} reports more items of this node than there are`)
   }
-  reopenIfOld(replica)
 
   // 1. The report: which items the peer has. Noting it also clears `asked`.
   const isRepair = peer.asked === "loss" && message.answer !== undefined
@@ -269,7 +269,8 @@ const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) 
 /**
  * Opens another log if this node has an earlier log with a greater incarnation, because its clock was set back before
  * it started. Other nodes accept messages of a node's greatest incarnation only, so the new log gets an even greater
- * incarnation.
+ * incarnation. This check follows every list of logs, even in a message that is then ignored: a node must never append
+ * to a log that it knows to be closed.
  */
 const reopenIfOld = (replica: Replica) => {
   const { logs, own, self } = replica
@@ -320,13 +321,13 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
     return
   }
   const positions = names.map((name) => learn(replica, name))
+  reopenIfOld(replica)
   const isAhead = includes.map(([, count], index) => count > logs.all[positions[index]!]!.count)
   if (isAhead.includes(true) && !own.some((position) => isAhead[positions.indexOf(position)])) {
     emit(replica, { _tag: "Merge", elements })
     for (const [index, [, count]] of includes.entries()) {
       skip(replica, positions[index]!, count)
     }
-    reopenIfOld(replica)
     endIfCaughtUp(replica)
     // The peer may have more items by now. And after a crash of all nodes, each of them has items that others lack.
     ask(replica, peer, "difference", "other")

@@ -283,9 +283,10 @@ const startOf = (incarnation: number) => incarnation % 2 ** 14
 
 export type Machines = ReturnType<typeof make>
 
-/** An invariant: a node has the items that it counts, and they are a prefix of each log. */
+/** Invariants: a node appends to its present log, has the items that it counts, and they are a prefix of each log. */
 export const isConsistent = ({ machines, written }: Machines): void => {
   for (const [index, { replica, state }] of machines.entries()) {
+    assert.isFalse(Logs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)
     for (const [log, items] of state) {
       assert.deepStrictEqual(items, written.get(log)!.slice(0, items.length))
     }

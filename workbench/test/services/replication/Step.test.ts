@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
+import * as Replica from "../../../../src/services/replication/Replica.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import * as Machines from "./Machines.ts"
 
@@ -97,6 +98,32 @@ describe("step", () => {
       }),
     { arbitrary: { runs: 200 } }
   )
+
+  it.each(["message", "snapshot"])("opens a newer log if an ignored %s shows that the clock was set back", (source) => {
+    const cluster = Machines.make({ size: 2, topology: Topology.direct })
+    const { machines, network, nodeIds } = cluster
+    cluster.settle(2)
+    // Both name n1's first log. n1 ignores the message, as n0 has restarted since, and the snapshot has no new item.
+    const includes = Replica.includes(machines[0]!.replica)
+    const message = { logs: includes.map(([log]) => log), have: [0, 0], runs: [] }
+    cluster.restart(0, 1_010)
+    cluster.restart(1, 990)
+    cluster.append(0)
+    cluster.append(1)
+    cluster.deliver(0)
+    const { incarnation } = Replica.ownLog(machines[0]!.replica)
+    cluster.run(
+      1,
+      source === "message"
+        ? { _tag: "Received", src: nodeIds[0]!, message }
+        : { _tag: "Fetched", src: nodeIds[0]!, from: incarnation, includes, elements: [] }
+    )
+    Machines.isConsistent(cluster)
+    network.length = 0
+    cluster.append(1)
+    cluster.settle(40)
+    Machines.isWhole(cluster)
+  })
 
   it("recovers if a restarted node had announced items that it never sent", () => {
     const cluster = Machines.make({ size: 2, topology: Topology.direct, maxItems: 3, hasSnapshots: false })
