@@ -5,7 +5,8 @@ export const canonicalText = (value: Schema.Json): string => {
   if (Array.isArray(value)) {
     return `[${value.map(canonicalText).join()}]`
   }
-  if (!Predicate.isObject(value)) {
+  // An integer above 2^53 arrives as raw JSON.
+  if (!Predicate.isObject(value) || JSON.isRawJSON(value)) {
     return JSON.stringify(value)
   }
   const entries = Object.entries(value as Schema.JsonObject).toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -37,6 +37,17 @@ describe("broadcast on a single node", () => {
     { arbitrary: { runs: 50 } }
   )
 
+  it.effect("returns integers above 2^53 with all their digits", () =>
+    Effect.gen(function* () {
+      const node = yield* TestNode.start(singleNode)
+      for (const digits of ["9007199254740992", "9007199254740993", "9007199254740992"]) {
+        yield* node.ask({ type: "broadcast", message: JSON.rawJSON(digits) })
+      }
+      const { messages } = yield* node.ask({ type: "read" })
+      assert.strictEqual(canonicalText(messages as Schema.Json), "[9007199254740992,9007199254740993]")
+    })
+  )
+
   it.effect("compares by value, not by identity", () =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(singleNode)
