@@ -68,6 +68,7 @@ export default defineConfig({
     execArgv: ["--experimental-vm-modules", "--experimental-import-meta-resolve"],
     // Tests share no state, and a worker per file would load Effect 120 times.
     isolate: false,
+    setupFiles: ["test/propertySeed.ts"],
     projects: [unit, ...(hasWorkbench ? longProjects : [])].map((test) => ({ extends: true, test }))
   }
 })
