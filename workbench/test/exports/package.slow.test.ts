@@ -226,7 +226,11 @@ describe("the package", () => {
             const inFolder = yield* programsOn(major, folder)
             yield* inFolder("npm", "install", "--global", "--prefix", "global", tarball)
             yield* inFolder("global/bin/glomers", "init", "1", "written", "--lang", "ts")
-            assert.notInclude(yield* inFolder("npm", "install", "--prefix", "written"), "warn")
+            // Without the flag, npm would inherit this repository's `loglevel`, and print no warning at all.
+            const installed = yield* inFolder("npm", "install", "--prefix", "written", "--loglevel", "warn")
+            // Vitest and Effect's platform ask for Node 22. The project's scripts run on the Node 24 that it installs.
+            const expected = major < 22 ? ["npm warn EBADENGINE"] : []
+            assert.deepStrictEqual([...new Set(installed.match(/^.*?warn\S*(?: \S+)?/gm))], expected, installed)
             assert.match(yield* inFolder("npm", "test", "--prefix", "written"), /Tests .*2 passed/)
           }),
         600_000
