@@ -6,7 +6,8 @@ import type { Call } from "../history/History.ts"
 import { label, same } from "../json/JsonValue.ts"
 import type { Written } from "../workloads/Workload.ts"
 import type { Reason, Run } from "./Run.ts"
-import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentDuring, sentOf } from "./Transfers.ts"
+import type { RawTransfer } from "./Transfers.ts"
+import { arrival, byArrival, endOf, isBetweenServers, isLost, sentDuring, sentOf } from "./Transfers.ts"
 import * as ValueLife from "./ValueLife.ts"
 
 /** A node that gave out an id or an offset before a crash and again after it, and what its disk held by then. */
@@ -58,7 +59,7 @@ export const lateRecord = (run: Run, poll: Call, record: Written, offset: string
   }
   const [life] = ValueLife.verified([{ ...record, request: assigned.request }], run, Infinity)
   const carriers = life?.carriers.filter(({ message }) => message.dest === shown.node) ?? []
-  const [first] = carriers.toSorted((left, right) => Math.sign(arrival(left) - arrival(right)) || 0)
+  const [first] = carriers.toSorted(byArrival)
   // A node that fetches records could have asked for this one in time.
   return first && first.message.body.in_reply_to === undefined && !carriers.some(shown.had)
     ? { ...reason({ kind: "record-in-transit", ...facts, arrived: first.received ?? null }, first), calls: [send!] }

@@ -43,11 +43,11 @@ export const reasonFor = (
     case "unheard-writes":
       return dispute(lives, finding.key, [finding], finding.value)
   }
-  const ignorance = finding && unaware(run, finding, concerned)
+  const ignorance = () => finding && unaware(run, finding, concerned)
   const failed = concerned.find(({ completion }) => completion?.type !== "ok")
   if (failed !== undefined) {
     const futile = finding?.kind === "never-succeeded" ? concerned : []
-    return ignorance ?? silence(run, run.nodeOf(failed)) ?? lateReply(run, failed) ?? failedHandler(run, futile)
+    return ignorance() ?? silence(run, run.nodeOf(failed)) ?? lateReply(run, failed) ?? failedHandler(run, futile)
   }
   const life = lives.length === 1 ? lives[0] : undefined
   // A node that has stopped answering may keep a value to itself.
@@ -58,7 +58,7 @@ export const reasonFor = (
     holders.map(([node]) => silence(run, node)).find((reason) => reason !== undefined) ??
     (life && reader && isMissing.has(finding?.kind) ? loss(run, life, reader) : undefined) ??
     (isRace ? Stores.race(run, concerned) : undefined) ??
-    ignorance
+    ignorance()
   )
 }
 

@@ -4,7 +4,7 @@ import { type Addition, payload } from "../findings/Cause.ts"
 import type { Call } from "../history/History.ts"
 import type { Reason, Run } from "./Run.ts"
 import * as Stores from "./Stores.ts"
-import { arrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
+import { arrival, byArrival, endOf, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
 
 export const wrongTotal = (run: Run, read: Call): Reason | undefined => {
   const counter = counterOf(run, read)
@@ -238,7 +238,7 @@ const dropped = (counter: Counter, absent: ReadonlyArray<Counted>): Reason | und
   const { ended, node } = absent[0]!
   const own = reads.findLast((read) => read.node === node && acknowledged.every((each) => each.ended <= read.at))
   const received = traffic.filter((each) => each.message.dest === node && !isLost(each))
-  const [next] = received.filter((each) => arrival(each) >= ended).toSorted((a, b) => arrival(a) - arrival(b))
+  const [next] = received.filter((each) => arrival(each) >= ended).toSorted(byArrival)
   const isOwn = absent.every((each) => each.node === node) && own?.amount === sum(acknowledged) - lack
   const isSelfReliant = !crashes.get(node)?.length && received.every(({ message }) => nodes.includes(message.src))
   if (!isOwn || !isSelfReliant || next === undefined || arrival(next) > own.at) {

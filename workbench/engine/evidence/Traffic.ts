@@ -3,7 +3,7 @@ import { getOrInsert } from "../collections/MultiMap.ts"
 import { payload, type Use } from "../findings/Cause.ts"
 import { isClient } from "../network/Network.ts"
 import type { Reason, Run } from "./Run.ts"
-import { arrival, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
+import { arrival, byArrival, isBetweenServers, isLost, type RawTransfer, sentOf } from "./Transfers.ts"
 import { valueFinder, verified } from "./ValueLife.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
@@ -122,7 +122,7 @@ export const slowRoute = (run: Run): Reason | undefined => {
   })
   const routes = verified(born, run, Infinity).flatMap(({ carriers, fate, value }) => {
     const firsts = new Map<string, RawTransfer>()
-    for (const each of carriers.toSorted((left, right) => Math.sign(arrival(left) - arrival(right)) || 0)) {
+    for (const each of carriers.toSorted(byArrival)) {
       getOrInsert(firsts, each.message.dest, () => each)
     }
     const hops: Array<RawTransfer> = []

@@ -54,6 +54,9 @@ export const isRequest = ({ message: { body } }: RawTransfer): boolean =>
 /** The time of arrival, which is infinite for a lost message. */
 export const arrival = ({ received = Infinity }: RawTransfer): number => received
 
+/** Lost messages come last, and keep their order. */
+export const byArrival = (left: RawTransfer, right: RawTransfer): number => arrival(left) - arrival(right) || 0
+
 /** An operation without a known end may still be running. */
 export const endOf = ({ completion }: Call): number => completion?.time ?? Infinity
 

@@ -8,6 +8,7 @@ import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import * as Client from "../clients/Client.ts"
 import type { Crash } from "../disk/SimulatedDisk.ts"
+import { isBetweenServers } from "../evidence/Transfers.ts"
 import { found } from "../findings/Finding.ts"
 import type { DeliveryOrder } from "../search/DeliveryOrder.ts"
 import { isClientOperation, nodeName, type History } from "../history/History.ts"
@@ -16,8 +17,8 @@ import * as Faults from "../nemesis/Faults.ts"
 import type { Intervention } from "../nemesis/Intervention.ts"
 import * as FaultsInForce from "../nemesis/FaultsInForce.ts"
 import * as Nemesis from "../nemesis/Nemesis.ts"
-import type { Journal, JournalEntry } from "../network/Journal.ts"
-import { isClient, type Network } from "../network/Network.ts"
+import type { Journal } from "../network/Journal.ts"
+import type { Network } from "../network/Network.ts"
 import { topologies } from "../network/Topologies.ts"
 import * as Cluster from "../nodes/Cluster.ts"
 import { lastLines, type NodeFailed, type NodeHost, type RunningNode, withJitter } from "../nodes/NodeHost.ts"
@@ -325,8 +326,6 @@ const pollEvery = Duration.millis(50)
  * after two seconds.
  */
 const lossPatience = Duration.seconds(3)
-
-const isBetweenServers = ({ message }: JournalEntry): boolean => !isClient(message.src) && !isClient(message.dest)
 
 /** Whether a node may be waiting for a reply and ask again later: no request of this type was ever answered. */
 export const isWaiting = (journal: Journal): boolean => {

@@ -5,6 +5,12 @@ import type { Progress } from "../../engine/run/TestProgram.ts"
 import type { PageData } from "../report/PageData.ts"
 import type { Outcome } from "../story/Outcome.ts"
 
+/**
+ * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then those with
+ * `--seeds 1..19`, which search for failures.
+ */
+export const officialTests = 20
+
 /** A node as its source files, the main module first, or as WebAssembly. */
 export type Program =
   | { readonly files: Readonly<Record<string, string>>; readonly wasm?: never }

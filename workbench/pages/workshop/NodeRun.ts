@@ -1,6 +1,6 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Schema } from "effect"
-import type { Judged, Program, Test, Watched } from "./Answer.ts"
+import { type Judged, officialTests, type Program, type Test, type Watched } from "./Answer.ts"
 import { tasks } from "./tasks.ts"
 import * as ReportPage from "../report/ReportPage.ts"
 import * as RunData from "../report/RunData.ts"
@@ -155,12 +155,6 @@ const judgedOf = (
     mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
   }
 }
-
-/**
- * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then those with
- * `--seeds 1..19`, which search for failures.
- */
-export const officialTests = 20
 
 /** Runs the official tests of a challenge, and returns the first run that fails. */
 export const confirm = Effect.fn("NodeRun.confirm")(function* (

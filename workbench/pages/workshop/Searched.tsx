@@ -3,7 +3,7 @@
  * when a failed run could still have ended well.
  */
 import type { TurningPoint } from "../../runner/TurningPoint.ts"
-import type { Judged } from "./Answer.ts"
+import { type Judged, officialTests } from "./Answer.ts"
 import * as Replay from "./Replay.ts"
 import * as Session from "./Session.ts"
 
@@ -16,10 +16,10 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
     return (
       <p class="quiet" role="status">
         {!run.outcome.isValid
-          ? "It passed a short test, and fails one of the 20 official tests."
+          ? `It passed a short test, and fails one of the ${officialTests} official tests.`
           : found.isOver
             ? `It also passes ${found.tests} official tests.`
-            : `Official tests passed so far: ${found.tests} of 20.`}
+            : `Official tests passed so far: ${found.tests} of ${officialTests}.`}
       </p>
     )
   }

@@ -1,6 +1,6 @@
 /** The worker of the workshop: it tests one scenario for each message. `Answer` has its requests and answers. */
 import { Cause, Effect } from "effect"
-import type { Answer, Judged, Request, Test } from "./Answer.ts"
+import { type Answer, type Judged, officialTests, type Request, type Test } from "./Answer.ts"
 import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
 import * as NodeRun from "./NodeRun.ts"
 
@@ -47,7 +47,7 @@ const searches = {
   smallest: (test: Test) => Effect.map(NodeRun.smallest(test), (run): Answer => ({ kind: "watched", run }))
 }
 
-const passed: Answer = { kind: "passed", tests: NodeRun.officialTests, isOver: true }
+const passed: Answer = { kind: "passed", tests: officialTests, isOver: true }
 
 globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
   const answered = answer(data).pipe(

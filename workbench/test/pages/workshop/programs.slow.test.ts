@@ -4,6 +4,7 @@ import { Effect, Layer } from "effect"
 import { copyFileSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { adviceOn } from "../../../pages/workshop/advice.ts"
+import { officialTests } from "../../../pages/workshop/Answer.ts"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
 import { tasks } from "../../../pages/workshop/tasks.ts"
 import { Bundle } from "../../cli/Bundle.ts"
@@ -55,19 +56,19 @@ const read = (name: string) => {
 }
 
 /** The failure that the page finds: in its short test, or else in the official ones. */
-const failureOf = Effect.fnUntraced(function* (name: string, officialTests: number) {
+const failureOf = Effect.fnUntraced(function* (name: string, tests: number) {
   const { code, id, program } = read(name)
   const { seed = 0, timeLimit } = tasks[id]!
   const flags = { strict: "true", seed: String(seed), ...(timeLimit && { "time-limit": String(timeLimit) }) }
   const short = yield* NodeRun.run({ challenge: id, flags }, program)
-  const failed = short.outcome.isValid ? yield* NodeRun.confirm(id, program, () => {}, officialTests) : short
+  const failed = short.outcome.isValid ? yield* NodeRun.confirm(id, program, () => {}, tests) : short
   return failed && adviceOn(id, failed, code)
 })
 
 describe("the verdict of the workshop", () => {
   it.effect.each(Object.entries(programs))("on %s is the official one, with its cause", ([name, said]) =>
     Effect.gen(function* () {
-      const found = yield* failureOf(name, said === "valid" ? 0 : NodeRun.officialTests)
+      const found = yield* failureOf(name, said === "valid" ? 0 : officialTests)
       if (said === "valid") {
         assert.isUndefined(found)
       } else {
@@ -84,11 +85,11 @@ describe("the verdict of the workshop", () => {
         const out = yield* temporaryDirectory
         copyFileSync(library, join(out, "maelstrom.mjs"))
         copyFileSync(join(folder, `${name}.mjs`), join(out, "node.mjs"))
-        const found = yield* failureOf(name, NodeRun.officialTests)
+        const found = yield* failureOf(name, officialTests)
         const test = (...flags: ReadonlyArray<string>) =>
           Process.run(["test", id, "--bin", join(out, "node.mjs"), "--simulated", "--strict", "--out", out, ...flags])
         const first = yield* test("--no-shrink")
-        const all = first.code === 0 ? yield* test("--seeds", `1..${NodeRun.officialTests - 1}`) : first
+        const all = first.code === 0 ? yield* test("--seeds", `1..${officialTests - 1}`) : first
         assert.strictEqual(all.code, found === undefined ? 0 : 1, all.stderr)
       }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
     )
