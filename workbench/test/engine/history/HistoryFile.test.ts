@@ -1,8 +1,9 @@
 import { NodeFileSystem } from "@effect/platform-node"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem, Schema } from "effect"
+import { Arbitrary, Effect, FileSystem } from "effect"
 import { statSync } from "node:fs"
 import * as Zlib from "node:zlib"
+import { anyJson } from "../../../../test/protocol/parsable.ts"
 import { GrowingList, prefixOf, withPrefix } from "../../../engine/collections/GrowingList.ts"
 import * as HistoryFile from "../../../engine/history/HistoryFile.ts"
 import { parse } from "../../../engine/json/ExactNumber.ts"
@@ -31,7 +32,7 @@ const read = (length: number) => [0, "ok", "read", Array.from({ length }, (_, in
 
 it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
   describe.each(["history.jsonl", "history.jsonl.gz"])("%s", (name) => {
-    it.effect.prop("loads a saved history", [Schema.Array(Schema.Json)], ([values]) =>
+    it.effect.prop("loads a saved history", [Arbitrary.array(anyJson)], ([values]) =>
       Effect.gen(function* () {
         // Parsed as a node's messages are, so numbers beyond a double keep their digits.
         const history = tinyHistory(

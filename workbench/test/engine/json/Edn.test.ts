@@ -1,7 +1,8 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem, Predicate, Schema } from "effect"
+import { Effect, FileSystem, Predicate } from "effect"
 import { gunzipSync } from "node:zlib"
+import { anyJson } from "../../../../test/protocol/parsable.ts"
 import * as Edn from "../../../engine/json/Edn.ts"
 
 const recorded = Effect.fnUntraced(function* (file: string) {
@@ -47,7 +48,7 @@ describe("Edn", () => {
     })
   )
 
-  it.effect.prop("reads back any JSON value that it printed", [Schema.Json], ([value]) =>
+  it.effect.prop("reads back any JSON value that it printed", [anyJson], ([value]) =>
     Effect.sync(() => {
       assert.deepStrictEqual(Edn.parse(printed(value)), JSON.parse(JSON.stringify(value), exactInteger))
     })

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
+import { anyJson } from "../../../../test/protocol/parsable.ts"
 import { isExactNumber, parse } from "../../../engine/json/ExactNumber.ts"
 import * as Integer from "../../../engine/json/Integer.ts"
 
@@ -30,7 +31,7 @@ describe("ExactNumber", () => {
     assert.throws(() => parse(`{"a":1.0`), SyntaxError)
   })
 
-  it.effect.prop("writes a number exactly as it was read", [Schema.Json], ([json]) =>
+  it.effect.prop("writes a number exactly as it was read", [anyJson], ([json]) =>
     Effect.sync(() => {
       const text = JSON.stringify(json)
       assert.strictEqual(JSON.stringify(parse(text)), text)
