@@ -158,8 +158,8 @@ const leftOut = ({ transfers }: Run, { carriers, fate, forgot, had, lacked, valu
   const hasValue = (field: unknown) => Array.isArray(field) && field.some((item) => same(item, value))
   const type = carriers.slice(1).find(({ message }) => Object.values(message.body).some(hasValue))?.message.body.type
   const since = new Map(fate === "partial" && forgot.length === 0 ? had : [])
-  const isBatch = ({ message: { body, dest, src }, sent }: RawTransfer) =>
-    body.type === type && lacked.includes(dest) && sent > (since.get(src) ?? Infinity)
+  const isBatch = ({ message, sent }: RawTransfer) =>
+    lacked.includes(message.dest) && sent > (since.get(message.src) ?? Infinity) && message.body.type === type
   const batch = transfers.find((each) => isBatch(each) && !isLost(each))
   return (
     batch && {
