@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join, relative } from "node:path"
 import { build, defineConfig, type Plugin } from "rolldown"
-import { digestOf } from "./rolldown.digest.ts"
-import { reportPage } from "./rolldown.report.ts"
+import { digestOf } from "./tools/build/digest.ts"
+import { reportPage } from "./tools/build/report.ts"
 
 /** The commit that is built; undefined outside a clone, or without git. */
 const commit = (): string | undefined => {
@@ -36,7 +36,7 @@ const define = {
 const templates: Plugin = {
   name: "templates",
   generateBundle() {
-    const folder = join(import.meta.dirname, "workbench/cli/init/templates")
+    const folder = join(import.meta.dirname, "workbench/cli/commands/init/templates")
     for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())) {
       const file = join(entry.parentPath, entry.name)
       this.emitFile({ type: "asset", fileName: join("templates", relative(folder, file)), source: readFileSync(file) })
@@ -55,7 +55,7 @@ const node: Plugin = {
   resolveId: (source) => (source === "./node/startNode.ts" ? { id: "./glomers-node.mjs", external: true } : undefined),
   async generateBundle() {
     const { output } = await build({
-      input: join(import.meta.dirname, "workbench/cli/node/startNode.ts"),
+      input: join(import.meta.dirname, "workbench/cli/commands/node/startNode.ts"),
       platform: "node",
       write: false,
       transform: target,

@@ -18,7 +18,8 @@ const processes = [
   "workbench/test/cli/**/!(surface|maelstromPage).test.ts",
   "workbench/test/pages/report/**/*.test.ts",
   "workbench/test/nats/**/*.test.ts",
-  "workbench/test/engine/nodes/{guest,process}/**/*.test.ts"
+  "workbench/test/world/{guests,hosts/process}/**/*.test.ts",
+  "workbench/test/stored-runs/{Maelstrom*,SweepRecord}.test.ts"
 ]
 
 /** Property tests over many seeds. */

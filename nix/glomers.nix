@@ -11,9 +11,8 @@ let
     fileset = lib.fileset.unions [
       ../package.json
       ../rolldown.config.ts
-      ../rolldown.digest.ts
-      ../rolldown.report.ts
       ../src
+      ../tools/build
       ../tsconfig.json
       (lib.fileset.difference ../workbench (
         lib.fileset.unions [

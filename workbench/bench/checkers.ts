@@ -6,9 +6,9 @@
  */
 import { Console, Effect, FileSystem, Path } from "effect"
 import { Command, Flag } from "effect/cli"
-import * as Text from "../runner/Text.ts"
-import { save } from "../engine/history/HistoryFile.ts"
-import { WorkloadName, workloadNames, workloads } from "../engine/workloads/Workloads.ts"
+import * as Text from "../plan/Text.ts"
+import { save } from "../stored-runs/HistoryFile.ts"
+import { WorkloadName, workloadNames, workloads } from "../workloads/Workloads.ts"
 import { longHistory } from "./checkers/longHistory.ts"
 import { programUsage } from "./programUsage.ts"
 import * as Reference from "./Reference.ts"

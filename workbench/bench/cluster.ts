@@ -5,7 +5,7 @@
 import { cpus, loadavg } from "node:os"
 import { Array, Console, Effect, Layer } from "effect"
 import { Command, Flag } from "effect/cli"
-import * as Text from "../runner/Text.ts"
+import * as Text from "../plan/Text.ts"
 import * as NatsServer from "../test/nats/NatsServer.ts"
 import { inOneProcess } from "./cluster/inOneProcess.ts"
 import { onNats } from "./cluster/onNats.ts"

@@ -1,7 +1,7 @@
 /** Tests clusters on three simulated hosts, one of which the kernel cuts off for a while. Needs root. */
 import { Array, Console, Duration, Effect, Fiber, FileSystem, Result, Schedule, Schema, Stream } from "effect"
-import { clientOperations, type History, nodeIndex } from "../engine/history/History.ts"
-import * as HistoryFile from "../engine/history/HistoryFile.ts"
+import { clientOperations, type History, nodeIndex } from "../record/History.ts"
+import * as HistoryFile from "../stored-runs/HistoryFile.ts"
 import * as NatsServer from "../test/nats/NatsServer.ts"
 import { untilUp } from "./cluster/untilUp.ts"
 import * as Hosts from "./hosts/Hosts.ts"

@@ -6,17 +6,17 @@
  */
 import { Console, Effect } from "effect"
 import { Command } from "effect/cli"
-import * as Text from "../runner/Text.ts"
-import { linearize } from "../engine/linearizability/Linearizability.ts"
+import * as Text from "../plan/Text.ts"
+import { linearize } from "../checkers/linearizability/Linearizability.ts"
 import {
   type Content,
   type Input,
   type ObjectOperation,
   type Output,
   register
-} from "../engine/linearizability/SequentialObject.ts"
-import * as Draw from "../engine/simulation/Draw.ts"
-import * as Seeds from "../engine/simulation/Seeds.ts"
+} from "../checkers/linearizability/SequentialObject.ts"
+import * as Draw from "../world/time/Draw.ts"
+import * as Seeds from "../world/time/Seeds.ts"
 import { summary } from "./Summary.ts"
 
 export const linearizability = Command.make("linearizability", {}, () =>

@@ -7,7 +7,7 @@
 import { cpus, loadavg } from "node:os"
 import { Array, Console, Duration, Effect } from "effect"
 import { Command, Flag } from "effect/cli"
-import * as Text from "../runner/Text.ts"
+import * as Text from "../plan/Text.ts"
 import { latency, perSecond } from "./node/latency.ts"
 import { startAndEnd, type StartAndEnd } from "./node/startAndEnd.ts"
 import { absentSubjects, subjects, transactional } from "./node/subjects.ts"

@@ -1,19 +1,19 @@
 /**
- * `npm run bench -- planted`: how many of the bugs in workbench/test/engine/planted each command finds. The table is in
+ * `npm run bench -- planted`: how many of the bugs in workbench/test/nodes/planted each command finds. The table is in
  * README.md.
  *
  * A command has found a bug if a seed is invalid with the wrong node, and valid with the right one.
  */
 import { Array as Arr, Clock, Console, Duration, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
-import { planOf as explorationOf, usualGaps } from "../cli/explore/exploreChallenge.ts"
+import { planOf as explorationOf, usualGaps } from "../cli/commands/explore/exploreChallenge.ts"
 import type { NodeLayer } from "../../src/services/NodeProgram.ts"
-import * as Text from "../runner/Text.ts"
-import { explore } from "../engine/search/explore.ts"
-import { type Bug, bugs } from "../test/engine/nodes/broken/planted.ts"
-import { recommended } from "../test/engine/planted/recommended.ts"
+import * as Text from "../plan/Text.ts"
+import { explore } from "../search/explore.ts"
+import { type Bug, bugs } from "../test/nodes/broken/planted.ts"
+import { recommended } from "../test/nodes/planted/recommended.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
-import { planOf, problems, resultOf, rightNode, withSeed } from "../test/engine/planted/run.ts"
+import { planOf, problems, resultOf, rightNode, withSeed } from "../test/nodes/planted/run.ts"
 
 export const planted = Command.make(
   "planted",

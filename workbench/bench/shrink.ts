@@ -4,10 +4,10 @@
  */
 import { Clock, Console, Duration, Effect } from "effect"
 import { Command } from "effect/cli"
-import * as Text from "../runner/Text.ts"
-import type { Size } from "../engine/run/RunResults.ts"
-import { scenarios } from "../test/engine/nodes/broken/scenarios.ts"
-import { shrink as shrinkBug } from "../test/engine/shrink/plantedBugs.ts"
+import * as Text from "../plan/Text.ts"
+import type { Size } from "../run/RunResults.ts"
+import { scenarios } from "../test/nodes/broken/scenarios.ts"
+import { shrink as shrinkBug } from "../test/search/shrink/plantedBugs.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
 import { summary } from "./Summary.ts"
 

@@ -6,37 +6,37 @@
  */
 import { Console, Effect, Option } from "effect"
 import { type CliError, CliOutput, Command, type HelpDoc } from "effect/cli"
-import { oneLine } from "../runner/CannotRun.ts"
-import { nearest } from "../runner/nearest.ts"
-import { bridge } from "./bridge/command.ts"
-import { call } from "./call/command.ts"
-import { check } from "./check/command.ts"
-import { cluster, remove, up } from "./cluster/command.ts"
-import { compare } from "./compare/command.ts"
-import { grade } from "./grade/command.ts"
-import { doc } from "./doc/command.ts"
-import { explore } from "./explore/command.ts"
-import { init } from "./init/command.ts"
-import { learn } from "./learn/command.ts"
-import { list } from "./list/command.ts"
-import { maelstrom } from "./maelstrom/command.ts"
-import { node } from "./node/command.ts"
-import { open } from "./open/command.ts"
-import { pinpoint } from "./pinpoint/command.ts"
-import { play } from "./play/command.ts"
-import { type Arguments, parsable } from "./process/Arguments.ts"
+import { oneLine } from "../plan/CannotRun.ts"
+import { nearest } from "../plan/nearest.ts"
+import { bridge } from "./commands/bridge/command.ts"
+import { call } from "./commands/call/command.ts"
+import { check } from "./commands/check/command.ts"
+import { cluster, remove, up } from "./commands/cluster/command.ts"
+import { compare } from "./commands/compare/command.ts"
+import { grade } from "./commands/grade/command.ts"
+import { doc } from "./commands/doc/command.ts"
+import { explore } from "./commands/explore/command.ts"
+import { init } from "./commands/init/command.ts"
+import { learn } from "./commands/learn/command.ts"
+import { list } from "./commands/list/command.ts"
+import { maelstrom } from "./commands/maelstrom/command.ts"
+import { node } from "./commands/node/command.ts"
+import { open } from "./commands/open/command.ts"
+import { pinpoint } from "./commands/pinpoint/command.ts"
+import { play } from "./commands/play/command.ts"
+import { type Arguments, parsable } from "../plan/flags/Arguments.ts"
 import { asItIs } from "./process/runMain.ts"
 import { warnIfStale } from "./process/warnIfStale.ts"
 import * as WorkbenchHost from "./process/WorkbenchHost.ts"
-import { version } from "../runner/Version.ts"
-import { replay } from "./replay/command.ts"
-import { serve } from "./serve/command.ts"
-import { services } from "./services/command.ts"
-import { shrink } from "./shrink/command.ts"
-import { sweep } from "./sweep/command.ts"
-import { mainFlags, test } from "./test/command.ts"
-import { thread } from "./thread/command.ts"
-import { worker } from "./worker/command.ts"
+import { version } from "../plan/Version.ts"
+import { replay } from "./commands/replay/command.ts"
+import { serve } from "./commands/serve/command.ts"
+import { services } from "./commands/services/command.ts"
+import { shrink } from "./commands/shrink/command.ts"
+import { sweep } from "./commands/sweep/command.ts"
+import { mainFlags, test } from "./commands/test/command.ts"
+import { thread } from "./commands/thread/command.ts"
+import { worker } from "./commands/worker/command.ts"
 
 /**
  * Runs a command line. Invalid arguments are reported on stderr, one per line, since the stdout of a node belongs to
@@ -66,33 +66,33 @@ const glomers = Command.make("glomers").pipe(
     {
       group: "Start",
       commands: [
-        runs(learn, async () => (await import("./learn/openSite.ts")).openSite),
-        runs(init, async () => (await import("./init/writeNode.ts")).writeNode),
+        runs(learn, async () => (await import("./commands/learn/openSite.ts")).openSite),
+        runs(init, async () => (await import("./commands/init/writeNode.ts")).writeNode),
         Command.provideEffectDiscard(list, warnIfStale),
-        runs(doc, async () => (await import("./doc/printTopics.ts")).printTopics)
+        runs(doc, async () => (await import("./commands/doc/printTopics.ts")).printTopics)
       ]
     },
     {
       group: "Test",
       commands: [
-        tests(test, async () => (await import("./test/testCluster.ts")).testHereOrOnCluster),
-        tests(play, async () => (await import("./play/playCluster.ts")).playCluster),
-        tests(compare, async () => (await import("./compare/compareStrategies.ts")).compareStrategies),
-        tests(grade, async () => (await import("./grade/gradePrograms.ts")).gradePrograms),
-        tests(explore, async () => (await import("./explore/exploreChallenge.ts")).exploreChallenge),
-        tests(sweep, async () => (await import("./sweep/runSweep.ts")).runSweep),
-        tests(maelstrom, async () => (await import("./maelstrom/runMaelstrom.ts")).runMaelstrom)
+        tests(test, async () => (await import("./commands/test/testCluster.ts")).testHereOrOnCluster),
+        tests(play, async () => (await import("./commands/play/playCluster.ts")).playCluster),
+        tests(compare, async () => (await import("./commands/compare/compareStrategies.ts")).compareStrategies),
+        tests(grade, async () => (await import("./commands/grade/gradePrograms.ts")).gradePrograms),
+        tests(explore, async () => (await import("./commands/explore/exploreChallenge.ts")).exploreChallenge),
+        tests(sweep, async () => (await import("./commands/sweep/runSweep.ts")).runSweep),
+        tests(maelstrom, async () => (await import("./commands/maelstrom/runMaelstrom.ts")).runMaelstrom)
       ]
     },
     {
       group: "Inspect a run",
       commands: [
-        tests(open, async () => (await import("./open/openReport.ts")).openReport),
-        tests(serve, async () => (await import("./serve/serveStore.ts")).serveStore),
-        tests(replay, async () => (await import("./replay/replayRun.ts")).replayRun),
-        tests(check, async () => (await import("./check/checkHistory.ts")).checkHistory),
-        tests(shrink, async () => (await import("./shrink/shrinkRun.ts")).shrinkRun),
-        tests(pinpoint, async () => (await import("./pinpoint/pinpointRun.ts")).pinpointRun)
+        tests(open, async () => (await import("./commands/open/openReport.ts")).openReport),
+        tests(serve, async () => (await import("./commands/serve/serveStore.ts")).serveStore),
+        tests(replay, async () => (await import("./commands/replay/replayRun.ts")).replayRun),
+        tests(check, async () => (await import("./commands/check/checkHistory.ts")).checkHistory),
+        tests(shrink, async () => (await import("./commands/shrink/shrinkRun.ts")).shrinkRun),
+        tests(pinpoint, async () => (await import("./commands/pinpoint/pinpointRun.ts")).pinpointRun)
       ]
     },
     {
@@ -100,16 +100,16 @@ const glomers = Command.make("glomers").pipe(
       commands: [
         node,
         Command.withSubcommands(cluster, [
-          runs(up, async () => (await import("./cluster/startCluster.ts")).startCluster),
+          runs(up, async () => (await import("./commands/cluster/startCluster.ts")).startCluster),
           remove
         ]),
-        runs(call, async () => (await import("./call/callNode.ts")).callNode),
-        runs(bridge, async () => (await import("./bridge/bridgeProgram.ts")).bridgeProgram),
+        runs(call, async () => (await import("./commands/call/callNode.ts")).callNode),
+        runs(bridge, async () => (await import("./commands/bridge/bridgeProgram.ts")).bridgeProgram),
         services,
-        tests(worker, async () => (await import("./worker/runWorker.ts")).runWorker)
+        tests(worker, async () => (await import("./commands/worker/runWorker.ts")).runWorker)
       ]
     },
-    runs(thread, async () => (await import("./thread/runThread.ts")).runThread)
+    runs(thread, async () => (await import("./threads/runThread.ts")).runThread)
   ])
 )
 

@@ -6,14 +6,14 @@
  * recognised here; everything else, including an invalid `glomers node`, goes to the command line.
  */
 import * as Module from "node:module"
-import { plainNode } from "./process/Arguments.ts"
+import { plainNode } from "../plan/flags/Arguments.ts"
 
 // Caches compiled code for the next start. Not available in Node 20.
 Module.enableCompileCache?.()
 
 // Plain promises, because Effect is part of what these imports load.
 const node = plainNode(process.argv.slice(2))
-const hasStarted = node !== undefined && (await import("./node/startNode.ts")).startNode(node)
+const hasStarted = node !== undefined && (await import("./commands/node/startNode.ts")).startNode(node)
 
 if (!hasStarted) {
   await import("./glomers.ts")

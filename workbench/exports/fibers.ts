@@ -6,8 +6,8 @@
  */
 import { Context, Effect, Scheduler } from "effect"
 import { beforeAll, beforeEach, type RunnerTask, TestRunner } from "vitest"
-import * as FiberOrder from "../engine/simulation/FiberOrder.ts"
-import * as Seeds from "../engine/simulation/Seeds.ts"
+import * as FiberOrder from "../world/time/FiberOrder.ts"
+import * as Seeds from "../world/time/Seeds.ts"
 import * as FailedTest from "./vitest/FailedTest.ts"
 import * as Switches from "./vitest/Switches.ts"
 

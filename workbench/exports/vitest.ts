@@ -29,6 +29,6 @@ export const it: Vitest.Methods & {
 
 export { cluster, runners, simulate, simulated }
 export type { Options as ClusterOptions } from "./vitest/cluster.ts"
-export type { DataCentre } from "../engine/runners/Application.ts"
+export type { DataCentre } from "./effect-cluster/Application.ts"
 export type { Options as RunnersOptions } from "./vitest/runners.ts"
 export type { Options as SimulateOptions } from "./vitest/simulate.ts"

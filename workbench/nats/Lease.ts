@@ -17,7 +17,7 @@
 import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schema } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
-import { bucket, type ClusterName, nodesUp, subject } from "./Cluster.ts"
+import { bucket, type ClusterName, nodesUp, subject } from "./NatsCluster.ts"
 import { Nats } from "./Nats.ts"
 
 /** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */

@@ -11,8 +11,8 @@ import * as Node from "../../src/services/Node.ts"
 import * as NodeProgram from "../../src/services/NodeProgram.ts"
 import { Transport } from "../../src/services/Transport.ts"
 import * as Bucket from "./Bucket.ts"
-import * as Cluster from "./Cluster.ts"
-import * as Faults from "./Faults.ts"
+import * as NatsCluster from "./NatsCluster.ts"
+import * as NatsFaults from "./NatsFaults.ts"
 import * as Lease from "./Lease.ts"
 import { Disconnected, Nats, retryWhileAway } from "./Nats.ts"
 import * as NatsStores from "./NatsStores.ts"
@@ -20,8 +20,8 @@ import * as NatsTransport from "./NatsTransport.ts"
 
 /** The cluster that a process joins, and the node that it becomes. */
 export interface Membership {
-  readonly cluster: Cluster.ClusterName
-  readonly candidate: Cluster.Candidate
+  readonly cluster: NatsCluster.ClusterName
+  readonly candidate: NatsCluster.Candidate
   /** Defaults to the first free name. */
   readonly node?: NodeId | undefined
 }
@@ -86,16 +86,16 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   { candidate, cluster, node }: Membership,
   prepare: Extension<E, R>["prepare"] = () => Effect.void
 ) {
-  const { nodes, replicas } = yield* Cluster.join(cluster, candidate)
+  const { nodes, replicas } = yield* NatsCluster.join(cluster, candidate)
   if (node !== undefined && !nodes.includes(node)) {
-    return yield* new Cluster.OtherCluster({
+    return yield* new NatsCluster.OtherCluster({
       text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
     })
   }
   const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
-  const transport = yield* Faults.makeTransport(cluster, lease.node, network)
+  const transport = yield* NatsFaults.makeTransport(cluster, lease.node, network)
   const { closed } = yield* Nats
   return {
     ...lease,
@@ -153,7 +153,7 @@ const initialised = (
 const host = NodeId.make("c init")
 
 /** A client of a cluster, which calls its nodes and services until the scope closes. */
-export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: Cluster.ClusterName) {
+export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: NatsCluster.ClusterName) {
   // Not from the seeded `Random`: the id must differ between clients.
   const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)
   const transport = yield* NatsTransport.make(cluster, id)

@@ -22,7 +22,7 @@ import * as Handlers from "../../src/services/Handlers.ts"
 import { fromStore, LinKv, LinTso, LwwKv, SeqKv, type Store } from "../../src/services/Kv.ts"
 import type { Stores } from "../../src/services/NodeProgram.ts"
 import * as Bucket from "./Bucket.ts"
-import * as Cluster from "./Cluster.ts"
+import * as NatsCluster from "./NatsCluster.ts"
 import { type Nats, type NatsError, retryWhileAway, tooLong } from "./Nats.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
@@ -32,7 +32,7 @@ import * as NatsTransport from "./NatsTransport.ts"
  * The newest entries of the linearizable stores are recorded in `seen`. Nodes build on entries without reading them
  * again, so a node must end if such an entry is lost. `seq-kv` and `lww-kv` may always answer with an older state.
  */
-export const layer = (cluster: Cluster.ClusterName, seen?: Bucket.Seen): Layer.Layer<Stores, NatsError, Nats> => {
+export const layer = (cluster: NatsCluster.ClusterName, seen?: Bucket.Seen): Layer.Layer<Stores, NatsError, Nats> => {
   const kv = (name: StoreName) => Effect.map(store(cluster, name, seen), (store) => fromStore(name, store))
   return Layer.mergeAll(
     Layer.effect(LinKv, kv("lin-kv")),
@@ -49,9 +49,9 @@ export const layer = (cluster: Cluster.ClusterName, seen?: Bucket.Seen): Layer.L
  * Starts when the server has created the buckets, even after an outage, and runs until the connection is lost
  * for good. Several processes may serve a cluster: each request is delivered to one of them.
  */
-export const serve = Effect.fn("NatsStores.serve")(function* (cluster: Cluster.ClusterName) {
+export const serve = Effect.fn("NatsStores.serve")(function* (cluster: NatsCluster.ClusterName) {
   const attempt = Effect.gen(function* () {
-    const replicas = yield* Cluster.read(cluster).pipe(
+    const replicas = yield* NatsCluster.read(cluster).pipe(
       Effect.map((record) => record.replicas),
       Effect.catchTag("OtherCluster", () => Bucket.Replicas)
     )
@@ -60,7 +60,7 @@ export const serve = Effect.fn("NatsStores.serve")(function* (cluster: Cluster.C
   return yield* retryWhileAway(attempt, ({ _tag }) => _tag !== "Refused")
 })
 
-const serveAll = Effect.fnUntraced(function* (cluster: Cluster.ClusterName) {
+const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
   for (const name of names) {
     const service = yield* name === "lin-tso" ? timestampService(cluster) : keyValueService(cluster, name)
     const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
@@ -72,7 +72,7 @@ const serveAll = Effect.fnUntraced(function* (cluster: Cluster.ClusterName) {
   return yield* Effect.never
 })
 
-const keyValueService = (cluster: Cluster.ClusterName, name: StoreName) =>
+const keyValueService = (cluster: NatsCluster.ClusterName, name: StoreName) =>
   Effect.map(store(cluster, name), ({ cas, read, write }) =>
     KeyValue.toLayer({
       read: ({ key }) => Effect.map(read(key), (value) => ({ value })),
@@ -82,7 +82,7 @@ const keyValueService = (cluster: Cluster.ClusterName, name: StoreName) =>
     })
   )
 
-const timestampService = (cluster: Cluster.ClusterName) =>
+const timestampService = (cluster: NatsCluster.ClusterName) =>
   Effect.map(timestamps(cluster), ({ next }) =>
     Layer.effectDiscard(RpcServer.use((server) => server.handle(Timestamp, () => Effect.map(next, (ts) => ({ ts })))))
   )
@@ -98,7 +98,7 @@ const names = [...storeNames, "lin-tso"] as const
  * flight when the connection is lost fail with the indefinite `Timeout`.
  */
 export const store = Effect.fn("NatsStores.store")(function* (
-  cluster: Cluster.ClusterName,
+  cluster: NatsCluster.ClusterName,
   name: StoreName,
   seen?: Bucket.Seen
 ) {
@@ -133,19 +133,19 @@ export const store = Effect.fn("NatsStores.store")(function* (
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
 /** Timestamps of a cluster: the revisions of a key that is written once per timestamp. */
-const timestamps = (cluster: Cluster.ClusterName, seen?: Bucket.Seen) =>
+const timestamps = (cluster: NatsCluster.ClusterName, seen?: Bucket.Seen) =>
   Effect.map(open(cluster, "lin-tso", seen), ({ write }) => ({ next: Effect.mapError(write("ts", null), toRpcError) }))
 
 /** Removes all data of the services of a cluster. Timestamps continue to increase. */
-export const clear = Effect.fn("NatsStores.clear")(function* (cluster: Cluster.ClusterName) {
+export const clear = Effect.fn("NatsStores.clear")(function* (cluster: NatsCluster.ClusterName) {
   const existing = yield* Bucket.names
   // Does not create a bucket: only the nodes know the number of its replicas.
-  const used = names.filter((name) => existing.includes(Cluster.bucket(cluster, name)))
+  const used = names.filter((name) => existing.includes(NatsCluster.bucket(cluster, name)))
   yield* Effect.forEach(used, (name) => Effect.flatMap(open(cluster, name), ({ clear }) => clear), { discard: true })
 })
 
-const open = (cluster: Cluster.ClusterName, name: (typeof names)[number], seen?: Bucket.Seen) =>
-  Bucket.open(Cluster.bucket(cluster, name), Json, {
+const open = (cluster: NatsCluster.ClusterName, name: (typeof names)[number], seen?: Bucket.Seen) =>
+  Bucket.open(NatsCluster.bucket(cluster, name), Json, {
     readsAnywhere: name === "lww-kv",
     seen: name.startsWith("lin-") ? seen : undefined
   })

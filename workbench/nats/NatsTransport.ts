@@ -6,7 +6,7 @@ import type { Message } from "../../src/protocol/Message.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import { excerpt, explain } from "../../src/protocol/Text.ts"
 import { decodeMessage, encodeMessage, Transport, unwritable } from "../../src/services/Transport.ts"
-import { type ClusterName, subject } from "./Cluster.ts"
+import { type ClusterName, subject } from "./NatsCluster.ts"
 import { Nats } from "./Nats.ts"
 import * as Parts from "./Parts.ts"
 

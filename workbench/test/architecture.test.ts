@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
-import type { AnyWorkload } from "../engine/workloads/Workload.ts"
-import { workloadNames, workloads } from "../engine/workloads/Workloads.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import { workloadNames, workloads } from "../workloads/Workloads.ts"
 import { root, sourceFiles } from "./sourceFiles.ts"
 
 /** A path without its first folder: no folder of `src` has the name of a folder of `workbench`. */
@@ -10,19 +10,40 @@ const short = (path: string): string => path.replace(/^(src|workbench)\//, "")
 
 const files = sourceFiles.map((path) => ({ path, file: short(path), text: readFileSync(join(root, path), "utf8") }))
 
+/** The folders of the workbench, lowest first. Each imports only from those before it. */
+const order = [
+  "data",
+  "record",
+  "world",
+  "checkers",
+  "workloads",
+  "explain",
+  "run",
+  "plan",
+  "search",
+  "stored-runs",
+  "nats",
+  "pages",
+  "cli",
+  "exports"
+]
+
+/** The parts of `src` that a folder of the workbench imports. Nothing below `plan` knows the challenges. */
+const solutionsFor = (folder: string) => [
+  "protocol",
+  "services",
+  ...(order.indexOf(folder) >= order.indexOf("plan") ? ["challenges"] : []),
+  ...(folder === "exports" ? ["services/replication", "services/raft"] : [])
+]
+
 /** The layers that each layer imports. */
 const layers: { readonly [layer: string]: ReadonlyArray<string> } = {
   protocol: [],
   services: ["protocol"],
   "services/replication": ["protocol", "services"],
   "services/raft": ["protocol", "services"],
-  nats: ["protocol", "services"],
   challenges: ["protocol", "services", "services/replication", "services/raft"],
-  engine: ["protocol", "services"],
-  runner: ["protocol", "services", "engine", "challenges"],
-  pages: ["protocol", "engine", "challenges", "runner"],
-  cli: ["protocol", "services", "nats", "engine", "challenges", "runner", "pages"],
-  exports: ["protocol", "services", "services/replication", "services/raft", "engine", "runner", "pages"]
+  ...Object.fromEntries(order.map((folder, index) => [folder, solutionsFor(folder).concat(order.slice(0, index))]))
 }
 
 /** The layer of a file: the longest layer name with which its path begins. */
@@ -87,7 +108,7 @@ describe("the sources", () => {
 
   it("of the command line have no import cycles between folders", () => {
     const edges = imports.flatMap(({ file, target }) => {
-      const [from, to] = [file, target].map((path) => /^cli\/(\w+)\//.exec(path)?.[1])
+      const [from, to] = [file, target].map((path) => /^cli\/((?:commands\/)?\w+)\//.exec(path)?.[1])
       return from === undefined || to === undefined || from === to ? [] : [{ from, to }]
     })
     // A file that imports none of the remaining files is not in a cycle.
@@ -113,11 +134,10 @@ describe("the sources", () => {
   })
 
   it("name a workload only in its own files, the map of workloads, and the challenge definitions", () => {
-    const shared =
-      /^engine\/workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
-    const own = /^(engine\/(workloads|findings)|challenges|protocol|cli\/init\/templates)\//
+    const shared = /^workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
+    const own = /^(workloads|checkers\/(findings|kafka)|challenges|protocol|cli\/commands\/init\/templates)\//
     // `lin-kv` is also the name of a service.
-    const services = /^(services\/Kv|engine\/services\/Services|nats\/NatsStores|pages\/workshop\/tasks)\.ts$/
+    const services = /^(services\/Kv|world\/stores\/Services|nats\/NatsStores|pages\/workshop\/tasks)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))
     // A name without a hyphen may also name a call or an operation, but two such names are a list of workloads.
     const naming = others.filter((file) => named(file).some((name) => name.includes("-")) || named(file).length > 1)
@@ -128,9 +148,9 @@ describe("the sources", () => {
   })
 
   it("use a workload only through its interface", () => {
-    const others = /^(?!engine\/(workloads|findings)\/)(engine|runner|cli)\//
+    const others = /^(data|record|world|explain|run|plan|search|stored-runs|cli)\//
     const ofOneWorkload = imports.filter(
-      ({ file, target }) => others.test(file) && /^engine\/workloads\/(?!Workloads?\.ts$)/.test(target)
+      ({ file, target }) => others.test(file) && /^workloads\/(?!Workloads?\.ts$)/.test(target)
     )
     assert.deepStrictEqual(ofOneWorkload, [])
 
@@ -153,7 +173,7 @@ describe("the sources", () => {
   it("define Maelstrom's keys in one place, and never read results by path", () => {
     // Exceptions: the file that makes the keys, the reader of Maelstrom's results, and Elle, whose cases have its own
     // form.
-    const allowed = /^(engine\/json\/JepsenKeys\.ts|engine\/elle\/|cli\/maelstrom\/MaelstromResults\.ts)/
+    const allowed = /^(record\/JepsenKeys\.ts|checkers\/elle\/|stored-runs\/MaelstromResults\.ts)/
     const keys =
       /["'](?:valid\?|(?:ok|send|stable|lost)-count|ok-fraction|stable-latencies|msgs-per-op|by-f|latency-graph|anomaly-types)["']/
     const elsewhere = files.filter(({ file, text }) => !allowed.test(file) && keys.test(text))

@@ -1,10 +1,10 @@
 /** Histories of any length: a workload's own clients call one correct store, without a network between them. */
 import { Effect } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Connection } from "../../engine/clients/Client.ts"
-import type { History, Operation } from "../../engine/history/History.ts"
-import * as Seeds from "../../engine/simulation/Seeds.ts"
-import type { AnyWorkload, Completion, Invocation } from "../../engine/workloads/Workload.ts"
+import type { Connection } from "../../world/clients/Client.ts"
+import type { History, Operation } from "../../record/History.ts"
+import * as Seeds from "../../world/time/Seeds.ts"
+import type { AnyWorkload, Completion, Invocation } from "../../workloads/Workload.ts"
 import * as Store from "./store.ts"
 
 const node = NodeId.make("n0")

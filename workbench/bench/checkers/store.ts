@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { ListOperation, MicroOperation } from "../../../src/protocol/WorkloadCalls.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../../src/protocol/RpcError.ts"
-import type { WorkloadName } from "../../engine/workloads/Workloads.ts"
+import type { WorkloadName } from "../../workloads/Workloads.ts"
 
 /** Answers a call by its type and request. */
 export type Store = (type: string, request: any) => Effect.Effect<unknown, RpcError>

@@ -1,7 +1,7 @@
 /** Three nodes of 5b as processes of the built program on a NATS server, and their client. */
 import { Effect, FileSystem, Schedule } from "effect"
 import { ChildProcess } from "effect/process"
-import { ClusterName } from "../../nats/Cluster.ts"
+import { ClusterName } from "../../nats/NatsCluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"

@@ -1,6 +1,6 @@
 /** Lines that no node should be sent: garbage, messages that are changed at random, and forged ones of other nodes. */
 import type { Random } from "effect"
-import * as Draw from "../../engine/simulation/Draw.ts"
+import * as Draw from "../../world/time/Draw.ts"
 
 /** Changes a message, valid or not, into a line that is probably no valid request. It keeps no `msg_id` in use. */
 export const draw = (random: Random.Random, message: object): string => {

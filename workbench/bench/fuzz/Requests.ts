@@ -1,7 +1,7 @@
 /** Valid requests of every workload, drawn at random. */
 import type { Random, Schema } from "effect"
-import type { WorkloadName } from "../../engine/workloads/Workloads.ts"
-import * as Draw from "../../engine/simulation/Draw.ts"
+import type { WorkloadName } from "../../workloads/Workloads.ts"
+import * as Draw from "../../world/time/Draw.ts"
 
 /** The body of a request, without its `msg_id`. */
 export type Body = { readonly type: string; readonly [key: string]: Schema.Json }

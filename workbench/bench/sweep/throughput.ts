@@ -3,15 +3,15 @@
  * with the result of a real range.
  */
 import { Array, Clock, Duration, Effect, FileSystem, Option } from "effect"
-import { countAll } from "../../cli/sweep/countAll.ts"
-import * as Workers from "../../cli/sweep/Workers.ts"
-import { countSeeds } from "../../runner/Tally.ts"
-import * as SweepRecord from "../../cli/sweep/SweepRecord.ts"
-import * as Tally from "../../runner/Tally.ts"
-import type { TestPlan } from "../../runner/TestPlan.ts"
+import { countAll } from "../../cli/commands/sweep/countAll.ts"
+import * as Workers from "../../cli/commands/sweep/Workers.ts"
+import { countSeeds } from "../../search/Tally.ts"
+import * as SweepRecord from "../../stored-runs/SweepRecord.ts"
+import * as Tally from "../../search/Tally.ts"
+import type { TestPlan } from "../../plan/TestPlan.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as Settings from "../../nats/Settings.ts"
-import * as TestOptions from "../../engine/run/TestOptions.ts"
+import * as TestOptions from "../../run/TestOptions.ts"
 import { busyMillis } from "./busyMillis.ts"
 
 const plan: TestPlan = {

@@ -1,13 +1,13 @@
 /** Measures the cost of a challenge's run in this process, with its official flags and default strategy. */
 import { Effect, Layer, Option, Record } from "effect"
 import { type Challenge, findStrategy } from "../../../src/challenges/Challenge.ts"
-import { testOptions } from "../../runner/TestFlags.ts"
-import { testFlags, type TestFlags } from "../../runner/TestFlags.ts"
+import { testOptions } from "../../plan/flags/TestFlags.ts"
+import { testFlags, type TestFlags } from "../../plan/flags/TestFlags.ts"
 import { Durability } from "../../../src/services/Storage.ts"
-import * as InProcessTest from "../../engine/run/InProcessTest.ts"
-import * as RunFolder from "../../engine/run/RunFolder.ts"
-import { judge } from "../../engine/run/TestResult.ts"
-import { workloads } from "../../engine/workloads/Workloads.ts"
+import * as InProcessTest from "../../run/InProcessTest.ts"
+import * as RunFolder from "../../stored-runs/RunFolder.ts"
+import { judge } from "../../run/TestResult.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 import * as Yardstick from "../Yardstick.ts"
 
 /** CPU milliseconds of one run and of a yardstick measured beside it, and the size of the run. */

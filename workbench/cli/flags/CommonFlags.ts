@@ -2,9 +2,9 @@
 import { Effect, Option } from "effect"
 import { Argument, type Command, Flag } from "effect/cli"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { checked, toggle, whole } from "../../runner/Flags.ts"
+import { checked, toggle, whole } from "../../plan/flags/Flags.ts"
 
-export * from "../../runner/Flags.ts"
+export * from "../../plan/flags/Flags.ts"
 
 /** The values of a command's parameters. */
 export type Input<Parameters extends Command.Command.Config> = Command.Command.Config.Infer<Parameters>

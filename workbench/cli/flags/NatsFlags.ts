@@ -4,10 +4,10 @@
  */
 import { Config, Effect, type FileSystem, Layer, Option, Record, Redacted } from "effect"
 import { CliError, type Command, Flag } from "effect/cli"
-import { type Candidate, checkReplicas, ClusterName } from "../../nats/Cluster.ts"
+import { type Candidate, checkReplicas, ClusterName } from "../../nats/NatsCluster.ts"
 import { Nats } from "../../nats/Nats.ts"
 import * as Settings from "../../nats/Settings.ts"
-import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import { checked, nodeCount, whole } from "./CommonFlags.ts"
 
 const expected = "the URL of a NATS server, such as nats://127.0.0.1:4222"

@@ -1,8 +1,8 @@
 /** `--bin` and `--simulated`: the program that nodes run, and whether it runs in simulated time. */
 import { Console, Effect, Exit, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
-import type { ProgramNodes } from "../../runner/TestPlan.ts"
-import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import type { ProgramNodes } from "../../plan/TestPlan.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import * as CommonFlags from "./CommonFlags.ts"
 
 const bin = CommonFlags.path("bin", "a program")
@@ -69,4 +69,4 @@ export const flagsOf = ({ bin, kind }: ProgramNodes): ReadonlyArray<string> =>
   kind === "guest" && !bin.endsWith(".wasm") ? ["--bin", bin, "--simulated"] : ["--bin", bin]
 
 // Loaded on demand, as most tests run no program.
-const loadProgramFile = Effect.promise(() => import("../../engine/nodes/guest/ProgramFile.ts"))
+const loadProgramFile = Effect.promise(() => import("../../world/guests/ProgramFile.ts"))

@@ -5,7 +5,7 @@ import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Hea
 import { createServer } from "node:http"
 import * as Net from "node:net"
 import { wordsOf } from "../../../src/services/Files.ts"
-import { type CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { HttpAddress } from "../flags/CommonFlags.ts"
 
 /**

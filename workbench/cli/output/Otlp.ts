@@ -6,10 +6,10 @@ import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } 
 import { OtlpResource, OtlpSerialization, type OtlpTracer } from "effect/observability"
 import { excerpt, truncate } from "../../../src/protocol/Text.ts"
 import { wordsOf } from "../../../src/services/Files.ts"
-import * as Spans from "../../engine/evidence/Spans.ts"
-import type { Journal } from "../../engine/network/Journal.ts"
-import { isClient } from "../../engine/network/Network.ts"
-import { type CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import * as Spans from "../../record/Spans.ts"
+import type { Journal } from "../../record/Journal.ts"
+import { isClient } from "../../record/isClient.ts"
+import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 
 /**
  * Checks that a collector answers, so `CannotRun` is reported before the run. Sends no data: most collectors reply that

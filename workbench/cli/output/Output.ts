@@ -1,7 +1,7 @@
 /** Output options of a run: where it is stored, whether it is kept, and what is logged. */
 import { Console, Effect, FileSystem, Schema } from "effect"
 import { relative, sep } from "node:path"
-import { cannotRun } from "../../runner/CannotRun.ts"
+import { cannotRun } from "../../plan/CannotRun.ts"
 import * as Files from "../../../src/services/Files.ts"
 
 /**

@@ -1,7 +1,7 @@
 /** Shows the progress of a command while it runs. */
 import { Clock, Console, Effect, Stdio, Stream, SubscriptionRef, Terminal } from "effect"
-import { sizeInWords } from "../../runner/TestReport.ts"
-import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
+import { sizeInWords } from "../../plan/TestReport.ts"
+import { notStarted, type Progress } from "../../run/TestProgram.ts"
 
 /** The initial progress value, and how to describe it. */
 export interface Shown<in out P> {

@@ -7,8 +7,8 @@ import { spawn } from "node:child_process"
 import { readFileSync, realpathSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, dirname, extname, join } from "node:path"
-import { quoted } from "../../runner/Text.ts"
-import { CannotRun, cannotRun } from "../../runner/CannotRun.ts"
+import { quoted } from "../../plan/Text.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 
 /** The first major version of Node with everything that the workbench uses. Nodes also run on 20. */
 const wanted = 24

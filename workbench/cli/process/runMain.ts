@@ -3,8 +3,8 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, References, Runtime, String } from "effect"
 import { printable } from "../../../src/protocol/Text.ts"
 import * as Tracing from "../../../src/services/Tracing.ts"
-import { isNode } from "./Arguments.ts"
-import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../runner/CannotRun.ts"
+import { isNode } from "../../plan/flags/Arguments.ts"
+import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../plan/CannotRun.ts"
 
 /**
  * Runs a command until it ends or is stopped by SIGINT, SIGTERM, SIGHUP or SIGQUIT. Logs and the reason of a failure go

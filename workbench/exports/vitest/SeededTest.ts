@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { it as vitest, type TestContext } from "vitest"
-import type * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
+import type * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as FailedTest from "./FailedTest.ts"
 
 export interface Options {

@@ -2,9 +2,9 @@
 import { Clock, Effect, Fiber, Function, Option, type Scope, Semaphore, Utils } from "effect"
 import { existsSync, readFileSync } from "node:fs"
 import { relative } from "node:path"
-import { minimize } from "../../engine/shrink/Shrink.ts"
-import { type Mode, Search, type Switch } from "../../engine/simulation/FiberOrder.ts"
-import { replace } from "../../engine/simulation/HostWork.ts"
+import { minimize } from "../../search/shrink/Shrink.ts"
+import { type Mode, Search, type Switch } from "../../world/time/FiberOrder.ts"
+import { replace } from "../../world/time/HostWork.ts"
 
 /** How long the search may take, how many switches it explains, and by how many operations it moves each. */
 const limits = { millis: 15_000, switches: 5, operations: 100 }
@@ -120,7 +120,7 @@ const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, t
 const placesIn = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
   const frame = /^ +at (?:.*? \()?(?:file:\/\/)?(.*:\d+):\d+\)?$/m
   const all = new Set(steps.slice(0, 200).flatMap(({ stack = "" }) => frame.exec(stack)?.[1] ?? []))
-  const outside = [...all].filter((place) => !/workbench\W(engine|exports)/.test(place))
+  const outside = [...all].filter((place) => !/workbench\W(world|run|exports)/.test(place))
   const own = outside.filter((place) => !place.includes("node_modules"))
   return own.length > 0 ? own : outside
 }

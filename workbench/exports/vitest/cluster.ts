@@ -1,9 +1,9 @@
 /** `it.cluster`: a test that controls a cluster in simulated time. */
 import { Cause, Effect, Exit, type Scope } from "effect"
-import type { TestRecord } from "../../engine/run/TestProgram.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
-import { nameOf } from "../../engine/runners/smallest.ts"
-import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
+import type { TestRecord } from "../../run/TestProgram.ts"
+import * as Simulation from "../../run/Simulation.ts"
+import { nameOf } from "../effect-cluster/smallest.ts"
+import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"

@@ -1,10 +1,10 @@
 /** `it.runners`: a test of an application that uses Effect's cluster, in a simulated data centre. */
 import { Cause, Clock, Effect, Exit, type Layer, Option, type Scope } from "effect"
-import { isStrike, printAll } from "../../engine/nemesis/Intervention.ts"
-import type * as Application from "../../engine/runners/Application.ts"
-import { nameOf, parse, print, smallest } from "../../engine/runners/smallest.ts"
-import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
-import type { Future } from "../../engine/simulation/Seeds.ts"
+import { isStrike, printAll } from "../../world/faults/Intervention.ts"
+import type * as Application from "../effect-cluster/Application.ts"
+import { nameOf, parse, print, smallest } from "../effect-cluster/smallest.ts"
+import * as FiberOrder from "../../world/time/FiberOrder.ts"
+import type { Future } from "../../world/time/Seeds.ts"
 import { explain } from "./cluster.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
@@ -46,7 +46,7 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
     return yield* Effect.die("it.runners needs the module node:sqlite, which Node 24 has")
   }
   // Other tests load neither Effect's cluster nor SQLite.
-  const Application = yield* Effect.promise(() => import("../../engine/runners/Application.ts"))
+  const Application = yield* Effect.promise(() => import("../effect-cluster/Application.ts"))
   const repeat = (chosen: Application.Case, future?: Future) =>
     Application.run(application, options, chosen, program, future)
   const beganMillis = yield* Clock.currentTimeMillis
@@ -65,7 +65,7 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
     repeated.faults.filter(
       (each) => !isStrike(each) || ("seconds" in each && record.originNanos + each.seconds * 1e9 < fromNanos)
     )
-  const { find } = yield* Effect.promise(() => import("../../runner/TurningPoint.ts"))
+  const { find } = yield* Effect.promise(() => import("../../search/TurningPoint.ts"))
   const leftMillis = beganMillis + atMostMillis - (yield* Clock.currentTimeMillis)
   const point = yield* find(
     { name: String(nameOf(outcome)), about: [] },

@@ -1,9 +1,9 @@
 /** `it.simulated`: a test of any Effect program in simulated time. */
 import { Effect, Exit, type Scope } from "effect"
-import { nameOf } from "../../engine/runners/smallest.ts"
-import * as FiberOrder from "../../engine/simulation/FiberOrder.ts"
-import * as Seeds from "../../engine/simulation/Seeds.ts"
-import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
+import { nameOf } from "../effect-cluster/smallest.ts"
+import * as FiberOrder from "../../world/time/FiberOrder.ts"
+import * as Seeds from "../../world/time/Seeds.ts"
+import * as VirtualTime from "../../world/time/VirtualTime.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"

@@ -1,7 +1,7 @@
 /** Charts of a run: latencies, operations and messages over time, failing replays, and published results. */
 import { useEffect, useMemo, useRef } from "preact/hooks"
 import uPlot from "uplot"
-import type { TurningPoint } from "../../runner/TurningPoint.ts"
+import type { TurningPoint } from "../../search/TurningPoint.ts"
 import type { PageData, Plane } from "./PageData.ts"
 import * as Series from "./Series.ts"
 import { colours, scrollToDiagram, viewport } from "./State.ts"

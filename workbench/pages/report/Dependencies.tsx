@@ -1,6 +1,6 @@
 /** Draws a cycle of transactions, with an arrow to each transaction from the transaction that must precede it. */
-import type { PictureOf } from "../../engine/checkers/Verdict.ts"
-import type { Operation } from "../../engine/history/History.ts"
+import type { PictureOf } from "../../checkers/Verdict.ts"
+import type { Operation } from "../../record/History.ts"
 
 type Step = PictureOf<"dependencies">["steps"][number]
 type Props = { readonly picture: PictureOf<"dependencies">; readonly operations: ReadonlyArray<Operation> }

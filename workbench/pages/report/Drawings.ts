@@ -1,8 +1,8 @@
 /** Writes drawings of a run beside its page, as SVG files for documents. */
 import { Effect, FileSystem } from "effect"
-import type { History } from "../../engine/history/History.ts"
-import * as ReportTable from "../../runner/ReportTable.ts"
-import type { TestReport } from "../../runner/TestReport.ts"
+import type { History } from "../../record/History.ts"
+import * as ReportTable from "../../plan/ReportTable.ts"
+import type { TestReport } from "../../plan/TestReport.ts"
 import * as Series from "./Series.ts"
 
 /** Every run with drawings has this file. */

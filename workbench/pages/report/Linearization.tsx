@@ -2,7 +2,7 @@
  * Draws operations on an object that is not linearizable: one lane for each client, the longest possible order of the
  * operations with the object's state in between, and the operation that does not fit in.
  */
-import type { PictureOf } from "../../engine/checkers/Verdict.ts"
+import type { PictureOf } from "../../checkers/Verdict.ts"
 
 type Picture = PictureOf<"linearization">
 type Operation = Picture["operations"][number]

@@ -1,5 +1,5 @@
 /** Draws the records of a log, and below them a lane for each poll, with the records that it returned and skipped. */
-import type { PictureOf } from "../../engine/checkers/Verdict.ts"
+import type { PictureOf } from "../../checkers/Verdict.ts"
 
 type Picture = PictureOf<"log">
 

@@ -1,8 +1,8 @@
 /** The data of a report page, and its stored form. Browsers load this module, so it imports only types. */
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import type { Figure } from "../../runner/ReportTable.ts"
-import type { TurningPoint } from "../../runner/TurningPoint.ts"
-import type { FaultInForce } from "../../engine/nemesis/FaultsInForce.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import type { Figure } from "../../plan/ReportTable.ts"
+import type { TurningPoint } from "../../search/TurningPoint.ts"
+import type { FaultInForce } from "../../world/faults/FaultsInForce.ts"
 import type { Strip } from "../strip/Strip.ts"
 
 /** The name of the page in a run's folder. */

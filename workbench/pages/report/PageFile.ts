@@ -14,7 +14,7 @@ export const write = Effect.fn("PageFile.write")(function* (folder: string, summ
   return Option.isSome(page)
 })
 
-/** The HTML page of the run in a folder. A clone has none until `rolldown.report.ts` has built the template. */
+/** The HTML page of the run in a folder. A clone has none until `tools/build/report.ts` has built the template. */
 export const make = Effect.fn("PageFile.make")(function* (folder: string, summary: Summary, run: RunData.Run) {
   const fileSystem = yield* FileSystem.FileSystem
   const read = (place: string) => fileSystem.readFileString(fileURLToPath(new URL(place, import.meta.url)))

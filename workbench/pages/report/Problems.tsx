@@ -1,8 +1,8 @@
 /** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { seconds } from "../../engine/findings/Description.ts"
-import { fate } from "../../engine/findings/fates.ts"
-import * as Finding from "../../engine/findings/Finding.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import { seconds } from "../../checkers/findings/Description.ts"
+import { fate } from "../../checkers/findings/fates.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import { Copy } from "./Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
 import { Linearization } from "./Linearization.tsx"

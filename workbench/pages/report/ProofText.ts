@@ -2,8 +2,8 @@
  * The messages of a proof as text for other tools: Mermaid (https://mermaid.js.org) for issues and documents, and
  * ShiViz (https://bestchai.bitbucket.io/shiviz/).
  */
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import type { Transfer } from "../../engine/evidence/Transfers.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import type { Transfer } from "../../record/Transfers.ts"
 import { shortText } from "./PageData.ts"
 
 export const sequenceDiagram = ({ life, message, messages }: Evidence): string => {

@@ -1,8 +1,8 @@
 /** The page of one run, from its verdict to its raw data. */
 import { useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
-import * as Finding from "../../engine/findings/Finding.ts"
-import { counted } from "../../runner/Text.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
+import { counted } from "../../plan/Text.ts"
 import { Cluster } from "../story/Cluster.tsx"
 import * as Outcome from "../story/Outcome.ts"
 import * as Player from "../story/Player.tsx"

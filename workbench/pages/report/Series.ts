@@ -1,5 +1,5 @@
 /** The data of charts: lines over the time of a run, and histograms over many runs. Colours are named by their role. */
-import type { Share } from "../../runner/pinpoint.ts"
+import type { Share } from "../../search/pinpoint.ts"
 import type { PageData } from "./PageData.ts"
 
 /** Times in seconds, each with a value. A line is interrupted at null. */

@@ -1,6 +1,6 @@
 /** State that the parts of a page share: the messages and the period that the reader looks at, and the colours. */
 import { signal } from "@preact/signals"
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
 import { type Colours, font, roles } from "./Series.ts"
 
 /** The ids of highlighted messages; undefined if none are highlighted. */

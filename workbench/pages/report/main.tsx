@@ -1,6 +1,6 @@
 /** The entry of the report page. It shows the embedded run, or else the run of the page that opened it. */
 import { render } from "preact"
-import * as Finding from "../../engine/findings/Finding.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import { type PageData, readPage } from "./PageData.ts"
 import { Report } from "./Report.tsx"
 import * as Scene from "./Scene.ts"

@@ -1,9 +1,9 @@
 /** The JSON that the server of `glomers serve` sends to its pages. */
-import type { Progress } from "../../engine/run/TestProgram.ts"
-import type { Figure } from "../../runner/ReportTable.ts"
-import type { Entry } from "../../runner/Scenario.ts"
-import type { Tally } from "../../runner/Tally.ts"
-import type { VerdictWord } from "../../runner/TestReport.ts"
+import type { Progress } from "../../run/TestProgram.ts"
+import type { Figure } from "../../plan/ReportTable.ts"
+import type { Entry } from "../../plan/Scenario.ts"
+import type { Tally } from "../../search/Tally.ts"
+import type { VerdictWord } from "../../plan/TestReport.ts"
 
 /** How a run ended; `no verdict` if it is still running, was killed, had a node that failed, or is only a history. */
 export type Verdict = VerdictWord | "no verdict"

@@ -1,5 +1,5 @@
 /** The page that starts a test, with the settings of a stored run if it is repeated. */
-import { fromArguments, type Scenario, split, toArguments } from "../../runner/Scenario.ts"
+import { fromArguments, type Scenario, split, toArguments } from "../../plan/Scenario.ts"
 import { ScenarioForm } from "../shared/ScenarioForm.tsx"
 import { Page, useLoaded } from "./Page.tsx"
 import { choices, run, start } from "./Server.ts"

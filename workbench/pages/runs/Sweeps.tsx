@@ -1,5 +1,5 @@
 /** The list of sweeps, and the page of a sweep: its findings by fault, and the distributions of its figures. */
-import { percent, quoted } from "../../runner/Text.ts"
+import { percent, quoted } from "../../plan/Text.ts"
 import { CommandLine } from "../report/Copy.tsx"
 import { histogram } from "../report/Series.ts"
 import type { Distribution, Finding, Sweep, SweepDetails } from "./Api.ts"

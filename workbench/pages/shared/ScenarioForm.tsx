@@ -1,7 +1,7 @@
 /** The form of a test: the challenge, the nodes, fields for common flags, and a line for all other flags. */
 import { useSignal } from "@preact/signals"
-import { fromArguments, type Scenario, split, toArguments, withProgram } from "../../runner/Scenario.ts"
-import { quoted } from "../../runner/Text.ts"
+import { fromArguments, type Scenario, split, toArguments, withProgram } from "../../plan/Scenario.ts"
+import { quoted } from "../../plan/Text.ts"
 import { CommandLine } from "../report/Copy.tsx"
 import type { Choices } from "../runs/Api.ts"
 

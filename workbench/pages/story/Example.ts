@@ -2,8 +2,8 @@
  * The example that a run without anomalies shows: the early value that took longest to reach all nodes, or else a write
  * and a later request at another node.
  */
-import { type Evidence, select, type Setting } from "../../engine/evidence/Evidence.ts"
-import { type Call, calls as callsOf, entries, nodeName } from "../../engine/history/History.ts"
+import { type Evidence, select, type Setting } from "../../explain/Evidence.ts"
+import { type Call, calls as callsOf, entries, nodeName } from "../../record/History.ts"
 
 /** The first `atMost` writes of values without a key, each with the time in nanoseconds at which a node received it. */
 export const spreads = (setting: Setting, atMost = Number.POSITIVE_INFINITY) => {

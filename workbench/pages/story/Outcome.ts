@@ -1,7 +1,7 @@
 /** The summary of a run: its verdict in a few words, the reason, and the cluster's final state. */
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { list } from "../../engine/findings/Description.ts"
-import * as Finding from "../../engine/findings/Finding.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import { list } from "../../data/list.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import * as Figure from "../report/Figure.ts"
 import type { PageData } from "../report/PageData.ts"
 import * as Moment from "./Moment.ts"

@@ -1,6 +1,6 @@
 /** The sentence of each step, and the notes on the lines of the program. They use only facts from the messages. */
-import { list } from "../../engine/findings/Description.ts"
-import { isClient } from "../../engine/network/Network.ts"
+import { list } from "../../data/list.ts"
+import { isClient } from "../../record/isClient.ts"
 import type { Hop, Run, Step } from "./Steps.ts"
 import type { Mark, Words } from "./Strip.ts"
 import * as Values from "./Values.ts"

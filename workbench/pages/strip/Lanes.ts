@@ -1,5 +1,5 @@
 /** The lanes of a strip, and each lane's state after each step. */
-import { isClient } from "../../engine/network/Network.ts"
+import { isClient } from "../../record/isClient.ts"
 import type { Hop, Run, Step } from "./Steps.ts"
 import type { Cell, Field, Lane } from "./Strip.ts"
 import * as Values from "./Values.ts"

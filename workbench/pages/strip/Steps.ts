@@ -6,12 +6,12 @@
  */
 import { type Body, Init } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import { type History, invocations } from "../../engine/history/History.ts"
-import type { Journal, NumberedMessage } from "../../engine/network/Journal.ts"
-import { isClient } from "../../engine/network/Network.ts"
-import type { Turn, Watch } from "../../engine/nodes/guest/Watch.ts"
-import { workloads } from "../../engine/workloads/Workloads.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import { type History, invocations } from "../../record/History.ts"
+import type { Journal, NumberedMessage } from "../../record/Journal.ts"
+import { isClient } from "../../record/isClient.ts"
+import type { Turn, Watch } from "../../world/guests/Watch.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 import type { PageData } from "../report/PageData.ts"
 import * as Values from "./Values.ts"
 

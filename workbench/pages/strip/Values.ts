@@ -1,7 +1,7 @@
 /** Formats variables and message bodies as short texts. */
 import { Predicate } from "effect"
 import type { Body } from "../../../src/protocol/Message.ts"
-import { isExactNumber } from "../../engine/json/ExactNumber.ts"
+import { isExactNumber } from "../../data/ExactNumber.ts"
 
 /** Texts by their name, such as `logs[9]` or `db[11].time`. */
 export type Fields = ReadonlyMap<string, string>

@@ -1,7 +1,7 @@
 /** The messages between the workshop's page and its worker. */
-import type { Scenario } from "../../runner/Scenario.ts"
-import type { TurningPoint } from "../../runner/TurningPoint.ts"
-import type { Progress } from "../../engine/run/TestProgram.ts"
+import type { Scenario } from "../../plan/Scenario.ts"
+import type { TurningPoint } from "../../search/TurningPoint.ts"
+import type { Progress } from "../../run/TestProgram.ts"
 import type { PageData } from "../report/PageData.ts"
 import type { Outcome } from "../story/Outcome.ts"
 

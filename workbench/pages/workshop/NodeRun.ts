@@ -6,22 +6,22 @@ import * as ReportPage from "../report/ReportPage.ts"
 import * as RunData from "../report/RunData.ts"
 import { spreads } from "../story/Example.ts"
 import * as Outcome from "../story/Outcome.ts"
-import { cannotRun } from "../../runner/CannotRun.ts"
-import { execute, Programs, reportOf, watched } from "../../runner/execute.ts"
-import { findSmallest } from "../../runner/findSmallest.ts"
-import { type Scenario, toCommand, withProgram } from "../../runner/Scenario.ts"
-import { planOf, scenarioOf } from "../../runner/ScenarioPlan.ts"
-import { counted } from "../../runner/Text.ts"
-import type { TestPlan } from "../../runner/TestPlan.ts"
-import * as TestReport from "../../runner/TestReport.ts"
-import { failureOf, tryFuture } from "../../runner/tryFuture.ts"
-import * as TurningPoint from "../../runner/TurningPoint.ts"
-import * as Script from "../../engine/nodes/guest/Script.ts"
-import * as Wasi from "../../engine/nodes/guest/Wasi.ts"
-import * as SimulatedTest from "../../engine/run/SimulatedTest.ts"
-import { figures } from "../../engine/run/RunResults.ts"
-import { notStarted, type Progress, type TestRecord } from "../../engine/run/TestProgram.ts"
-import { workloads } from "../../engine/workloads/Workloads.ts"
+import { cannotRun } from "../../plan/CannotRun.ts"
+import { execute, Programs, reportOf, watched } from "../../plan/execute.ts"
+import { findSmallest } from "../../search/findSmallest.ts"
+import { type Scenario, toCommand, withProgram } from "../../plan/Scenario.ts"
+import { planOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
+import { counted } from "../../plan/Text.ts"
+import type { TestPlan } from "../../plan/TestPlan.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import { failureOf, tryFuture } from "../../search/tryFuture.ts"
+import * as TurningPoint from "../../search/TurningPoint.ts"
+import * as BrowserScript from "../../world/guests/BrowserScript.ts"
+import * as Wasi from "../../world/guests/Wasi.ts"
+import * as SimulatedTest from "../../run/SimulatedTest.ts"
+import { figures } from "../../run/RunResults.ts"
+import { notStarted, type Progress, type TestRecord } from "../../run/TestProgram.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 
 /**
  * Stops programs that send several times as many messages as any limit allows. The first messages are free, so that an
@@ -68,7 +68,8 @@ const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknow
   use: (plan: TestPlan) => Generator<Eff, A, never>,
   isSearch = false
 ) {
-  const guest = program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : Script.program(program.files))
+  const guest =
+    program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : BrowserScript.program(program.files))
   const bin = program?.wasm ? "./node.wasm" : "./node.mjs"
   const plan = yield* planOf(scenario, guest && { kind: "guest", bin, args: [], digest: "" }, isSearch)
   return yield* Effect.gen(() => use(plan)).pipe(

@@ -6,7 +6,7 @@ import { Predicate, Record, Schema } from "effect"
 import { official } from "../../../src/challenges/Official.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { services } from "../../../src/protocol/Services.ts"
-import { workloads } from "../../engine/workloads/Workloads.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 import { tasks } from "./tasks.ts"
 
 /** For each challenge: its lesson (which lists it in `data-for`), its requests, `api`, and its store's requests. */

@@ -2,7 +2,7 @@
  * The results of searches in the background: whether a program that passed also passes the official tests, or until
  * when a failed run could still have ended well.
  */
-import type { TurningPoint } from "../../runner/TurningPoint.ts"
+import type { TurningPoint } from "../../search/TurningPoint.ts"
 import { type Judged, officialTests } from "./Answer.ts"
 import * as Replay from "./Replay.ts"
 import * as Session from "./Session.ts"

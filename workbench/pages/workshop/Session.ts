@@ -5,9 +5,9 @@
  * by a click. The address holds the whole test, so Back undoes a change, and a link repeats a run.
  */
 import { batch, signal } from "@preact/signals"
-import { type Flags, type Scenario, toLink } from "../../runner/Scenario.ts"
-import * as Finding from "../../engine/findings/Finding.ts"
-import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
+import { type Flags, type Scenario, toLink } from "../../plan/Scenario.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
+import { notStarted, type Progress } from "../../run/TestProgram.ts"
 import type { Outcome } from "../story/Outcome.ts"
 import { isCalm } from "../story/Player.tsx"
 import { errorOf, mistakeIn, slipIn } from "./advice.ts"

@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren } from "preact"
 import { useMemo } from "preact/hooks"
-import * as Finding from "../../engine/findings/Finding.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import type { PageData } from "../report/PageData.ts"
 import { Cluster } from "../story/Cluster.tsx"
 import type { Moment, Said } from "../story/Moment.ts"

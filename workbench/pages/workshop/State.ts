@@ -3,7 +3,7 @@
  * storage holds the visitor's own programs and the challenges that were passed.
  */
 import { signal } from "@preact/signals"
-import type { Entry, Flags, Scenario } from "../../runner/Scenario.ts"
+import type { Entry, Flags, Scenario } from "../../plan/Scenario.ts"
 import type { Choices } from "../runs/Api.ts"
 import { unpack as unpackText } from "../shared/unpack.ts"
 import { ids, tasks } from "./tasks.ts"

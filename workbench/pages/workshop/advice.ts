@@ -3,8 +3,8 @@
  * question. The workbench's own messages are for authors in any language.
  */
 import { javascriptLanguage } from "@codemirror/lang-javascript"
-import type { Evidence } from "../../engine/evidence/Evidence.ts"
-import * as Finding from "../../engine/findings/Finding.ts"
+import type { Evidence } from "../../explain/Evidence.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import { bodyLength, errorText } from "../report/PageData.ts"
 import type { Judged } from "./Answer.ts"
 import { tasks } from "./tasks.ts"

@@ -1,7 +1,7 @@
 /** The worker of the workshop: it tests one scenario for each message. `Answer` has its requests and answers. */
 import { Cause, Effect } from "effect"
 import { type Answer, type Judged, officialTests, type Request, type Test } from "./Answer.ts"
-import { notStarted, type Progress } from "../../engine/run/TestProgram.ts"
+import { notStarted, type Progress } from "../../run/TestProgram.ts"
 import * as NodeRun from "./NodeRun.ts"
 
 const send = (answer: Answer) => globalThis.postMessage(answer)

@@ -7,7 +7,7 @@ import { challenge6a, challenge6c } from "../../../src/challenges/6-transactions
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { Durability, type DurabilityLevel } from "../../../src/services/Storage.ts"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import * as Simulation from "../../run/Simulation.ts"
 
 const at = (level: DurabilityLevel, layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, level))
 

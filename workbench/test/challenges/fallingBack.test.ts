@@ -6,8 +6,8 @@ import { KeyDoesNotExist, PreconditionFailed, type RpcError, Timeout } from "../
 import { Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { fromStore, LinKv, Reconnections } from "../../../src/services/Kv.ts"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
-import { same } from "../../engine/json/JsonValue.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import { same } from "../../data/JsonValue.ts"
+import * as Simulation from "../../run/Simulation.ts"
 
 /** A `lin-kv` that can return with an older state. As on NATS, its nodes reconnect, and requests in flight fail. */
 const makeStore = () => {

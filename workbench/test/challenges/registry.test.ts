@@ -5,7 +5,7 @@ import { RpcServer } from "../../../src/protocol/Rpcs.ts"
 import { defaultStrategy } from "../../../src/challenges/Challenge.ts"
 import { official } from "../../../src/challenges/Official.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { workloads } from "../../engine/workloads/Workloads.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 import * as TestNode from "../../../test/services/TestNode.ts"
 import * as TestStore from "../../../test/services/TestStore.ts"
 

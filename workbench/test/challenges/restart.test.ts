@@ -7,7 +7,7 @@ import * as Logs from "../../../src/challenges/5-log/Logs.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import * as Simulation from "../../run/Simulation.ts"
 
 /** Long enough for all nodes to receive all items, and to drop them from their logs. */
 const quiet = Effect.sleep("60 seconds")

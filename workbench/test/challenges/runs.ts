@@ -2,12 +2,12 @@
 import { Effect } from "effect"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
 import type { Official } from "../../../src/challenges/Official.ts"
-import * as InProcessTest from "../../engine/run/InProcessTest.ts"
-import { calls, type History } from "../../engine/history/History.ts"
-import * as TestOptions from "../../engine/run/TestOptions.ts"
-import { judge } from "../../engine/run/TestResult.ts"
-import type { AnyWorkload } from "../../engine/workloads/Workload.ts"
-import { type WorkloadName, workloads } from "../../engine/workloads/Workloads.ts"
+import * as InProcessTest from "../../run/InProcessTest.ts"
+import { calls, type History } from "../../record/History.ts"
+import * as TestOptions from "../../run/TestOptions.ts"
+import { judge } from "../../run/TestResult.ts"
+import type { AnyWorkload } from "../../workloads/Workload.ts"
+import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
 
 /** A network that loses, repeats and delays messages between servers, the store among them. */
 export const unreliable = { loss: 0.05, duplicate: 0.2, reorder: 0.2 } as const

@@ -5,7 +5,7 @@ import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts
 import { Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../src/services/Storage.ts"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import * as Simulation from "../../run/Simulation.ts"
 
 const synced = (layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, "synced"))
 

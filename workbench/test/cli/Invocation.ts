@@ -8,7 +8,7 @@ import { TestConsole } from "effect/testing"
 import * as CommandLine from "../../cli/CommandLine.ts"
 import * as ExitCode from "../../cli/process/runMain.ts"
 import { reported } from "../../cli/process/runMain.ts"
-import { CpuTime } from "../../engine/search/CpuTime.ts"
+import { CpuTime } from "../../world/time/CpuTime.ts"
 import { withoutNotes } from "./withoutNotes.ts"
 
 /** The output and exit code of `glomers` with these arguments and this environment. */

@@ -34,8 +34,8 @@ const documents = new Map([
 /**
  * Commands that are not run here: npm's scripts and Vitest, which run this test; Nix, which `workbench/test/nix/run.sh`
  * runs with stand-ins for its downloads; the histories of all anomalies, which
- * `workbench/test/cli/check/anomalies.test.ts` checks; and clusters on NATS, which run until they are stopped, and
- * which `workbench/test/cli/cluster` and `workbench/test/cli/sweep` test.
+ * `workbench/test/cli/commands/check/anomalies.test.ts` checks; and clusters on NATS, which run until they are stopped, and
+ * which `workbench/test/cli/commands/cluster` and `workbench/test/cli/commands/sweep` test.
  */
 const isLeftOut = (line: string) =>
   /^(npm|nix|nats-server|curl|npx vitest) |--cluster |--transport |glomers cluster |docs\/learn\/anomalies\//.test(line)

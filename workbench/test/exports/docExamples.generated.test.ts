@@ -180,7 +180,7 @@ return { additions }
   }))
 )
 
-it.live("workbench/engine/linearizability/SequentialObject.ts", () =>
+it.live("workbench/checkers/linearizability/SequentialObject.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const counter: SequentialObject<number, "increment", number> = {
   initial: 0,
@@ -190,7 +190,7 @@ return { counter }
   }))
 )
 
-it.live("workbench/engine/run/Simulation.ts", () =>
+it.live("workbench/run/Simulation.ts", () =>
   inNodes(() => Effect.gen(function* () {
 yield* Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], partition }) =>
   Effect.gen(function* () {
@@ -204,7 +204,7 @@ yield* Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], par
   }))
 )
 
-it.live("workbench/engine/simulation/VirtualTime.ts", () =>
+it.live("workbench/world/time/VirtualTime.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const time = VirtualTime.make()
 const program = Effect.sleep("30 days").pipe(Effect.provide(time.layer({ random: Seeds.random("7", "test") })))
@@ -213,7 +213,7 @@ return { time, program }
   }))
 )
 
-it.live("workbench/engine/workloads/CustomWorkload.ts", () =>
+it.live("workbench/workloads/CustomWorkload.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const Tickets = Rpcs.make(Rpc.make("draw", { reply: { ticket: Schema.Int } }))
 const workload = CustomWorkload.make({

@@ -4,8 +4,8 @@ import { Duration, Effect, Layer, Option, Ref, Schedule, Schema, type Scope } fr
 import { Node, type NodeProgram, Rpc } from "glomers"
 import { Simulation } from "glomers/workbench"
 import { layer } from "../../../examples/gossip.ts"
-import * as Seeds from "../../engine/simulation/Seeds.ts"
-import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
+import * as Seeds from "../../world/time/Seeds.ts"
+import * as VirtualTime from "../../world/time/VirtualTime.ts"
 
 export * from "glomers"
 export * from "glomers/protocol"

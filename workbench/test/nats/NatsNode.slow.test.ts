@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import * as Cluster from "../../nats/Cluster.ts"
-import { ClusterName } from "../../nats/Cluster.ts"
+import * as NatsCluster from "../../nats/NatsCluster.ts"
+import { ClusterName } from "../../nats/NatsCluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -27,7 +27,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on three servers", () => {
       // A node that loses its server while it starts may also lose its name, and then ends.
       yield* askAll
       yield* server.kill
-      assert.strictEqual((yield* eventually(Cluster.read(cluster))).nodes.length, names.length)
+      assert.strictEqual((yield* eventually(NatsCluster.read(cluster))).nodes.length, names.length)
       yield* askAll
       assert.isTrue(nodes.every((node) => node.pollUnsafe() === undefined))
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerThreeConnected))

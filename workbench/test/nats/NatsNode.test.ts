@@ -3,7 +3,7 @@ import { Array, Duration, Effect, Fiber, Queue, References, Schedule, Schema } f
 import { defaultStrategy, findStrategy } from "../../../src/challenges/Challenge.ts"
 import { find } from "../../../src/challenges/registry.ts"
 import * as Bucket from "../../nats/Bucket.ts"
-import { ClusterName, subject } from "../../nats/Cluster.ts"
+import { ClusterName, subject } from "../../nats/NatsCluster.ts"
 import { LeaseTime } from "../../nats/Lease.ts"
 import { Disconnected, Nats } from "../../nats/Nats.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Option } from "effect"
-import * as Cluster from "../../nats/Cluster.ts"
-import { ClusterName } from "../../nats/Cluster.ts"
+import * as NatsCluster from "../../nats/NatsCluster.ts"
+import { ClusterName } from "../../nats/NatsCluster.ts"
 import { Disconnected, Nats } from "../../nats/Nats.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
@@ -37,7 +37,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
   ])("are served again after the server went down $when", ({ away, hasRecord }) =>
     Effect.gen(function* () {
       if (hasRecord) {
-        yield* Cluster.join(cluster, { challenge: "1", strategy: "echo", build: "1", size: 1 })
+        yield* NatsCluster.join(cluster, { challenge: "1", strategy: "echo", build: "1", size: 1 })
       }
       const nats = yield* Nats
       let requests = 0
@@ -58,9 +58,9 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
 
   it.live("refuse a cluster of a newer release, and name that release", () =>
     Effect.gen(function* () {
-      const records = yield* Bucket.open(Cluster.bucket(cluster, "record"), Json)
+      const records = yield* Bucket.open(NatsCluster.bucket(cluster, "record"), Json)
       yield* records.write("cluster", { format: { name: "cluster", version: 2, since: "0.7.0" } })
-      const error = yield* Effect.flip(Cluster.join(cluster, { challenge: "1", strategy: "echo", build: "1" }))
+      const error = yield* Effect.flip(NatsCluster.join(cluster, { challenge: "1", strategy: "echo", build: "1" }))
       assert.match(error.text, /^[^\n]+: its format, cluster 2, needs glomers 0\.7\.0 or newer$/)
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )

@@ -11,7 +11,7 @@ export class Site extends Context.Service<Site, string>()("workbench/test/pages/
     Site,
     Effect.gen(function* () {
       const site = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-      const build = yield* ChildProcess.make("node", [join(root, "rolldown.site.ts"), site], { stdout: "ignore" })
+      const build = yield* ChildProcess.make("node", [join(root, "tools/build/site.ts"), site], { stdout: "ignore" })
       assert.strictEqual(yield* build.exitCode, 0)
       return site
     })

@@ -9,7 +9,7 @@ import * as Policy from "../../../src/services/Policy.ts"
 import { counters, increment, sentOf } from "../../../test/services/counters.ts"
 import * as TestStore from "../../../test/services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/Transport.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import * as Simulation from "../../run/Simulation.ts"
 import { settle } from "../../../test/services/settle.ts"
 
 describe("Kv.update", () => {

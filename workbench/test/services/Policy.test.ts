@@ -3,8 +3,8 @@ import { Effect, Schema } from "effect"
 import { PreconditionFailed } from "../../../src/protocol/RpcError.ts"
 import * as Kv from "../../../src/services/Kv.ts"
 import { increment } from "../../../test/services/counters.ts"
-import * as Seeds from "../../engine/simulation/Seeds.ts"
-import * as VirtualTime from "../../engine/simulation/VirtualTime.ts"
+import * as Seeds from "../../world/time/Seeds.ts"
+import * as VirtualTime from "../../world/time/VirtualTime.ts"
 
 describe("Policy.retry", () => {
   it.effect("gives up after the same time if the wall clock is set back", () =>

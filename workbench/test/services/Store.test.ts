@@ -6,7 +6,7 @@ import { Node } from "../../../src/services/Node.ts"
 import * as NodeProgram from "../../../src/services/NodeProgram.ts"
 import { TestTransport } from "../../../src/services/Transport.ts"
 import { Transport } from "../../../src/services/Transport.ts"
-import * as Simulation from "../../engine/run/Simulation.ts"
+import * as Simulation from "../../run/Simulation.ts"
 import { increment } from "../../../test/services/counters.ts"
 
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })

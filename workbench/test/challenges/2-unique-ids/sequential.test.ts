@@ -7,7 +7,7 @@ import * as TestStore from "../../../../test/services/TestStore.ts"
 import type { TestPeer } from "../../../../src/services/Transport.ts"
 import { settle } from "../../../../test/services/settle.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const nodeIds = ["n1", "n2", "n3"]
 

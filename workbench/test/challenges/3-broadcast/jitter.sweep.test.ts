@@ -3,8 +3,8 @@ import { Duration, Effect } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { challenge3e } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { sweep } from "../../sweep.ts"
-import { figures } from "../../../engine/run/RunResults.ts"
-import type { Results } from "../../../engine/workloads/SetChecker.ts"
+import { figures } from "../../../run/RunResults.ts"
+import type { Results } from "../../../checkers/SetChecker.ts"
 import { run } from "../runs.ts"
 
 /** The official load and latency, for a shorter time. */

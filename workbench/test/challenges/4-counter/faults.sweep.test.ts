@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge4, pnCounter } from "../../../../src/challenges/4-counter/challenge.ts"
-import type { Settings } from "../../../engine/run/TestOptions.ts"
+import type { Settings } from "../../../run/TestOptions.ts"
 import { sweep } from "../../sweep.ts"
 import { run } from "../runs.ts"
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/4-counter/published/sharedCas.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { Settings } from "../../../engine/run/TestOptions.ts"
-import { calls } from "../../../engine/history/History.ts"
+import type { Settings } from "../../../run/TestOptions.ts"
+import { calls } from "../../../record/History.ts"
 import { run } from "../runs.ts"
 
 const finalReads = (settings: Settings) =>

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge4, pnCounter } from "../../../../src/challenges/4-counter/challenge.ts"
-import { calls } from "../../../engine/history/History.ts"
-import { gCounter } from "../../../engine/workloads/Counter.ts"
+import { calls } from "../../../record/History.ts"
+import { gCounter } from "../../../workloads/Counter.ts"
 import { crashes, lossy, run, unreliable } from "../runs.ts"
 
 const seeds = ["1", "2", "3"]

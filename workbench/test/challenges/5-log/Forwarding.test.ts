@@ -4,7 +4,7 @@ import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
 import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 /** Sends 50 records to a node that does not own their log, on a network that brings everything twice, and late. */
 const sendTwice = Effect.fnUntraced(function* ({ faults, nodes: [owner, other] }: Simulation.SimulatedCluster<2>) {

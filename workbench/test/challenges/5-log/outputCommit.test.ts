@@ -6,7 +6,7 @@ import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
 import { Kafka, ListAppend } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const synced = (layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, "synced"))
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/published/primary.ts"
 import { LinKv, SeqKv } from "../../../../src/services/Kv.ts"
-import type { Settings } from "../../../engine/run/TestOptions.ts"
+import type { Settings } from "../../../run/TestOptions.ts"
 import { crashes, run } from "../runs.ts"
 
 const test = (commitStore: typeof LinKv | typeof SeqKv, settings: Settings) =>

@@ -4,12 +4,12 @@ import { challenge5b } from "../../../../src/challenges/5-log/challenge.ts"
 import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { Connection } from "../../../engine/clients/Client.ts"
+import type { Connection } from "../../../world/clients/Client.ts"
 import { askWithTime } from "../../../../test/services/askWithTime.ts"
 import * as TestNode from "../../../../test/services/TestNode.ts"
 import * as TestStore from "../../../../test/services/TestStore.ts"
 import type { TestBody } from "../../../../src/services/Transport.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const { layer } = challenge5b.strategies["sharded"]!
 const nodeIds = ["n1", "n2"]

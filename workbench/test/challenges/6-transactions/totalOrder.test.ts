@@ -8,7 +8,7 @@ import * as TestNode from "../../../../test/services/TestNode.ts"
 import * as TestStore from "../../../../test/services/TestStore.ts"
 import type { TestPeer } from "../../../../src/services/Transport.ts"
 import { settle } from "../../../../test/services/settle.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const { layer } = challenge6c.strategies["total-order"]!
 

@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 import { linKv } from "../../../../src/challenges/lin-kv/challenge.ts"
 import { KeyValue } from "../../../../src/protocol/Services.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const synced = (strategy: string) =>
   Layer.provide(linKv.strategies[strategy]!.layer, Layer.succeed(Durability, "synced"))

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
-import { bounds, ignoredFlags } from "../../../runner/TestFlags.ts"
-import { parameters } from "../../../cli/test/command.ts"
-import { names as services } from "../../../engine/services/Services.ts"
-import { workloadNames } from "../../../engine/workloads/Workloads.ts"
+import { bounds, ignoredFlags } from "../../../plan/flags/TestFlags.ts"
+import { parameters } from "../../../cli/commands/test/command.ts"
+import { names as services } from "../../../world/stores/Services.ts"
+import { workloadNames } from "../../../workloads/Workloads.ts"
 import { flagNames } from "./flagNames.ts"
 
 const read = (name: string) => readFileSync(`${import.meta.dirname}/../../../../${name}`, "utf8")

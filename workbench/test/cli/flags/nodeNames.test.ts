@@ -3,10 +3,10 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Option, Ref } from "effect"
 import { Command } from "effect/cli"
 import { nodeNames } from "../../../cli/flags/nodeNames.ts"
-import * as NodeFlags from "../../../runner/NodeFlags.ts"
-import { checkFlags } from "../../../runner/TestFlags.ts"
-import { testOptions } from "../../../runner/TestFlags.ts"
-import { parseFlags } from "../../runner/parseFlags.ts"
+import * as NodeFlags from "../../../plan/flags/NodeFlags.ts"
+import { checkFlags } from "../../../plan/flags/TestFlags.ts"
+import { testOptions } from "../../../plan/flags/TestFlags.ts"
+import { parseFlags } from "../../plan/parseFlags.ts"
 
 const parameters = { nodeCount: checkFlags.nodeCount, ...NodeFlags.nodeFlags }
 

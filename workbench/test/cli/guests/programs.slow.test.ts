@@ -172,7 +172,7 @@ const messagesInBrowser = Effect.fnUntraced(function* (folder: string, program: 
   )
 })
 
-/** The worker as one script for a browser, as `rolldown.site.ts` builds the site's. */
+/** The worker as one script for a browser, as `tools/build/site.ts` builds the site's. */
 const worker = async (): Promise<string> => {
   const withoutFiles: Plugin = {
     name: "without-files",

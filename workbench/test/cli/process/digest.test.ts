@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
-import { digestOf } from "../../../../rolldown.digest.ts"
+import { digestOf } from "../../../../tools/build/digest.ts"
 
 describe("the digest of the sources of a build", () => {
   it.effect("changes with the content or name of a source file, but not with a test", () =>

@@ -24,9 +24,9 @@ describe("the program in a clone", () => {
     write("workbench/test/a.test.ts", 60)
     assert.strictEqual(stderrOf("list"), "")
 
-    write("workbench/engine/b.ts", 60)
+    write("workbench/world/b.ts", 60)
     const warning =
-      "glomers: workbench/engine/b.ts is newer than this build; run npm run build to include your changes\n"
+      "glomers: workbench/world/b.ts is newer than this build; run npm run build to include your changes\n"
     assert.strictEqual(stderrOf("list"), warning)
     assert.strictEqual(stderrOf("test", "1", "--time-limit", "1", "--out", join(root, "store")), warning)
     assert.strictEqual(stderrOf("node", "1"), "")

@@ -6,7 +6,7 @@ import { Counter, Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import * as simulate from "../../../exports/vitest/simulate.ts"
-import * as TestReport from "../../../runner/TestReport.ts"
+import * as TestReport from "../../../plan/TestReport.ts"
 
 /** A counter that sends nothing to other nodes. */
 const lonely = Counter.toLayer(

@@ -6,7 +6,7 @@ import { Account, forgetful, repeating } from "../../../../examples/account.ts"
 import { lostMessage, stuckWorkflow, twoSingletons } from "../../../../examples/effect.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import * as runners from "../../../exports/vitest/runners.ts"
-import type * as Application from "../../../engine/runners/Application.ts"
+import type * as Application from "../../../exports/effect-cluster/Application.ts"
 
 const context = { task: { name: "counts", file: { filepath: `${process.cwd()}/test/account.test.ts` } } }
 const options = { runners: 2, timeLimit: "10 minutes", shardingConfig: { shardsPerGroup: 12 } } as const

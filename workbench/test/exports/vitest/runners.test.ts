@@ -3,7 +3,7 @@ import { Effect, Exit, Layer, Option } from "effect"
 import { Account, forgetful, layer } from "../../../../examples/account.ts"
 import { lostMessage } from "../../../../examples/effect.ts"
 import * as runners from "../../../exports/vitest/runners.ts"
-import * as Application from "../../../engine/runners/Application.ts"
+import * as Application from "../../../exports/effect-cluster/Application.ts"
 
 const context = { task: { name: "counts", file: { filepath: `${process.cwd()}/test/account.test.ts` } } }
 const options = { runners: 2, timeLimit: "10 minutes", shardingConfig: { shardsPerGroup: 12 } } as const

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { Evidence } from "../../../engine/evidence/Evidence.ts"
+import type { Evidence } from "../../../explain/Evidence.ts"
 import { shivizLog } from "../../../pages/report/ProofText.ts"
 
 /** ShiViz's default parser for logs. */

@@ -126,7 +126,10 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
       yield* fileSystem.copyFile("workbench/pages/workshop/nodes/flood.mjs", join(folder, "node.mjs"))
-      yield* fileSystem.copyFile("workbench/cli/init/templates/js/maelstrom.mjs", join(folder, "maelstrom.mjs"))
+      yield* fileSystem.copyFile(
+        "workbench/cli/commands/init/templates/js/maelstrom.mjs",
+        join(folder, "maelstrom.mjs")
+      )
       const flags = ["--simulated", "--node-count", "2", "--time-limit", "1", "--interventions", "0 cut n0 n1"]
       const { complaints, page } = yield* openReport(["3b", "--bin", join(folder, "node.mjs"), ...flags])
       assert.match(yield* textOf(page, ".is-open"), /is lost.*seen = +\{\}.*node\.mjs, line 26\): node\.send\(/s)

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import type { PageData } from "../../../pages/report/PageData.ts"
 import * as RunData from "../../../pages/report/RunData.ts"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
-import { fromCommand } from "../../../runner/Scenario.ts"
+import { fromCommand } from "../../../plan/Scenario.ts"
 import * as Outcome from "../../../pages/story/Outcome.ts"
 
 const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
@@ -21,7 +21,7 @@ const stepsOf = (command: string) =>
 
 /** The outcome of a strict test whose nodes run this JavaScript. */
 const tell = Effect.fnUntraced(function* (challenge: string, seconds: number, program: string) {
-  const files = { "node.mjs": program, "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs") }
+  const files = { "node.mjs": program, "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs") }
   const flags = { strict: "true", "time-limit": String(seconds) }
   const { data, outcome } = yield* NodeRun.run({ challenge, flags }, { files })
   return { ...outcome, steps: stepsIn(data) }
@@ -91,7 +91,7 @@ node.run()`
   it.effect("names the requests that never succeed while others do", () =>
     Effect.gen(function* () {
       const program = nodeOf("remember").replace("seen.add(message)", "$&\n  return new Promise(() => {})")
-      const files = { "node.mjs": program, "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs") }
+      const files = { "node.mjs": program, "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs") }
       const { outcome } = yield* NodeRun.run({ challenge: "3a", flags: { "time-limit": "1" } }, { files })
       assert.deepStrictEqual(outcome.headline, [{ text: "No broadcast succeeded.", isBad: true }])
     })
@@ -199,7 +199,7 @@ node.run()`
       const program = readFileSync(join(import.meta.dirname, "../../fixtures/explain/old-copy.mjs"), "utf8")
       const files = {
         "node.mjs": program.replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"'),
-        "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs")
+        "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs")
       }
       // With four clients, most writes go to n2, which passes them on.
       const flags = { "time-limit": "5", nemesis: "clock", concurrency: "4" }

@@ -9,9 +9,9 @@ import type { Cell, Row, Strip } from "../../../pages/strip/Strip.ts"
 import * as Values from "../../../pages/strip/Values.ts"
 import { adviceOn } from "../../../pages/workshop/advice.ts"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
-import { execute, reportOf } from "../../../runner/execute.ts"
-import { type Flags, fromCommand } from "../../../runner/Scenario.ts"
-import { planOf } from "../../../runner/ScenarioPlan.ts"
+import { execute, reportOf } from "../../../plan/execute.ts"
+import { type Flags, fromCommand } from "../../../plan/Scenario.ts"
+import { planOf } from "../../../plan/ScenarioPlan.ts"
 
 const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
 const fixture = (name: string) => source(`test/fixtures/workshop/${name}.mjs`)
@@ -20,7 +20,7 @@ const nodeOf = (name: string) => source(`pages/workshop/nodes/${name}.mjs`)
 const programOf = (code: string) => ({
   files: {
     "node.mjs": `${code}\n//# sourceURL=node.mjs`,
-    "maelstrom.mjs": source("cli/init/templates/js/maelstrom.mjs")
+    "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs")
   }
 })
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
-import * as Scenario from "../../../runner/Scenario.ts"
-import { fromLink } from "../../runner/fromLink.ts"
+import * as Scenario from "../../../plan/Scenario.ts"
+import { fromLink } from "../../plan/fromLink.ts"
 import { playgroundLinks } from "./playgroundLinks.ts"
 
 const scenarioOf = (hash: string) => fromLink(hash.replace(/step=\d+&/, ""))!
@@ -26,7 +26,10 @@ describe("a visitor's program", () => {
         node.on("topology", () => void setInterval(() => node.ids.forEach((id) => node.send(id, { type: "ping" })), 1))
         node.on("ping", () => {})
         node.run()`
-      const library = readFileSync(`${import.meta.dirname}/../../../cli/init/templates/js/maelstrom.mjs`, "utf8")
+      const library = readFileSync(
+        `${import.meta.dirname}/../../../cli/commands/init/templates/js/maelstrom.mjs`,
+        "utf8"
+      )
       const program = { files: { "node.mjs": code, "maelstrom.mjs": library } }
       const error = yield* Effect.flip(NodeRun.run({ challenge: "3b", flags: { "node-count": "6" } }, program))
       assert.match(error.text, /^Your nodes sent \d+ messages in less than/)

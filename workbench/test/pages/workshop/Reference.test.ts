@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { official } from "../../../../src/challenges/Official.ts"
 import * as Reference from "../../../pages/workshop/Reference.ts"
 import { services } from "../../../../src/protocol/Services.ts"
-import { workloads } from "../../../engine/workloads/Workloads.ts"
+import { workloads } from "../../../workloads/Workloads.ts"
 
 describe("the reference of the workshop", () => {
   it("has the fields of a request and of its answer, with types and an example", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import * as NodeRun from "../../../pages/workshop/NodeRun.ts"
 import { adviceOn, slipIn } from "../../../pages/workshop/advice.ts"
 
-const library = readFileSync(join(import.meta.dirname, "../../../cli/init/templates/js/maelstrom.mjs"), "utf8")
+const library = readFileSync(join(import.meta.dirname, "../../../cli/commands/init/templates/js/maelstrom.mjs"), "utf8")
 
 /** A short strict test of a node with these handlers. */
 const test = (challenge: string, handlers: string, faults = {}) => {

@@ -12,7 +12,7 @@ import { temporaryDirectory } from "../../cli/Printed.ts"
 import * as Process from "../../cli/Process.ts"
 
 const folder = join(import.meta.dirname, "../../fixtures/workshop")
-const library = join(import.meta.dirname, "../../../cli/init/templates/js/maelstrom.mjs")
+const library = join(import.meta.dirname, "../../../cli/commands/init/templates/js/maelstrom.mjs")
 
 /** Programs as beginners write them, whose names begin with their challenge, and the page's verdict on each. */
 const programs: { readonly [name: string]: RegExp | "valid" } = {

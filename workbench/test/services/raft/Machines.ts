@@ -7,8 +7,8 @@ import type { Random } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Log from "../../../../src/services/raft/Log.ts"
 import * as Server from "../../../../src/services/raft/Server.ts"
-import * as Draw from "../../../engine/simulation/Draw.ts"
-import * as EventQueue from "../../../engine/simulation/EventQueue.ts"
+import * as Draw from "../../../world/time/Draw.ts"
+import * as EventQueue from "../../../world/time/EventQueue.ts"
 import * as Invariants from "./Invariants.ts"
 
 export interface Machine {

@@ -2,8 +2,8 @@
  * Random schedules of faults for bare Raft servers: loss, duplication, reordering, delay, cut links, crashes and
  * restarts.
  */
-import * as Draw from "../../../engine/simulation/Draw.ts"
-import * as Seeds from "../../../engine/simulation/Seeds.ts"
+import * as Draw from "../../../world/time/Draw.ts"
+import * as Seeds from "../../../world/time/Seeds.ts"
 import * as Machines from "./Machines.ts"
 
 /** Runs servers under the schedule of a seed, and checks the invariants after each step. */

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const { layer } = find("5c")!.strategies["raft"]!
 

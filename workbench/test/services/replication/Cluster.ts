@@ -8,9 +8,9 @@ import * as Flush from "../../../../src/services/replication/Flush.ts"
 import type * as RepairPolicy from "../../../../src/services/replication/RepairPolicy.ts"
 import * as Replication from "../../../../src/services/replication/Replication.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
-import type { CallError } from "../../../engine/clients/Client.ts"
-import * as Network from "../../../engine/network/Network.ts"
-import * as Simulation from "../../../engine/run/Simulation.ts"
+import type { CallError } from "../../../world/clients/Client.ts"
+import * as Network from "../../../world/network/Network.ts"
+import * as Simulation from "../../../run/Simulation.ts"
 
 const Append = Rpc.make("append", { request: { item: Schema.Int }, reply: { seq: Schema.Int } })
 const Confirm = Rpc.make("confirm", { request: { seq: Schema.Int } })

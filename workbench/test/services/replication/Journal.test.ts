@@ -7,8 +7,8 @@ import * as Journal from "../../../../src/services/replication/Journal.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../../src/services/Storage.ts"
 import { StorageError } from "../../../../src/services/storage/StorageError.ts"
-import * as Seeds from "../../../engine/simulation/Seeds.ts"
-import * as VirtualTime from "../../../engine/simulation/VirtualTime.ts"
+import * as Seeds from "../../../world/time/Seeds.ts"
+import * as VirtualTime from "../../../world/time/VirtualTime.ts"
 import * as Cluster from "./Cluster.ts"
 
 const itemsOf = (replica: Cluster.Replica) => replica.delivered.map(([, item]) => item).toSorted((a, b) => a - b)

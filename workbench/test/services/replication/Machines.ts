@@ -11,7 +11,7 @@ import * as Logs from "../../../../src/services/replication/Logs.ts"
 import * as Replica from "../../../../src/services/replication/Replica.ts"
 import { step } from "../../../../src/services/replication/Step.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../../src/services/replication/Topology.ts"
-import { topologies } from "../../../engine/network/Topologies.ts"
+import { topologies } from "../../../world/network/Topologies.ts"
 
 type Item = readonly [log: string, seq: number]
 type State = Map<string, Array<Item>>

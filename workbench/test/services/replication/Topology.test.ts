@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
-import { topologies } from "../../../engine/network/Topologies.ts"
+import { topologies } from "../../../world/network/Topologies.ts"
 
 const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge3b } from "../../../../../src/challenges/3-broadcast/challenge.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import { calls } from "../../../../engine/history/History.ts"
+import { calls } from "../../../../record/History.ts"
 import { run } from "../../runs.ts"
 
 /** The values that two nodes show in the end if the first receives a value, and one of them crashes and restarts. */

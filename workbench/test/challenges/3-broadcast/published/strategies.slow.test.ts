@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge3b } from "../../../../../src/challenges/3-broadcast/challenge.ts"
 import type { Strategy } from "../../../../../src/challenges/Challenge.ts"
-import * as InProcessTest from "../../../../engine/run/InProcessTest.ts"
-import * as TestOptions from "../../../../engine/run/TestOptions.ts"
-import { judge } from "../../../../engine/run/TestResult.ts"
-import { broadcast } from "../../../../engine/workloads/Broadcast.ts"
+import * as InProcessTest from "../../../../run/InProcessTest.ts"
+import * as TestOptions from "../../../../run/TestOptions.ts"
+import { judge } from "../../../../run/TestResult.ts"
+import { broadcast } from "../../../../workloads/Broadcast.ts"
 
 const seeds = ["1", "2"]
 

@@ -1,0 +1,368 @@
+/**
+ * Builds the site as a folder of static files: the landing page, the workshop and the documentation.
+ */
+import { typescriptLanguage } from "@codemirror/lang-javascript"
+import { classHighlighter, highlightCode } from "@lezer/highlight"
+import { Effect, Result } from "effect"
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { dirname, join, posix, relative } from "node:path"
+import { deflateRawSync } from "node:zlib"
+import { Marked, Renderer, type Tokens } from "marked"
+import { gfmHeadingId } from "marked-gfm-heading-id"
+import { build } from "rolldown"
+import { official } from "../../src/challenges/Official.ts"
+import { challenges } from "../../src/challenges/registry.ts"
+import * as NodeRun from "../../workbench/pages/workshop/NodeRun.ts"
+import { reportHtml } from "./report.ts"
+import { planOf } from "../../workbench/plan/ScenarioPlan.ts"
+import { entryOf, fromCommand, type Scenario, toLink } from "../../workbench/plan/Scenario.ts"
+import * as Nemesis from "../../workbench/world/faults/Nemesis.ts"
+import * as Frame from "../../workbench/pages/shared/Frame.ts"
+import * as Reference from "../../workbench/pages/workshop/Reference.ts"
+
+const root = join(import.meta.dirname, "../..")
+/** The output folder, which is replaced: the first argument, or `site`. */
+const out = process.argv[2] ?? join(root, "site")
+const source = (...path: ReadonlyArray<string>) => readFileSync(join(root, ...path), "utf8")
+
+const write = (file: string, text: string) => {
+  mkdirSync(dirname(join(out, file)), { recursive: true })
+  writeFileSync(
+    join(out, file),
+    text.replace('<link rel="icon" href="data:," />', () => identity(text))
+  )
+}
+
+/** The address at which the site is published. Without it, pages that link to the site show no preview. */
+const address = process.env["SITE_URL"]?.replace(/\/$/, "")
+
+/** The icon of a page, and what others show of a link to it. */
+const identity = (page: string): string => {
+  const [, title = "glomers"] = /<title>([^<]*)</.exec(page) ?? []
+  const icon = `<link rel="icon" href="data:image/svg+xml,${encodeURIComponent(Frame.icon)}" />`
+  const preview = { "og:title": title, "og:image": `${address}/preview.png`, "twitter:card": "summary_large_image" }
+  return [
+    icon,
+    ...(address === undefined
+      ? []
+      : Object.entries(preview).map(([name, content]) => `<meta property="${name}" content="${content}" />`))
+  ].join("")
+}
+
+/** Includes the style and the typefaces that all pages share. */
+const sharedStyle = (page = ""): string => `@import url("${posix.relative(posix.dirname(page), "site.css")}");`
+
+/** Bundles a module into one script without imports. */
+const bundle = async (input: string, format: "esm" | "iife"): Promise<string> => {
+  const { output } = await build({
+    input: join(root, "workbench", input),
+    platform: "browser",
+    write: false,
+    tsconfig: join(root, "workbench/pages/tsconfig.json"),
+    // Effect's `ConfigProvider` reads `import.meta.env`, which only a module has.
+    transform: { define: format === "iife" ? { "import.meta": "{}" } : {} },
+    output: { format, minify: true }
+  })
+  return output[0].code.replaceAll("</script", String.raw`<\/script`)
+}
+
+const files = readdirSync(join(root, "docs"), { recursive: true, withFileTypes: true })
+  .filter((entry) => entry.isFile())
+  .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+  .toSorted()
+const isPage = (file: string) => file.endsWith(".md")
+
+/** The chapters of the manual with their pages, in the order of its table of contents. */
+const chapters = source("docs/README.md")
+  .split("\n## ")
+  .slice(1)
+  .map((chapter) => {
+    const own = Array.from(chapter.matchAll(/\]\(([^)]+)\)/g), ([, file]) => posix.join("docs", file!))
+    return [chapter.split("\n")[0]!, own] as const
+  })
+/** Pages that have moved are in no chapter, but keep their address. */
+const pages = [...new Set([...chapters.flatMap(([, own]) => own), ...files.filter(isPage)])]
+
+const titleOf = (page: string): string => /^# (.*)$/m.exec(source(page))![1]!
+
+/** A line of links to pages where the reader can try the commands of a code block. */
+const links = (text: string, targets: ReadonlyArray<readonly [name: string, href: string]>): string =>
+  targets.length === 0
+    ? ""
+    : `<p class="watch">${text}: ${[...new Map(targets.map((target) => [target[1], target])).values()]
+        .map(([name, href]) => `<a href="${href.replaceAll("&", "&amp;")}">${name}</a>`)
+        .join(", ")}</p>`
+
+/** A command that tests a program of the same page. */
+interface Written extends Scenario {
+  readonly program: string
+  /** Whether the page says that the run is invalid. */
+  readonly isInvalid: boolean
+}
+
+const writtenIn = (code: string, programs: ReadonlyMap<string, string>): ReadonlyArray<Written> =>
+  code.split("\n").flatMap((line) => {
+    const scenario = fromCommand(line)
+    const program = programs.get(scenario?.flags["bin"]?.replace("./", "") ?? "")
+    return scenario === undefined || program === undefined || !Object.hasOwn(official, scenario.challenge)
+      ? []
+      : [{ ...scenario, program, isInvalid: line.includes("# invalid") }]
+  })
+
+/**
+ * Links for the commands in a code block, as far as a browser can run them: with our own nodes, and with programs of the
+ * page.
+ */
+const toTry = (page: string, code: string, written: ReadonlyArray<Written>): string => {
+  const to = (file: string) => posix.relative(posix.dirname(page), file)
+  const scenarios = code.split("\n").flatMap((line) => fromCommand(line) ?? [])
+  const own = scenarios.filter((scenario) => Result.isSuccess(Effect.runSync(Effect.result(planOf(scenario)))))
+  return [
+    links(
+      "Watch it in the workshop",
+      own.map((scenario) => [
+        [scenario.challenge, scenario.flags["strategy"]].filter((part) => part !== undefined).join(" "),
+        `${to("workshop.html")}#${toLink(scenario)}`
+      ])
+    ),
+    links(
+      "Change it in the workshop",
+      written.map(({ challenge, flags: { interventions }, program }) => {
+        // As the workshop itself writes its links, see `State.toHash`.
+        const code = deflateRawSync(program).toString("base64url")
+        const parameters = new URLSearchParams({ ...(interventions !== undefined && { interventions }), code })
+        return [`challenge ${challenge}`, `${to("workshop.html")}#${challenge}&${parameters.toString()}`]
+      })
+    )
+  ].join("")
+}
+
+/** The header of a page, with links that are relative to it. */
+const header = (page: string): string => {
+  const to = (file: string) => posix.relative(posix.dirname(page), file)
+  const targets = [
+    ["workshop.html", "Workshop"],
+    ["docs/learn/README.html", "Guide"]
+  ] as const
+  return Frame.header(
+    to("index.html"),
+    targets.map(([file, name]) => ({
+      href: to(file),
+      name,
+      isCurrent: file === page || (name === "Guide" && !/^(index|workshop)\.html$/.test(page))
+    }))
+  )
+}
+
+const fill = (template: string, parts: { readonly [name: string]: string }): string =>
+  // Functions, because `$` has a meaning in a replacement string.
+  Object.entries(parts).reduce((text, [name, part]) => text.replace(name, () => part), template)
+
+/** The programs of the workshop by name. Challenges begin with one, and show another as a way to solve them. */
+const programs = Object.fromEntries(
+  readdirSync(join(root, "workbench/pages/workshop/nodes")).map((file) => [
+    file.replace(".mjs", ""),
+    source("workbench/pages/workshop/nodes", file)
+  ])
+)
+
+/** What nodes import to talk to each other, as `glomers init` writes it. */
+const library = source("workbench/cli/commands/init/templates/js/maelstrom.mjs")
+
+/** Records the two runs of the landing page. In both the same link breaks, just as a value is about to pass it. */
+const stories = async () => {
+  const scenario = {
+    challenge: "3b",
+    flags: {
+      rate: "3",
+      "time-limit": "7",
+      latency: "100",
+      network: "ideal",
+      strict: "true",
+      seed: "48",
+      interventions: "3.45 cut n1 n2, 4.9 heal"
+    }
+  }
+  const tell = async (program: string) => {
+    const files = { "node.mjs": programs[program]!, "maelstrom.mjs": library }
+    const { data } = await Effect.runPromise(NodeRun.run(scenario, { files }))
+    return data.strip
+  }
+  const repair = programs["gossip"]!.slice(programs["gossip"]!.indexOf("setInterval")).split("\n\n")[0]
+  return { lost: await tell("flood"), repaired: await tell("gossip"), repair }
+}
+
+const landing = async () =>
+  write(
+    "index.html",
+    fill(source("workbench/pages/landing/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/landing/landing.css")].join("\n"),
+      "<!-- header -->": header("index.html"),
+      "<!-- route -->": Frame.route(),
+      "/* stories */": JSON.stringify(await stories()),
+      "/* script */": await bundle("pages/landing/main.tsx", "esm")
+    })
+  )
+
+const workshop = async () =>
+  write(
+    "workshop.html",
+    fill(source("workbench/pages/workshop/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/workshop/workshop.css")].join("\n"),
+      "<!-- header -->": header("workshop.html"),
+      "<!-- route -->": Frame.route(),
+      "/* programs */": JSON.stringify({ library, programs }),
+      "/* choices */": JSON.stringify({ challenges: challenges.map(entryOf), faults: Nemesis.kinds }),
+      "/* reference */": JSON.stringify(
+        Reference.html(source("workbench/pages/workshop/api.html"), source("workbench/pages/workshop/lessons.html"))
+      ),
+      "/* worker */": await bundle("pages/workshop/worker.ts", "iife"),
+      "/* script */": await bundle("pages/workshop/main.tsx", "esm")
+    })
+  )
+
+/** The report of a run that is on the workshop's stage. It has no data of its own. */
+const report = async () => write("report.html", (await reportHtml()).replace("/* run */", ""))
+
+/** The playground has become a part of the workshop. Links to it lead to the same scenarios there. */
+const playground = () => {
+  const first = toLink({
+    challenge: "3b",
+    flags: { strategy: "flood", rate: "5", "time-limit": "10", latency: "100", network: "ideal", seed: "27" }
+  })
+  write(
+    "playground.html",
+    `<!doctype html><title>glomers playground</title><a href="workshop.html">The playground is in the workshop</a>
+<script>location.replace("workshop.html" + (location.hash || "#${first}"))</script>`
+  )
+}
+
+/** JavaScript or TypeScript with a class for each kind of word. */
+const highlighted = (code: string): string => {
+  let html = ""
+  highlightCode(
+    code,
+    typescriptLanguage.parser.parse(code),
+    classHighlighter,
+    (text, classes) => {
+      html += classes === "" ? Reference.escaped(text) : `<span class="${classes}">${Reference.escaped(text)}</span>`
+    },
+    () => {
+      html += "\n"
+    }
+  )
+  return `<pre><code>${html}</code></pre>`
+}
+
+/** A flag; the same with its value if that is short; and the first word of a comment. */
+const flag = /(?<=^|\s)--?[a-zA-Z][\w-]*/g
+const flagWithValue = new RegExp(`${flag.source}(?: [^-\\s'"#]\\S{0,29}(?!\\S))?|# \\S+`, "g")
+
+/** Code in which the matches of a pattern are not broken. */
+const unbroken = (text: string, pattern: RegExp): string =>
+  Reference.escaped(text).replaceAll(pattern, '<span class="word">$&</span>')
+
+/** Commands or output, with an element for each line: a line that is too long continues below, with an indent. */
+const lines = (text: string): string =>
+  `<pre class="lines"><code>${text.replaceAll(/^.*$/gm, (line) => `<span class="line">${unbroken(line, flagWithValue)}</span>`)}</code></pre>`
+
+/** The run of a program as a strip; none if there are no messages to tell of. */
+const figure = async ({ challenge, flags: { bin: _bin, ...flags }, program }: Written): Promise<string> => {
+  const files = { "node.mjs": program, "maelstrom.mjs": library }
+  const { data: run, outcome } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
+  const data = JSON.stringify({ headline: outcome.headline, strip: run.strip }).replaceAll("<", String.raw`\u003c`)
+  return run.strip === undefined
+    ? ""
+    : `<figure class="run night"><script type="application/json">${data}</script></figure>`
+}
+
+const markdown = (page: string) => {
+  const programs = new Map<string, string>()
+  /** What follows a code block. */
+  const after = new Map<object, string>()
+  return new Marked(gfmHeadingId(), {
+    async: true,
+    async walkTokens(token) {
+      const { lang, text = "", type } = token as Partial<Tokens.Code>
+      const [, name] = (type === "code" && /^\/\/ (\S+\.mjs)$/m.exec(text)) || []
+      if (name !== undefined) {
+        programs.set(name, text.replace(/^#!.*\n/, ""))
+      }
+      if (type === "code" && lang === "sh") {
+        const written = writtenIn(text, programs)
+        const failing = written.find(({ isInvalid }) => isInvalid)
+        after.set(token, toTry(page, text, written) + (failing === undefined ? "" : await figure(failing)))
+      }
+    },
+    renderer: {
+      code(token) {
+        const { lang = "", text } = token
+        const shown = /^(js|ts|javascript|typescript)$/.test(lang)
+          ? highlighted(text)
+          : /^(sh|bash|text)$/.test(lang)
+            ? lines(text)
+            : Renderer.prototype.code.call(this, token)
+        return `${shown}${after.get(token) ?? ""}`
+      },
+      /** A paragraph that is only a link to a source becomes its code. */
+      paragraph(token) {
+        const [, file] = /^\[`[^`]*`\]\(([^)]*\.ts)\)$/.exec(token.text) ?? []
+        return file === undefined
+          ? Renderer.prototype.paragraph.call(this, token)
+          : highlighted(source(dirname(page), file).trimEnd())
+      },
+      codespan: ({ text }) => `<code>${unbroken(text, flag)}</code>`,
+      /** Links between pages stay links. Links to sources become text, because the site does not contain them. */
+      link({ href, tokens }) {
+        const text = this.parser.parseInline(tokens)
+        const leadsToPage = /^[^:]*\.md(#|$)/.test(href)
+        return /^(https?:|#)/.test(href) || leadsToPage || files.some((file) => file.endsWith(`/${href}`))
+          ? `<a href="${leadsToPage ? href.replace(".md", ".html") : href}">${text}</a>`
+          : text
+      }
+    }
+  })
+}
+
+/** Writes a page of the guide. `player` is the script that draws its runs. */
+const document = async (page: string, player: string) => {
+  const html = page.replace(".md", ".html")
+  const link = (other: string) => {
+    const href = posix.relative(posix.dirname(html), other.replace(".md", ".html"))
+    return `<a href="${href}"${other === page ? ' aria-current="page"' : ""}>${titleOf(other)}</a>`
+  }
+  const contents = chapters.map(([name, group]) => `<h2>${name}</h2>${group.map(link).join("")}`).join("")
+  const text = await markdown(page).parse(source(page))
+  write(
+    html,
+    fill(source("workbench/pages/guide/page.html"), {
+      "<!-- title -->": titleOf(page),
+      "/* style */": [sharedStyle(html), source("workbench/pages/guide/guide.css")].join("\n"),
+      "<!-- header -->": header(html),
+      "<!-- contents -->": contents,
+      // What scrolls sideways on a narrow screen has to be reached with keys.
+      "<!-- text -->": text
+        // A column without a name has no header.
+        .replaceAll(/<th([^>]*)><\/th>/g, "<td$1></td>")
+        .replaceAll(/<(pre|table)>/g, '<$1 class="scrolls" tabindex="0">'),
+      "<!-- script -->": text.includes('class="run') ? `<script type="module">${player}</script>` : ""
+    })
+  )
+}
+
+const documentation = async () => {
+  const player = await bundle("pages/guide/main.tsx", "esm")
+  await Promise.all(pages.map((page) => document(page, player)))
+  for (const file of files.filter((name) => !isPage(name))) {
+    cpSync(join(root, file), join(out, file))
+  }
+}
+
+rmSync(out, { recursive: true, force: true })
+write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
+cpSync(join(root, "workbench/pages/landing/preview.png"), join(out, "preview.png"))
+await landing()
+await workshop()
+await report()
+playground()
+await documentation()

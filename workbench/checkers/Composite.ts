@@ -1,0 +1,386 @@
+/**
+ * The checkers that every run has: statistics, availability, exceptions, refusals and latency, combined with the
+ * checker of its workload.
+ */
+import { Predicate, Record, Schema } from "effect"
+import { catalogue } from "../../src/protocol/RpcError.ts"
+import { found } from "./findings/Finding.ts"
+import {
+  type Call,
+  calls,
+  type ClientOperation,
+  completions,
+  entries,
+  type History,
+  isClientOperation,
+  nodeName,
+  pairs
+} from "../record/History.ts"
+import * as JepsenKeys from "../record/JepsenKeys.ts"
+import * as FaultsInForce from "../world/faults/FaultsInForce.ts"
+import { Traffic } from "../record/Statistics.ts"
+import * as Latency from "./Latency.ts"
+import { type Checker, type CheckerResults, type CheckOptions, Validity, worst } from "./Verdict.ts"
+import * as Verdict from "./Verdict.ts"
+
+/**
+ * Combines the checker of a workload with the checkers that all workloads share. A run is as valid as its worst part.
+ *
+ * After `maelstrom.core/maelstrom-test`. Network statistics are missing here, since they are not in a history.
+ */
+export const composite =
+  <Results extends CheckerResults>(workload: {
+    readonly check: Checker<Results>
+    readonly isConditional?: boolean
+    readonly neverSucceeds?: ReadonlyArray<string>
+  }): Checker<CompositeResults<Results>> =>
+  (history, options) => {
+    const verdicts: Record<string, Verdict.Verdict> = {
+      perf: Latency.check(history),
+      exceptions: checkExceptions(history, options),
+      stats: checkStats(history, workload.neverSucceeds),
+      availability: checkAvailability(history, options),
+      workload: workload.check(history, options)
+    }
+    const all = Object.values(verdicts)
+    const validity = worst(all.map((verdict) => verdict.validity))
+    const results = { ...Record.map(verdicts, (verdict) => verdict.results), validity } as CompositeResults<Results>
+    return Verdict.make(results, {
+      anomalies: all.flatMap(({ anomalies }) => anomalies),
+      warnings: [...all.flatMap(({ warnings }) => warnings), ...refusals(history, workload.isConditional, false)]
+    })
+  }
+
+/** The results of our own checkers. */
+export interface CompositeResults<out Workload> extends CheckerResults {
+  readonly perf: Latency.Results
+  readonly exceptions: ExceptionsResults
+  readonly stats: StatsResults
+  readonly availability: AvailabilityResults
+  readonly workload: Workload
+}
+
+/**
+ * The schema for the results of a run, given the workload's schema. In Maelstrom's results any part can be
+ * missing or inconclusive.
+ */
+export const Results = <Workload>(workload: JepsenKeys.Results<Workload>) =>
+  JepsenKeys.struct({
+    perf: Schema.optionalKey(part(Latency.Results)),
+    exceptions: Schema.optionalKey(part(ExceptionsResults)),
+    stats: Schema.optionalKey(part(StatsResults)),
+    availability: Schema.optionalKey(part(AvailabilityResults)),
+    workload: Schema.optionalKey(part(workload)),
+    validity: Validity,
+    net: Schema.optionalKey(part(Net))
+  })
+
+const part = <A>(results: JepsenKeys.Results<A>) => Schema.Union([results, Inconclusive])
+
+/** The result of a checker that did not finish, as Jepsen reports it after an exception. Other keys are kept. */
+const Inconclusive = JepsenKeys.struct({ validity: Validity, error: Schema.optionalKey(Schema.Unknown) })
+export interface Inconclusive extends Schema.Schema.Type<typeof Inconclusive> {}
+
+/** Network statistics, which are not in a history. */
+export const Net = JepsenKeys.struct({ all: Traffic, clients: Traffic, servers: Traffic, validity: Validity })
+export interface Net extends Schema.Schema.Type<typeof Net> {}
+
+/**
+ * Counts completed operations, in total and by function.
+ *
+ * A history is valid if every function succeeded at least once, except for those that `neverSucceed` by design. A
+ * function that never succeeds was not tested. To Jepsen a history without completions is valid; strict judges get a
+ * warning. If a fault was in force whenever a function was tried, its failure is not evidence of a bug, so the
+ * validity is unknown. The same holds if a correct node might have refused each of a few attempts. Jepsen calls such
+ * runs invalid.
+ *
+ * After `jepsen.checker/stats`, as wrapped by `jepsen.tests.kafka/stats-checker`.
+ */
+export const checkStats = (
+  history: History,
+  neverSucceed: ReadonlyArray<string> = []
+): Verdict.Verdict<StatsResults> => {
+  const ended = completions(history)
+  const byFunction = Map.groupBy(ended, (operation) => operation.f)
+  const functions = [...byFunction.keys()].toSorted().map((f) => [f, byFunction.get(f)!] as const)
+  const wasFaulty = faultiness(history)
+  const invocationOf = pairs(history)
+  const isUndisturbed = (operation: ClientOperation) =>
+    !wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
+  const refused = byFunction.get("cas")?.every(isRefusedCas) === true ? byFunction.get("cas") : undefined
+  const futile = functions
+    .filter(([, operations]) => operations !== refused)
+    .filter(([f, operations]) => !neverSucceed.includes(f) && operations.every(({ type }) => type !== "ok"))
+    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations.filter(isUndisturbed)) }))
+  return Verdict.make(
+    {
+      ...counts(ended),
+      validity: futile.length === 0 || (futile.some(({ excuse }) => excuse === undefined) ? false : "unknown"),
+      byF: Object.fromEntries(functions.map(([f, operations]) => [f, counts(operations)]))
+    },
+    {
+      anomalies: futile.map(({ excuse, f, operations }) => {
+        const problem = operations.every(isMalformed) ? problemIn(operations[0]!) : undefined
+        return found({ kind: "never-succeeded", f, count: operations.length, excuse, problem }, operations)
+      }),
+      warnings: [
+        ...(ended.length > 0 ? [] : [found({ kind: "no-operations" })]),
+        ...(refused ? [found({ kind: "never-succeeded", f: "cas", count: refused.length }, refused)] : [])
+      ]
+    }
+  )
+}
+
+/** Other tools record no error for a cas that found another value. A correct register may refuse every cas. */
+const isRefusedCas = ({ error, type }: ClientOperation): boolean => type === "fail" && error === undefined
+
+/**
+ * Why a correct node may have failed all these operations: each met a fault (`disturbed`), or the `few` others failed
+ * because of the values of keys, or while the nodes elected their first leader.
+ */
+const excuseFor = (undisturbed: ReadonlyArray<ClientOperation>): "disturbed" | "few" | undefined => {
+  // A failed condition shows that the node executes this type of operation, so unknown outcomes may be late replies.
+  const isExcused = (operation: ClientOperation) =>
+    refusalIn(operation) === "temporarily-unavailable"
+      ? operation.time < startNanos
+      : failedCondition(operation) || (operation.type === "info" && undisturbed.some(failedCondition))
+  const areFew = undisturbed.length < 30 && undisturbed.every(isExcused)
+  return undisturbed.length === 0 ? "disturbed" : areFew ? "few" : undefined
+}
+
+/** Returns a function that checks whether any fault was in force between two times. */
+const faultiness = (history: History): ((from: number, to: number) => boolean) => {
+  const faultsDuring = FaultsInForce.make(history)
+  return (from, to) => faultsDuring({ from, to, nodes: new Set() }).length > 0
+}
+
+const counts = (operations: ReadonlyArray<ClientOperation>) => {
+  const count = (outcome: string): number => operations.filter(({ type }) => type === outcome).length
+  const [okCount, failCount, infoCount] = [count("ok"), count("fail"), count("info")]
+  return { validity: okCount > 0, count: operations.length, okCount, failCount, infoCount }
+}
+
+const countFields = {
+  validity: Validity,
+  count: Schema.Int,
+  okCount: Schema.Int,
+  failCount: Schema.Int,
+  infoCount: Schema.Int
+}
+
+/** The number of operations by outcome, in total and by function. */
+export const StatsResults = JepsenKeys.struct({
+  ...countFields,
+  byF: Schema.Record(Schema.String, JepsenKeys.struct(countFields))
+})
+export interface StatsResults extends Schema.Schema.Type<typeof StatsResults> {}
+
+/**
+ * Compares the fraction of successful client operations with the required availability.
+ *
+ * Like Maelstrom, this rounds the fraction to single precision first. As a result, 90 of 100 operations miss a goal of
+ * 0.9.
+ */
+export const checkAvailability = (
+  history: History,
+  { availability: goal }: Pick<CheckOptions, "availability">
+): Verdict.Verdict<AvailabilityResults> => {
+  const all = calls(history)
+  const unsuccessful = all.filter(({ completion }) => completion?.type !== "ok")
+  const fraction = Math.fround(all.length === 0 ? 1 : (all.length - unsuccessful.length) / all.length)
+  const results = {
+    validity: goal === null || (goal === "total" ? 1 : goal) <= fraction,
+    okFraction: shortest(fraction)
+  }
+  if (results.validity) {
+    return Verdict.make(results)
+  }
+  // A single failure disproves total availability. A fraction is only disproved by all failures together.
+  const proof = (goal === "total" ? unsuccessful.slice(0, 1) : unsuccessful)
+    .flatMap(entries)
+    .toSorted((left, right) => left.index - right.index)
+  const hasCrashes = FaultsInForce.crashes(history).size > 0
+  const finding = { kind: "unavailable", count: unsuccessful.length, of: all.length, goal, hasCrashes } as const
+  return Verdict.make(results, { anomalies: [found(finding, proof)] })
+}
+
+/** The shortest decimal number that rounds to the given single-precision number. */
+const shortest = (single: number): number => {
+  const rounded = Array.from({ length: 9 }, (_, index) => Number(single.toPrecision(index + 1)))
+  return rounded.find((candidate) => Math.fround(candidate) === single)!
+}
+
+/** `okFraction` is the fraction of client operations that succeeded. */
+export const AvailabilityResults = JepsenKeys.struct({ validity: Validity, okFraction: Schema.Number })
+export interface AvailabilityResults extends Schema.Schema.Type<typeof AvailabilityResults> {}
+
+/**
+ * Counts client exceptions by kind, the most frequent first, with an example of each. They never make a history
+ * invalid.
+ *
+ * A reply without the required content is such an exception, so Maelstrom accepts it. Here it is also a warning,
+ * `malformed-reply`.
+ *
+ * After `jepsen.checker/unhandled-exceptions`, which groups by Java class instead.
+ */
+export const checkExceptions = (history: History, options: CheckOptions): Verdict.Verdict<ExceptionsResults> => {
+  const counterparts = pairs(history)
+  const exceptions = completions(history).filter(({ type, exception }) => type === "info" && exception === true)
+  const kinds = [...Map.groupBy(exceptions, exceptionKind)]
+    .toSorted(([, left], [, right]) => right.length - left.length)
+    .map(([kind, operations]) => ({ count: operations.length, class: kind, example: operations[0]! }))
+  const warnings = exceptions.filter(isMalformed).map((reply) => {
+    const facts = { node: nodeName(reply, options), f: reply.f, problem: problemIn(reply) }
+    return found({ kind: "malformed-reply", ...facts }, [counterparts.get(reply) ?? [], reply].flat())
+  })
+  return Verdict.make({ validity: true, ...(kinds.length > 0 && { exceptions: kinds }) }, { warnings })
+}
+
+/** The problem with a reply. Maelstrom's description takes many lines and is left out. */
+export const problemIn = ({ error }: ClientOperation): string | undefined =>
+  Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
+
+/** Whether the client rejected the reply to an operation. */
+export const isMalformed = (operation: ClientOperation): boolean =>
+  operation.exception === true && exceptionKind(operation) === malformedReply
+
+const malformedReply = "malformed-rpc-response"
+
+/**
+ * The kind of an exception: the name in an error pair, or the name of the error code in a reply. If the text contains
+ * neither name, the kind is the text itself.
+ */
+const exceptionKind = ({ error }: ClientOperation): string => {
+  if (Array.isArray(error)) {
+    return String(error[0])
+  }
+  if (!Predicate.isString(error)) {
+    return "exception"
+  }
+  const text = error.replace(/^indeterminate: /, "")
+  if (text.startsWith("Malformed RPC response")) {
+    return malformedReply
+  }
+  if (text === "Client read timeout") {
+    return "net-timeout"
+  }
+  return /^throw\+: \{:type :rpc-error, .*?:name :([\w-]+)/.exec(text)?.[1] ?? text
+}
+
+/** `exceptions` has the number of exceptions of each kind, with an example. It is absent without exceptions. */
+export const ExceptionsResults = JepsenKeys.struct({
+  validity: Validity,
+  exceptions: Schema.optionalKey(
+    Schema.Array(JepsenKeys.struct({ count: Schema.Int, class: Schema.String, example: JepsenKeys.JepsenOperation }))
+  )
+})
+export interface ExceptionsResults extends Schema.Schema.Type<typeof ExceptionsResults> {}
+
+/**
+ * `refused`: nodes refused requests without a cause. Maelstrom accepts any definite error, so a node could refuse
+ * every second request of a test.
+ *
+ * Nodes may refuse requests while they start, during a fault and for a while after it, and under load. If operations
+ * are `isConditional`, nodes may also refuse them at any time because of a key's value or of other transactions.
+ *
+ * If messages may be late or lost (`isPunctual` is false), a node may have refused because a message never arrived.
+ * Then only prompt refusals are reported.
+ */
+export const refusals = (
+  history: History,
+  isConditional = false,
+  isPunctual = true
+): ReadonlyArray<Verdict.Anomaly> => {
+  const loaded = refusedUnderLoad(history)
+  return withoutCause(history, "refused", ({ completion, invocation }) => {
+    const error = refusalIn(completion)
+    const isRight = loaded.has(completion) || (isConditional && failedCondition(completion))
+    return isRight || !(isPunctual || completion.time - invocation.time < promptNanos) ? undefined : error
+  })
+}
+
+/** The requests that were refused temporarily while at least {@link heavyLoad} other requests waited for a reply. */
+const refusedUnderLoad = (history: History): ReadonlySet<ClientOperation> => {
+  const refused = new Set<ClientOperation>()
+  let waiting = 0
+  for (const operation of history.filter(isClientOperation)) {
+    waiting += operation.type === "invoke" ? 1 : -1
+    if (waiting >= heavyLoad && refusalIn(operation) === "temporarily-unavailable") {
+      refused.add(operation)
+    }
+  }
+  return refused
+}
+
+/** A node that refuses requests because of fewer pending requests can hardly serve two clients. */
+const heavyLoad = 3
+
+/** Nodes wait longer than this for a reply of another node before they give up. */
+const promptNanos = 1e8
+
+/**
+ * `unknown-outcome`: nodes left requests without an outcome and without a cause, by an indefinite error or by no reply.
+ * Maelstrom accepts a handler that throws an exception for every second request.
+ *
+ * If messages may be late or lost (`isPunctual` is false), a node may have waited for a message in vain. Then only
+ * immediate errors are reported.
+ */
+export const unknownOutcomes = (history: History, isPunctual = true): ReadonlyArray<Verdict.Anomaly> =>
+  withoutCause(history, "unknown-outcome", ({ completion, invocation }) =>
+    completion.type === "ok" ||
+    Predicate.isNullish(completion.error) ||
+    refusalIn(completion) !== undefined ||
+    !(isPunctual || completion.time === invocation.time)
+      ? undefined
+      : [exceptionKind(completion), problemIn(completion) ?? []].flat().join(": ")
+  )
+
+interface Ended extends Call {
+  readonly completion: ClientOperation
+}
+
+/** Counts the operations that ended with an error although no fault was in force, unless all began at the start. */
+const withoutCause = (
+  history: History,
+  kind: "refused" | "unknown-outcome",
+  errorIn: (call: Ended) => string | undefined
+): ReadonlyArray<Verdict.Anomaly> => {
+  const wasFaulty = faultiness(history)
+  const all = calls(history)
+  const failed = all
+    .filter((call): call is Ended => call.completion !== undefined)
+    .filter(
+      (call) => errorIn(call) !== undefined && !wasFaulty(call.invocation.time - recoveryNanos, call.completion.time)
+    )
+  return [...Map.groupBy(failed, ({ invocation }) => invocation.f)].flatMap(([f, alike]) => {
+    const example = alike.find(({ invocation }) => invocation.time > startNanos)
+    const of = all.filter(({ invocation }) => invocation.f === f).length
+    return example ? found({ kind, f, count: alike.length, of, error: errorIn(example)! }, entries(example)) : []
+  })
+}
+
+/** How long requests may fail after the start of the nodes: some nodes elect a leader first. */
+const startNanos = 1e9
+
+/** How long requests may fail after a fault. */
+const recoveryNanos = 5e9
+
+/** The name of a definite error with which a node refused an operation. */
+const refusalIn = (operation: ClientOperation): string | undefined => {
+  const { error, type } = operation
+  const name = type === "ok" || Predicate.isNullish(error) ? undefined : /^[a-z-]+/.exec(exceptionKind(operation))?.[0]
+  return name !== undefined && definite.has(name) ? name : undefined
+}
+
+const definite: ReadonlySet<string> = new Set(catalogue().flatMap(({ definite, name }) => (definite ? [name] : [])))
+
+const failedCondition = (operation: ClientOperation): boolean => conditions.has(refusalIn(operation) ?? "")
+
+/** Errors that depend on the content of a request. */
+const conditions: ReadonlySet<string> = new Set([
+  "abort",
+  "key-already-exists",
+  "key-does-not-exist",
+  "precondition-failed",
+  "txn-conflict"
+])

@@ -1,0 +1,36 @@
+/** The reads at the end of a test, after faults were healed and the nodes had time to agree. */
+import { Equal } from "effect"
+import { found } from "./findings/Finding.ts"
+import {
+  type Call,
+  calls,
+  type ClientBinding,
+  type ClientOperation,
+  entries,
+  type History,
+  nodeName,
+  threadIndex
+} from "../record/History.ts"
+import type { Anomaly } from "./Verdict.ts"
+
+/** Whether an entry completes a final read successfully. */
+export const isFinalRead = ({ f, final, type }: ClientOperation): boolean =>
+  f === "read" && final === true && type === "ok"
+
+/**
+ * Reports final reads that failed (`unanswered-final-read`) and were not repeated by their client. The state of that
+ * node was not checked.
+ */
+export const unansweredFinalReads = (history: History, options: ClientBinding): ReadonlyArray<Anomaly> => {
+  const reads = calls(history).filter(({ invocation }) => invocation.final === true)
+  const isRepeated = ({ invocation: read }: Call, index: number) =>
+    reads
+      .slice(index + 1)
+      .some(
+        ({ invocation }) =>
+          threadIndex(invocation, options) === threadIndex(read, options) && Equal.equals(invocation.value, read.value)
+      )
+  return reads
+    .filter((read, index) => read.completion?.type !== "ok" && !isRepeated(read, index))
+    .map((call) => found({ kind: "unanswered-final-read", node: nodeName(call.invocation, options) }, entries(call)))
+}

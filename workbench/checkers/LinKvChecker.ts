@@ -1,0 +1,266 @@
+/**
+ * Checks the `lin-kv` workload: each key of the store must be a linearizable register.
+ *
+ * After `jepsen.checker/linearizable` with `knossos.model/cas-register`.
+ */
+import { Schema } from "effect"
+import { unansweredFinalReads } from "./FinalReads.ts"
+import * as Verdict from "./Verdict.ts"
+import { type Anomaly, type CheckOptions, type PictureOf, Validity, worst } from "./Verdict.ts"
+import { append } from "../data/MultiMap.ts"
+import * as Finding from "./findings/Finding.ts"
+import { type Call, calls, entries, type History, type Operation } from "../record/History.ts"
+import * as JepsenKeys from "../record/JepsenKeys.ts"
+import { JepsenOperation } from "../record/JepsenKeys.ts"
+import { canonical, label, ValueIndex } from "../data/JsonValue.ts"
+import { linearize, type Outcome, type Possibility } from "./linearizability/Linearizability.ts"
+import { decisive } from "./linearizability/UniqueWrites.ts"
+import {
+  type Content,
+  type Input,
+  type ObjectOperation,
+  type Output,
+  register
+} from "./linearizability/SequentialObject.ts"
+
+/** `op`: the first operation that fits nowhere. `configs`: the possible values of the key before it. */
+const Linearizable = JepsenKeys.struct({
+  validity: Validity,
+  op: Schema.optionalKey(JepsenOperation),
+  configs: Schema.optionalKey(Schema.Array(JepsenKeys.struct({ model: JepsenKeys.struct({ value: Schema.Unknown }) })))
+})
+
+/** The results of each key, by its name, and the keys that are not linearizable. */
+export const Results = JepsenKeys.struct({
+  validity: Validity,
+  results: Schema.Record(Schema.String, JepsenKeys.struct({ validity: Validity, linearizable: Linearizable })),
+  failures: Schema.Array(Schema.Unknown)
+})
+export interface Results extends Schema.Schema.Type<typeof Results> {}
+
+/** Checks each key separately, since linearizability is a local property (Herlihy and Wing, 1990). */
+export const check = (history: History, options: CheckOptions): Verdict.Verdict<Results> => {
+  const judged = judgeKeys(history, options, { refusals: false })
+  const keysThatAre = (verdict: Judgement["verdict"]) =>
+    judged.filter((each) => each.verdict === verdict).map(({ key }) => key)
+  // Maelstrom does not check refusals. They are only checked for keys that are linearizable without them.
+  const withRefusals = judgeKeys(history, options, {
+    refusals: true,
+    only: new ValueIndex(keysThatAre("linearizable"))
+  })
+  return Verdict.make(
+    {
+      validity: worst(judged.map(({ verdict }) => validities[verdict])),
+      results: Object.fromEntries(judged.map((judgement) => [label(judgement.key), resultOf(judgement)])),
+      failures: keysThatAre("not-linearizable")
+    },
+    {
+      anomalies: judged.flatMap((each) =>
+        each.verdict === "unknown"
+          ? Finding.found({ kind: "undecided-register", key: each.key })
+          : explain("nonlinearizable", each)
+      ),
+      warnings: [
+        ...withRefusals.flatMap((judgement) => explain("wrong-refusal", judgement)),
+        // If the key does not exist, an error is the right answer.
+        ...unansweredFinalReads(history, options).filter(({ operations }) => !operations.some(isNotFound))
+      ]
+    }
+  )
+}
+
+const validities = { linearizable: true, "not-linearizable": false, unknown: "unknown" } as const
+
+const resultOf = (judgement: Judgement): Results["results"][string] => {
+  const validity = validities[judgement.verdict]
+  const valueOf = (state: Content) => (state === "nothing" ? null : judgement.values.values[state])
+  const misfit = judgement.verdict === "not-linearizable" && {
+    op: judgement.misfit.call.completion!,
+    configs: judgement.possible.map(({ state }) => ({ model: { value: valueOf(state) } }))
+  }
+  return { validity, linearizable: { validity, ...misfit } }
+}
+
+/** Searches for an order of each key. If that takes long, it first looks for a few operations that decide the key. */
+const judgeKeys = (
+  history: History,
+  { initialValue }: CheckOptions,
+  { only, refusals }: { readonly refusals: boolean; readonly only?: ValueIndex }
+): ReadonlyArray<Judgement> => {
+  const values = new ValueIndex()
+  const registers = registerOperations(history, values, refusals).filter(
+    ({ key }) => !only || only.get(key) !== undefined
+  )
+  const initial: Content = initialValue === undefined ? "nothing" : values.add(initialValue)
+  const model = { ...register, initial }
+  return Array.from(registers, ({ key, operations }) => {
+    const quick = linearize(model, operations, { maxBytes: quickBytes })
+    // `decisive` assumes an empty register.
+    const few = quick.verdict === "unknown" && initial === "nothing" ? decisive(operations) : operations
+    const outcome = quick.verdict === "unknown" ? linearize(model, few) : quick
+    return { ...outcome, key, values, initial, operations, isShort: few.length < operations.length }
+  })
+}
+
+/** The outcome for a key. If it `isShort`, it was found from a few operations that contradict each other. */
+type Judgement = Outcome<Content, RegisterOperation> & {
+  readonly key: unknown
+  /** The register contains the numbers of these values. */
+  readonly values: ValueIndex
+  readonly initial: Content
+  readonly operations: ReadonlyArray<RegisterOperation>
+  readonly isShort: boolean
+}
+
+/** 1 MiB: some thousand configurations, and less than a tenth of a second. */
+const quickBytes = 2 ** 20
+
+/** An operation on a register, with the call that it comes from, and its argument or result without the key. */
+interface RegisterOperation extends ObjectOperation<Input, Output> {
+  readonly call: Call
+  readonly value: unknown
+}
+
+/**
+ * Converts a history to operations on registers, one for each key, in the order in which they began. If operations have
+ * no keys, there is a single register.
+ *
+ * Maelstrom concludes nothing from a refusal or from a read of null. With `refusals`, both prove that the key did not
+ * exist or had another value.
+ */
+const registerOperations = (history: History, values: ValueIndex, refusals: boolean) => {
+  const keys = new ValueIndex()
+  const byKey = new Map<number, Array<RegisterOperation>>()
+  // A read may name its key only in its result.
+  const hasKeys = calls(history).every(({ completion, invocation }) => {
+    const isOk = completion?.type === "ok"
+    return invocation.f === "write" || (invocation.f === "read" && isOk)
+      ? Array.isArray((isOk ? completion : invocation).value)
+      : true
+  })
+  for (const call of calls(history)) {
+    const { completion, invocation } = call
+    const whole = (completion?.type === "ok" ? completion : invocation).value
+    const [key, value] = hasKeys ? pair(whole) : ["register", whole]
+    const input = inputOf(invocation.f, value, values)
+    const output = outputOf(call, value, values)
+    const proves = output !== undefined && (refusals || !(completion?.type === "fail" || output === "nothing"))
+    const ended = completion !== undefined && proves ? { at: completion.index, output } : undefined
+    // A read without a result proves nothing, and a refused operation has changed nothing.
+    if (ended !== undefined || (completion?.type !== "fail" && input.f !== "read")) {
+      append(byKey, keys.add(key), { call, value, input, began: invocation.index, ended })
+    }
+  }
+  return Array.from(byKey, ([number, operations]) => ({ key: keys.values[number], operations }))
+}
+
+const inputOf = (f: string, value: unknown, values: ValueIndex): Input => {
+  if (f === "cas") {
+    const [from, to] = pair(value)
+    return { f, from: values.add(from), to: values.add(to) }
+  }
+  return f === "write" ? { f, value: values.add(value) } : { f: "read" }
+}
+
+const outputOf = ({ completion, invocation }: Call, value: unknown, values: ValueIndex): Output | undefined => {
+  if (completion?.type === "ok") {
+    return invocation.f !== "read" ? "done" : value === null ? "nothing" : values.add(value)
+  }
+  if (completion === undefined || !(isNotFound(completion) || reason(completion) === "precondition-failed")) {
+    return undefined
+  }
+  return invocation.f === "read" ? "nothing" : "refused"
+}
+
+/** Whether an operation failed because its key did not exist. */
+const isNotFound = (operation: Operation): boolean => reason(operation) === "key-does-not-exist"
+
+const reason = ({ error, type }: Operation): unknown => (type === "fail" ? pair(error)[0] : undefined)
+
+const pair = (value: unknown): ReadonlyArray<unknown> => (Array.isArray(value) ? value : [])
+
+/**
+ * Explains why no order of a key's operations is right: the operation that fits nowhere, and for each possible value of
+ * the key before it, the operation that wrote this value.
+ */
+const explain = (kind: "nonlinearizable" | "wrong-refusal", outcome: Judgement): Anomaly | [] => {
+  if (outcome.verdict !== "not-linearizable") {
+    return []
+  }
+  const { isShort, key, misfit, possible, values } = outcome
+  const held = possible.map(({ state }) => (state === "nothing" ? [] : [values.values[state]]))
+  const before = Math.max(...possible.map(({ order }) => order.length))
+  const proof = isShort ? possible.flatMap(({ order }) => order) : possible.slice(0, shownStates).flatMap(writer)
+  const operations = [...proof, misfit].flatMap(({ call }) => entries(call))
+  const { call, ended, input, value } = misfit
+  const isRefused = call.completion?.type === "fail"
+  const zero = values.get(0)
+  const isUnwrittenZero =
+    (input.f === "cas" ? input.from : ended!.output) === zero &&
+    outcome.initial === "nothing" &&
+    !outcome.operations.some((operation) => writtenBy(operation) === zero)
+  const facts = { key, f: input.f, value, isRefused, entry: ended!.at, held, before, isShort }
+  return Finding.found(
+    { kind, ...facts, ...(isUnwrittenZero && { isUnwrittenZero }) },
+    [...new Set(operations)].toSorted((left, right) => left.index - right.index),
+    { picture: picture(outcome) }
+  )
+}
+
+/** The maximum number of possible values whose writes are part of the proof. */
+const shownStates = 3
+
+/** The last operation of an order that changed the value of the key. */
+const writer = ({ order, state }: Possibility<Content, RegisterOperation>): ReadonlyArray<RegisterOperation> =>
+  order.filter((operation) => writtenBy(operation) === state).slice(-1)
+
+const writtenBy = ({ input }: RegisterOperation): Content | undefined =>
+  input.f === "write" ? input.value : input.f === "cas" ? input.to : undefined
+
+/** The outcome of a search that found no place for an operation. */
+type Misfit = Extract<Judgement, { readonly verdict: "not-linearizable" }>
+
+/** How many operations of an order are drawn. Earlier operations hardly matter. */
+const maxShown = 10
+
+/**
+ * The picture of an operation that fits nowhere, after Porcupine's: the last operations of the longest order, and the
+ * operation itself.
+ */
+const picture = ({ initial, misfit, possible, values }: Misfit): PictureOf<"linearization"> => {
+  const order = possible.reduce<ReadonlyArray<RegisterOperation>>(
+    (longest, { order }) => (order.length > longest.length ? order : longest),
+    []
+  )
+  const nameOf = (content: Content) => (content === "nothing" ? "nothing" : canonical(values.values[content]))
+  let content = initial
+  const held = order.map(({ ended, input }) => {
+    content = register.step(content, input, ended?.output) ?? content
+    return nameOf(content)
+  })
+  const first = Math.max(order.length - maxShown, 0)
+  const box = (operation: RegisterOperation, index: number) => ({
+    process: operation.call.invocation.process,
+    what: what(operation, nameOf),
+    began: operation.began,
+    ...(operation.ended !== undefined && { ended: operation.ended.at }),
+    ...(operation !== misfit && { place: first + index + 1, holds: held[first + index]! })
+  })
+  return {
+    kind: "linearization",
+    before: { count: first, holds: held[first - 1] ?? nameOf(register.initial) },
+    operations: [...order.slice(first), misfit].map(box),
+    misfit: order.length - first
+  }
+}
+
+const what = ({ ended, input }: RegisterOperation, nameOf: (content: Content) => string): string => {
+  switch (input.f) {
+    case "read":
+      return `read ${ended === undefined ? "" : nameOf(ended.output as Content)}`
+    case "write":
+      return `write ${nameOf(input.value)}`
+    case "cas":
+      return `cas ${nameOf(input.from)} → ${nameOf(input.to)}${ended?.output === "refused" ? " refused" : ""}`
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Findings: the result of a checker as data, and the functions that put it into words.
+ *
+ * A checker states a kind and its facts with {@link found}. The terminal, `results.json`, pages and `glomers doc` get
+ * their text from the functions here, and nothing reads that text again. To add a kind, describe it in the file of its
+ * family.
+ */
+import type { Anomaly } from "../Verdict.ts"
+import type { Operation } from "../../record/History.ts"
+import * as Cause from "./Cause.ts"
+import type { Description } from "./Description.ts"
+import { fate, type Proof, questionsOn } from "./fates.ts"
+import { type Finding, kinds } from "./kinds.ts"
+
+export type { Finding }
+
+/** The anomaly of a finding, with the operations that prove it. */
+export const found = (
+  finding: Finding,
+  operations: ReadonlyArray<Operation> = [],
+  more: Pick<Anomaly, "about" | "picture"> = {}
+): Anomaly => ({
+  name: finding.name ?? described(finding).name ?? finding.kind,
+  message: sentence(finding),
+  operations,
+  // Facts are stored as JSON, which has no undefined.
+  finding: Object.fromEntries(Object.entries(finding).filter(([, fact]) => fact !== undefined)) as Finding,
+  ...more
+})
+
+/** An anomaly with its cause. */
+export const because = <A extends Anomaly>(anomaly: A, cause: Cause.Cause): A => ({
+  ...anomaly,
+  message: `${anomaly.message} ${Cause.sentence(cause)}`,
+  cause
+})
+
+/** A finding in words. If `cites`, it refers to entries and processes of the history. */
+const sentence = (finding: Finding, cites = true): string => {
+  const { cases = 1, log = [], transactions = [] } = finding
+  const cited = (text: string): string => (cites ? text : "")
+  const T = (number: number): string => `T${number}${cited(` (entry ${transactions[number - 1]})`)}`
+  const text = described(finding).sentence(finding, {
+    at: (entry) => cited(` (${entry})`),
+    by: (process) => cited(` by process ${process}`),
+    T,
+    cast: cited(`${transactions.map((_, index) => T(index + 1)).join(", ")}: `)
+  })
+  return [`${text}${cases === 1 ? "" : cited(` (the shortest of ${cases} cases)`)}.`, ...log].join("\n    ")
+}
+
+const described = ({ kind }: Finding): Description<Finding> => kinds[kind] as Description<Finding>
+
+/** The descriptions of all anomalies with this name. The order that a cycle needs does not change its description. */
+export const named = (name: string): ReadonlyArray<Description> =>
+  Object.entries<Description>(kinds).flatMap(([kind, description]) =>
+    ["", "-process", "-realtime"].some((order) => `${description.name ?? kind}${order}` === name) ? [description] : []
+  )
+
+/** The description of an anomaly. Anomalies of custom workloads and old runs have no facts, only a name. */
+export const description = ({ finding, name }: Pick<Anomaly, "finding" | "name">): Partial<Description<Finding>> => {
+  const [only, ...others] = finding === undefined ? named(name) : [described(finding)]
+  return others.length === 0 ? { ...(only as Description<Finding> | undefined) } : {}
+}
+
+/** The problem that a run is about: a reply that clients cannot use, else the first anomaly, else the first warning. */
+export const first = <A extends Anomaly>({
+  anomalies,
+  warnings
+}: Record<"anomalies" | "warnings", ReadonlyArray<A>>): A | undefined =>
+  warnings.find(({ name }) => name === "malformed-reply") ??
+  warnings.find((warning) => description(warning).isRoot) ??
+  anomalies[0] ??
+  warnings[0]
+
+/** The meaning of an anomaly in a few words. */
+export const headline = (anomaly: Anomaly): string => {
+  const { headline } = description(anomaly)
+  return (typeof headline === "function" ? anomaly.finding && headline(anomaly.finding) : headline) ?? unknown
+}
+
+const unknown = "The checker found an anomaly."
+
+/** The finding and its cause, for readers who do not see the history. */
+export const lead = ({ cause, finding, message }: Proof): string =>
+  finding === undefined ? `${message}` : [sentence(finding, false), ...(cause ? [Cause.sentence(cause)] : [])].join(" ")
+
+/** The cause, or else the fate of the value in question. */
+export const explanation = (proof: Proof): string | undefined =>
+  proof.cause ? Cause.sentence(proof.cause) : fate(proof)
+
+/** A caption for the wrong reply. */
+export const remark = ({ finding }: Anomaly): string | undefined => finding && described(finding).remark?.(finding)
+
+/** Hints for the author of the node, from a question to the usual solution. A known cause replaces them. */
+export const questions = (evidence: Proof): ReadonlyArray<string> => {
+  const { cause, life } = evidence
+  const own = life?.fate === "forgotten" ? undefined : description(evidence).questions
+  const ofCause = cause ? Cause.questions(cause) : []
+  return ofCause.length > 0 ? ofCause : (own ?? (life ? questionsOn(life) : []))
+}
+
+/** The property that a valid run has shown, chosen by its operations. `shown` is part of a sentence. */
+export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {
+  const [, headline = "Every answer was right.", shown = "every answer was right"] =
+    proofs.find(([f]) => operations.has(f)) ?? []
+  return { headline, shown }
+}
+
+const proofs = [
+  ["echo", "Every word came back.", "each client got back what it had sent"],
+  ["generate", "No id twice.", "no id was given out twice"],
+  ["broadcast", "All know.", "every number reached every node"],
+  ["add", "The total is right.", "in the end every node had all additions"],
+  ["poll", "Nothing was lost.", "every record kept its offset, and no reader passed one over"],
+  ["cas", "As if there were one.", "the answers fit one order of all requests"],
+  ["txn", "Every transaction holds.", "no transaction saw what it must not see"]
+] as const

@@ -1,0 +1,235 @@
+/** Anomalies of append-only logs. Offsets are decimal strings, because they may exceed 2^53. */
+import { canonical, kind } from "../../data/JsonValue.ts"
+import { type Citations, type Descriptions } from "./Description.ts"
+import { list } from "../../data/list.ts"
+
+type Log = { key: string }
+type OneRecord = Log & { value: unknown }
+type Records = Log & { values: ReadonlyArray<unknown> }
+
+/** The client's process, and the entry at which its wrong operation ended. */
+type Client = { process: number; entry: number }
+
+/** A client went from one record to another. */
+type Step = Log & Client & { from: unknown; to: unknown }
+type Skip = Records & Client & { offsets: ReadonlyArray<string> }
+
+/** `committed` was acknowledged or listed at the entry `since`. `listed` is undefined if the node lists no offset. */
+type Commit = Log & { node: string; entry: number; listed?: string | undefined; committed: string; since: number }
+
+const log = ({ key }: Log): string => `log ${canonical(key)}`
+
+/** At most eight values: `4, 5 and 6`. */
+const some = ({ values }: Records): string =>
+  list([...values.slice(0, 8).map(canonical), ...(values.length > 8 ? [`${values.length - 8} more`] : [])])
+
+const polled = (facts: OneRecord & Client, { by }: Citations): string =>
+  `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
+
+const skip = {
+  headline: "A record was passed over.",
+  remark: ({ offsets }: Skip) => `It skips offset ${list(offsets)}.`,
+  questions: [
+    "A client got records on both sides of the missing one. Did the node leave it out, or did it receive it later than the others?",
+    "Clients continue after the last offset that they got. So a poll may return a record only if the node has all records before it."
+  ]
+}
+
+const skipWithin = (f: string) => ({
+  ...skip,
+  meaning: `The records of one ${f} leave out a record of the log.`,
+  sentence: (facts: Step & Skip & { hasSeveralOffsets: boolean }, { by }: Citations) =>
+    `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
+    `${log(facts)} and skipped ${some(facts)}` +
+    (facts.hasSeveralOffsets ? `, as ${canonical(facts.to)} has several offsets` : "")
+})
+
+const backWithin = (f: string) => ({
+  headline: "The order has changed.",
+  meaning: `The records of one ${f} are not in the order of the log.`,
+  questions: ["Two records may reach two nodes in different orders. Which node decides their order in the log?"],
+  sentence: (facts: Step & { isRepeated: boolean }, { by }: Citations) =>
+    `One ${f}${by(facts.process)} ` +
+    (facts.isRepeated
+      ? `repeated ${canonical(facts.from)} of ${log(facts)}`
+      : `went back from record ${canonical(facts.from)} to record ${canonical(facts.to)} of ${log(facts)}, which comes before it in the log`)
+})
+
+const ofCommits = ["commit_offsets", "list_committed_offsets"]
+
+const lostCommit = {
+  headline: "A commit is forgotten.",
+  remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
+  questions: [
+    "A client commits how far it has read. Does the node that is asked later know that offset, even if another client has committed a lower one?",
+    "Let one node keep the commits of a log, or a store that always returns the latest value, such as lin-kv. Keep the greatest offset."
+  ],
+  calls: ofCommits
+}
+
+export const logs = {
+  "inconsistent-offsets": {
+    headline: "One offset, several records.",
+    meaning: "One offset of a log holds different records.",
+    sentence: (facts: Records & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
+    questions: [
+      "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
+      "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
+    ],
+    blames: "all"
+  },
+  duplicate: {
+    headline: "One record, several offsets.",
+    meaning: "One record has several offsets.",
+    sentence: (facts: OneRecord & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
+      `Record ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
+      (facts.sent === undefined ? "" : `: its send returned ${facts.sent}`),
+    questions: ["A client polls from offset 5. Which offset does the first record of the reply have?"],
+    blames: "all"
+  },
+  "int-poll-skip": skipWithin("poll"),
+  "int-send-skip": skipWithin("send"),
+  "int-nonmonotonic-poll": backWithin("poll"),
+  "int-nonmonotonic-send": backWithin("send"),
+  "poll-skip": {
+    ...skip,
+    meaning: "A poll begins after the place at which the client's previous poll ended.",
+    sentence: (facts: Skip & { after: "neighbour" | "poll" | "beginning" }, { by }) =>
+      ({
+        neighbour: `After one poll of ${log(facts)} the next${by(facts.process)} skipped ${some(facts)}`,
+        poll: `Between two polls that returned records of ${log(facts)}, process ${facts.process} skipped ${some(facts)}`,
+        beginning: `After a seek to the beginning, process ${facts.process} began to read ${log(facts)} beyond ${some(facts)}`
+      })[facts.after]
+  },
+  "commit-skip": {
+    ...skip,
+    meaning: "After an assign, the first poll of a log begins beyond every offset that a client can have committed.",
+    sentence: (facts: Skip & { committed?: string | undefined }) =>
+      `After an assign, process ${facts.process} began to read ${log(facts)} beyond ${some(facts)}, though no client ` +
+      `had committed ${facts.committed === undefined ? "anything" : `more than offset ${facts.committed}`}`
+  },
+  "nonmonotonic-poll": {
+    headline: "A log was read twice.",
+    meaning: "A poll returns records that the client's previous poll had returned.",
+    sentence: (facts: Step, { by }) =>
+      `After a poll of ${log(facts)} up to ${canonical(facts.from)} the next${by(facts.process)} began with ${canonical(facts.to)}`
+  },
+  "rewound-poll": {
+    name: "nonmonotonic-poll",
+    headline: "A log was read twice.",
+    meaning: "With --strict, an empty poll may lie between the two.",
+    sentence: (facts: OneRecord & Client & { offset: string; reached: string }, { by }) =>
+      `A poll of ${log(facts)}${by(facts.process)} went back to ${canonical(facts.value)} at offset ${facts.offset}, ` +
+      `though the client had read up to offset ${facts.reached}`
+  },
+  "nonmonotonic-send": {
+    headline: "The order has changed.",
+    meaning: "A client's second record precedes its first in the log.",
+    sentence: (facts: Step) =>
+      `To ${log(facts)}, process ${facts.process} sent ${canonical(facts.from)} and then ${canonical(facts.to)}, ` +
+      "which comes before it in the log"
+  },
+  "unassigned-poll": {
+    headline: "A poll returned another log.",
+    meaning: "A poll returned records of a log that its client had not asked for.",
+    sentence: (facts: Log & Client, { by }) =>
+      `A poll${by(facts.process)} returned records of ${log(facts)}, which it was not assigned`
+  },
+  "garbage-record": {
+    name: "garbage-read",
+    headline: "No client sent that.",
+    meaning: "A poll returned a record that no client sent. Maelstrom's checker throws an exception.",
+    sentence: (facts: OneRecord & Client & { alike: unknown }, cite) =>
+      `${polled(facts, cite)}, which no client sent` +
+      (facts.alike === undefined
+        ? ""
+        : `; ${canonical(facts.alike)} was sent: ${kind(facts.value)} for ${kind(facts.alike)}`),
+    questions: ["A client polls one log. Does the reply contain records of another log?"]
+  },
+  "aborted-record": {
+    name: "G1a",
+    headline: "That was never written.",
+    meaning: "A poll returned a record whose send had failed.",
+    sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)}, whose send failed`,
+    questions: ["A client was told that its send failed. Can the node append a record and still answer with an error?"]
+  },
+  "future-record": {
+    name: "G1c-realtime",
+    headline: "A record was read before it was sent.",
+    meaning: "A poll returned a record before its send began.",
+    sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)} before its send began`
+  },
+  "precommitted-read": {
+    headline: "A transaction read its own record.",
+    meaning: "A transaction polled a record that it was sending.",
+    sentence: (facts: OneRecord & Client, { by }) =>
+      `A transaction${by(facts.process)} polled ${canonical(facts.value)} from ${log(facts)}, which it sent itself`
+  },
+  "lost-record": {
+    name: "lost-write",
+    headline: "A write is gone.",
+    meaning: "A record was acknowledged and never polled, though later records of its log were.",
+    sentence: (facts: OneRecord) =>
+      `Record ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later records of that log were`,
+    questions: [
+      "An acknowledged offset must never be assigned again. Which node assigns offsets, and what does it know after a restart?"
+    ]
+  },
+  unseen: {
+    headline: "A record was never seen.",
+    meaning: "A record was acknowledged, and no poll returned it.",
+    sentence: (facts: OneRecord) =>
+      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
+    remark: () => "No reader ever gets it.",
+    questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
+    blames: "none"
+  },
+  "hidden-records": {
+    headline: "A record is hidden.",
+    meaning: "At the end a node does not show all acknowledged records, though another node does.",
+    sentence: (facts: Records & Client & { node: string }, { at }) =>
+      `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
+      `the beginning until it got nothing${at(facts.entry)}`,
+    questions: ["Where does a node look for the records of a log, and do all records get there?"]
+  },
+  "phantom-commit": {
+    headline: "No client committed that.",
+    meaning: "A node lists an offset that no client can have committed. A client would skip records from there.",
+    sentence: (facts: Log & { listed: string; highest?: string | undefined }) =>
+      `A node answered that offset ${facts.listed} of ${log(facts)} is committed, though no client can have ` +
+      `committed ${facts.highest === undefined ? "anything" : `more than ${facts.highest}`}`,
+    calls: ofCommits
+  },
+  "nonmonotonic-commit": {
+    ...lostCommit,
+    meaning: "A node lists a lower committed offset than it listed before, or none.",
+    sentence: (facts: Commit, { at }) =>
+      `${facts.node} listed offset ${facts.committed} of ${log(facts)} as committed${at(facts.since)}, and later ` +
+      `${facts.listed ?? "none"}${at(facts.entry)}`
+  },
+  "lost-commit": {
+    ...lostCommit,
+    meaning: "A node lists less than a commit that it acknowledged, or at the end less than any node acknowledged.",
+    sentence: (facts: Commit & { acknowledger: string }, { at }) =>
+      `${facts.acknowledger} acknowledged a commit of offset ${facts.committed} of ${log(facts)}${at(facts.since)}, ` +
+      `but ${facts.node} lists ${facts.listed ?? "none"} later${at(facts.entry)}`
+  },
+  "unanswered-final-list": {
+    headline: "A final request failed.",
+    meaning: "At the end a node did not list its committed offsets, so they were not checked.",
+    sentence: ({ node }: { node: string }) => `In the final phase ${node} sent no list of committed offsets`
+  },
+  "malformed-value": {
+    headline: "The history has an impossible value.",
+    meaning: "An operation has a part that is neither a send nor a poll, or has no usable offset.",
+    sentence: ({ f, problem, process }: { f: string; process: number; problem: string }, { by }) =>
+      `In a ${f}${by(process)}, ${problem}`
+  },
+  "unrecorded-polls": {
+    headline: "The checker cannot decide.",
+    meaning: "A history of an older Maelstrom lacks what polls returned. The verdict is unknown.",
+    sentence: () =>
+      "The history lacks what successful polls returned, as those of older versions of Maelstrom do. So it does not " +
+      "tell whether all acknowledged records were polled"
+  }
+} satisfies Descriptions

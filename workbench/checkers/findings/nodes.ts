@@ -1,0 +1,160 @@
+/** Anomalies of nodes under any workload, and of the workloads that have only one operation. */
+import { canonical } from "../../data/JsonValue.ts"
+import type { Descriptions } from "./Description.ts"
+
+/**
+ * - `disturbed`: a fault was in force during each operation.
+ * - `few`: so few operations failed that a correct node may have refused them all.
+ * - `problem`: the flaw of the first reply, if all replies were malformed.
+ */
+type NeverSucceeded = {
+  f: string
+  count: number
+  excuse?: "disturbed" | "few" | undefined
+  problem?: string | undefined
+}
+
+type Failures = { f: string; count: number; of: number; error: string }
+type EchoRequest = { node: string; value: unknown }
+
+const colon = (problem: string | undefined): string => (problem === undefined ? "" : `: ${problem}`)
+
+const failures = ({ count, error, f, of }: Failures, verb: string): string =>
+  `${count} of ${of} ${f} operations ${verb}, though no fault was in force, for instance with ${error}`
+
+const echoRequest = ({ node, value }: EchoRequest): string => `The request to ${node} to echo ${canonical(value)}`
+
+export const nodes = {
+  "never-succeeded": {
+    headline: ({ f }: NeverSucceeded) => `No ${f} succeeded.`,
+    meaning: "No request of one kind succeeded. The verdict is unknown if a fault was in force during each.",
+    sentence: ({ count, excuse, f, problem }: NeverSucceeded) =>
+      `No ${f} operation succeeded` +
+      (excuse === "disturbed"
+        ? `, but a fault was in force during each, so ${f} was not tested. A longer test or fewer faults would help`
+        : excuse === "few"
+          ? `, but ${count} are too few to say anything. A longer test would help`
+          : colon(problem))
+  },
+  "no-operations": {
+    headline: "Nothing was tested.",
+    meaning: "No operation ended.",
+    sentence: () => "No operation ended, so that nothing was tested"
+  },
+  unavailable: {
+    headline: "Too many requests failed.",
+    meaning: "Fewer operations succeeded than --availability requires.",
+    sentence: (facts: { count: number; of: number; goal: "total" | number | null; hasCrashes: boolean }) =>
+      `${facts.count} of ${facts.of} operations did not succeed, where ` +
+      (facts.goal === "total" ? "all should" : `a fraction of ${facts.goal} should`) +
+      (facts.hasCrashes ? ". Requests fail while their node is down: --availability 0 accepts that" : ""),
+    questions: [
+      "What does a node wait for before it answers, and could it answer without that?",
+      "A node that needs a majority, or a store, fails while it cannot reach them. Where the task allows it, answer first and replicate later."
+    ]
+  },
+  "malformed-reply": {
+    headline: "The client cannot read the answer.",
+    meaning: "A reply lacks a field, or a field has the wrong type. Maelstrom counts the outcome as unknown.",
+    sentence: ({ f, node, problem }: { node: string; f: string; problem?: string | undefined }) =>
+      `A reply of ${node} to ${f} is malformed${colon(problem)}`,
+    questions: ["How does the answer differ from the example of that request?"],
+    isRoot: true
+  },
+  refused: {
+    headline: "A request was refused.",
+    meaning: "A node refused requests, though no fault, value of a key or conflict of transactions gave it a reason.",
+    sentence: (facts: Failures) => failures(facts, "were refused")
+  },
+  "unknown-outcome": {
+    headline: "A request has no known outcome.",
+    meaning: "A node threw an exception or did not answer, though no fault was in force.",
+    sentence: (facts: Failures) => failures(facts, "had no known outcome")
+  },
+  "unanswered-final-read": {
+    headline: "A final read failed.",
+    meaning: "A read at the end of the test did not succeed, so the state of its node was not checked.",
+    sentence: ({ node }: { node: string }) => `The final read of ${node} did not succeed`
+  },
+  "unmatched-reply": {
+    headline: "A reply matches no request.",
+    meaning: "A node sent a client a message whose in_reply_to is not the id of a request. Clients ignore it.",
+    sentence: ({ problem }: { node: string; problem: string }) => problem
+  },
+  "unfinished-output": {
+    headline: "A message is incomplete.",
+    meaning: "A node printed the beginning of a message, and never ended the line.",
+    sentence: ({ node, problem }: { node: string; problem: string }) => `${node} ${problem}`
+  },
+  "endless-messages": {
+    headline: "The nodes never stop sending.",
+    meaning: "The nodes sent far more messages within a second than any correct design needs. The test is stopped.",
+    sentence: ({ count }: { count: number }) =>
+      `The nodes sent ${count} messages within a second, and the test was stopped`,
+    questions: [
+      "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
+    ],
+    blames: "none"
+  },
+  "too-many-messages": {
+    headline: "Too many messages.",
+    meaning: "The nodes sent more messages for each request of a client than the challenge allows.",
+    sentence: ({ limit, measured }: { measured: number; limit: number }) =>
+      `The nodes sent ${measured.toFixed(1)} messages for each request (limit: ${limit})`
+  },
+  "too-slow": {
+    headline: "Too late.",
+    meaning: "Values took longer to reach all nodes than the challenge allows.",
+    sentence: () => "Values took too long to reach all nodes"
+  },
+  "failed-after-crash": {
+    headline: "A node did not survive a crash.",
+    meaning: "A node ended or broke the protocol after the test had crashed and restarted it. The test is stopped.",
+    sentence: ({ node, problem }: { node: string; problem: string }) =>
+      `${node} ${problem}. The test had crashed and restarted it`,
+    questions: [
+      "What does the node find on its disk after a crash? The last write may be missing, or have only its beginning."
+    ]
+  },
+  "wrong-echo": {
+    headline: "That was another word.",
+    meaning: "The reply to an echo has another text than the request, or is a definite error.",
+    sentence: (facts: EchoRequest & { reply: { echo?: unknown; error?: unknown } }) =>
+      `${echoRequest(facts)} was answered with ` +
+      ("error" in facts.reply
+        ? `the error ${canonical(facts.reply.error)}`
+        : "echo" in facts.reply
+          ? canonical(facts.reply.echo)
+          : "no echo"),
+    questions: ["The request has a field “echo”. Where does the answer take its text from?"]
+  },
+  unanswered: {
+    headline: "A request was never answered.",
+    meaning: "An echo had no reply.",
+    sentence: (facts: EchoRequest) => `${echoRequest(facts)} was never answered`,
+    questions: ["Is there a case in which the handler waits for ever?"]
+  },
+  "error-reply": {
+    headline: "A request failed.",
+    meaning: "An echo had an indefinite error as its reply.",
+    sentence: (facts: EchoRequest & { error: unknown }) =>
+      `${echoRequest(facts)} was answered with the error ${canonical(facts.error)}`
+  },
+  "duplicated-id": {
+    name: "duplicated",
+    headline: "One id, given out twice.",
+    meaning: "The cluster returned the same id more than once.",
+    sentence: ({ count, nodes, value }: { value: unknown; count: number; nodes: ReadonlyArray<string> }) =>
+      `The id ${canonical(value)} was given out ${count} times; it came from ${nodes.join(", ")}`,
+    questions: [
+      "What makes an id different from those of the other nodes, and from those that the same node gave out before?",
+      "Put the name of the node in front of a number that it never uses twice, and remember after a restart where it was."
+    ],
+    blames: "all"
+  },
+  "null-id": {
+    headline: "An id is null.",
+    meaning: "A node returned null as an id.",
+    sentence: ({ node }: { node: string }) => `${node} gave out null as an id`
+  }
+} satisfies Descriptions

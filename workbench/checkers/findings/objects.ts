@@ -1,0 +1,95 @@
+/** Anomalies of linearizable objects: the registers of a key-value store, and custom objects. */
+import { canonical } from "../../data/JsonValue.ts"
+import { type Citations, type Descriptions } from "./Description.ts"
+import { list } from "../../data/list.ts"
+
+/**
+ * An operation on a register that fits nowhere.
+ *
+ * - `value`: its argument or result; for a compare-and-set, the old and the new value.
+ * - `held`: the values that the key may have had before the operation, each in a list that is empty for no value.
+ * - `before`: the number of earlier operations. If `isShort`, only the operations in the proof count.
+ */
+type Misfit = {
+  key: unknown
+  f: string
+  value: unknown
+  isRefused: boolean
+  entry: number
+  held: ReadonlyArray<ReadonlyArray<unknown>>
+  before: number
+  isShort: boolean
+  /** Whether the operation found 0, which no operation wrote. */
+  isUnwrittenZero?: true
+}
+
+const operation = ({ f, isRefused, value }: Misfit): string => {
+  const [from, to] = Array.isArray(value) ? value : []
+  return f === "cas"
+    ? `a cas from ${canonical(from)} to ${canonical(to)}${isRefused ? ", which was refused," : ""}`
+    : f === "read" && (isRefused || value === null)
+      ? "a read that found nothing"
+      : `a ${f} of ${canonical(value)}`
+}
+
+const misfit = (facts: Misfit, { at }: Citations): string => {
+  const { before, entry, isShort, key } = facts
+  const held = facts.held.map((values) => (values.length === 0 ? "nothing" : canonical(values[0])))
+  return (
+    `On key ${canonical(key)}, ${operation(facts)} fits nowhere${at(entry)}: ` +
+    (before === 0
+      ? `the key held ${held[0] === "nothing" ? "nothing yet" : held[0]}`
+      : `${before === 1 ? "after the operation" : `in whatever order the ${before} operations`} ` +
+        `${isShort ? "shown " : ""}before it ${before === 1 ? "" : "took place, "}the key held ${list(held, "or")}`) +
+    (facts.isUnwrittenZero
+      ? ". No operation wrote 0: if registers begin with 0, use glomers check --initial-value 0"
+      : "")
+  )
+}
+
+/** `object` is empty if the workload has only one object. */
+type ObjectMisfit = { object: string; f: string; input: unknown; output: unknown; states: ReadonlyArray<unknown> }
+
+const of = ({ object }: { object: string }): string => (object === "" ? "" : ` of ${object}`)
+
+const nonlinearizable = {
+  name: "nonlinearizable",
+  headline: "One answer fits nowhere.",
+  meaning: "No order of the operations agrees with real time and explains every result.",
+  questions: [
+    "Could the answer be older than a write that was acknowledged before the request?",
+    "Let one node answer all requests for a key, or let a majority confirm each answer."
+  ]
+}
+
+const undecided = {
+  name: "undecided",
+  headline: "The checker cannot decide.",
+  meaning: "There are too many possible orders to search through. The verdict is unknown."
+}
+
+export const objects = {
+  nonlinearizable: { ...nonlinearizable, sentence: misfit },
+  "wrong-refusal": {
+    headline: "A refusal fits nowhere.",
+    meaning: "A compare-and-set was refused, or a key was not found, at a time when that was impossible.",
+    sentence: misfit
+  },
+  "undecided-register": {
+    ...undecided,
+    sentence: ({ key }: { key: unknown }) =>
+      `Key ${canonical(key)} has too many operations at the same time to find out whether it is linearizable: ` +
+      "there are more ways to order them than fit into memory. Fewer clients or a shorter test would help"
+  },
+  "nonlinearizable-object": {
+    ...nonlinearizable,
+    sentence: (facts: ObjectMisfit & { entry: number }, { at }) =>
+      `${facts.f}${of(facts)} with ${canonical(facts.input)}, answered with ${canonical(facts.output)}, fits ` +
+      `nowhere${at(facts.entry)}: the state before it was ${facts.states.map(canonical).join(" or ")}`
+  },
+  "undecided-object": {
+    ...undecided,
+    sentence: (facts: { object: string }) =>
+      `The operations${of(facts)} have too many possible orders to search through. Fewer clients would help`
+  }
+} satisfies Descriptions

@@ -1,0 +1,42 @@
+/** Carries messages between a cluster on NATS and the stdin and stdout of a program. */
+import { Cause, Effect, Exit, Option, Path, Queue, Stream } from "effect"
+import { ChildProcess } from "effect/process"
+import * as NatsNode from "../../../nats/NatsNode.ts"
+import { excerpt } from "../../../../src/protocol/Text.ts"
+import { decodeMessage } from "../../../../src/services/Transport.ts"
+import * as NatsFlags from "../../flags/NatsFlags.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+
+/** Runs until it is stopped. Fails with `CannotRun` if the program cannot be started, or when it ends. */
+export const bridgeProgram = (input: Input<typeof parameters>) =>
+  Effect.gen(function* () {
+    const { args, bin, challenge, cluster, node } = input
+    // The program defines the messages between its nodes, so any two builds of it may talk to each other.
+    const own = { challenge: challenge.id, strategy: (yield* Path.Path).basename(bin), build: "of its own" }
+    const candidate = yield* NatsFlags.candidate(own, input)
+    const { lost, transport } = yield* NatsNode.join({ cluster, candidate, node: Option.getOrUndefined(node) })
+    const program = yield* ChildProcess.make(bin, args, { extendEnv: true, stderr: "inherit" })
+    const incoming = yield* Queue.unbounded<string>()
+    yield* Effect.forkScoped(
+      transport.run((message) => {
+        Queue.offerUnsafe(incoming, `${JSON.stringify(message)}\n`)
+        return Effect.void
+      })
+    )
+    const lines = Stream.encodeText(Stream.fromQueue(incoming))
+    yield* Stream.run(lines, program.stdin).pipe(Effect.ignore, Effect.forkScoped)
+    const output = program.stdout.pipe(
+      Stream.decodeText(),
+      Stream.splitLines,
+      Stream.runForEach((line) => {
+        const message = decodeMessage(line)
+        return Exit.isSuccess(message)
+          ? transport.send(message.value)
+          : Effect.logWarning("Dropped a line that is not a message", excerpt(line), Cause.squash(message.cause))
+      })
+    )
+    yield* Effect.raceFirst(output, lost)
+    return yield* cannotRun(`${bin} has ended`)
+  }).pipe(Effect.scoped, NatsFlags.connected(input.transport, input.login))

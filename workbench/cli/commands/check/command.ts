@@ -1,0 +1,31 @@
+import { Argument, Command, Flag } from "effect/cli"
+import { nodeFlags } from "../../../plan/flags/NodeFlags.ts"
+import * as CommonFlags from "../../flags/CommonFlags.ts"
+import { checkFlags, strict } from "../../../plan/flags/TestFlags.ts"
+
+export const parameters = {
+  run: Argument.String("run").pipe(
+    Argument.withDescription("The folder of a glomers or Maelstrom run, or a history.jsonl or history.edn")
+  ),
+  workload: CommonFlags.workload("The history's workload, if the run does not name it").pipe(Flag.optional),
+  ...checkFlags,
+  strict: strict.pipe(Flag.optional),
+  initialValue: Flag.Int("initial-value").pipe(
+    Flag.withDescription("Value of every lin-kv register before its first write (default: none)"),
+    Flag.optional
+  ),
+  ...nodeFlags,
+  json: CommonFlags.json()
+}
+
+export const check = Command.make("check", parameters).pipe(
+  Command.withDescription("Check the history of a stored glomers or Maelstrom run"),
+  Command.withExamples([
+    { command: "glomers check store/latest", description: "Check the last run again, with the same flags" },
+    {
+      command: "glomers check store/latest --consistency-models serializable",
+      description: "Check it against another model"
+    },
+    { command: "glomers check maelstrom/store/broadcast/latest", description: "Check and explain a Maelstrom run" }
+  ])
+)

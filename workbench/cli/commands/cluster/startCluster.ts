@@ -1,0 +1,166 @@
+/** Starts the nodes of a cluster as processes of this program, and restarts those that are killed. */
+import { Console, Effect, FileSystem, Latch, Option, Schedule, Semaphore } from "effect"
+import { ChildProcess, type ChildProcessSpawner } from "effect/process"
+import { usesDurability } from "../../../../src/challenges/Challenge.ts"
+import type { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as NatsCluster from "../../../nats/NatsCluster.ts"
+import * as NatsFaults from "../../../nats/NatsFaults.ts"
+import * as Lease from "../../../nats/Lease.ts"
+import { Disconnected, Nats, retryWhileAway } from "../../../nats/Nats.ts"
+import { show } from "../../../nats/Settings.ts"
+import { sendSignal } from "../../../world/hosts/process/Process.ts"
+import { quoted } from "../../../plan/Text.ts"
+import * as Version from "../../../plan/Version.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
+import * as CommonFlags from "../../flags/CommonFlags.ts"
+import * as NatsFlags from "../../flags/NatsFlags.ts"
+import { isLocal } from "../../http/Listener.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+import { remark } from "../../output/Output.ts"
+import * as Parent from "../../process/Parent.ts"
+import type { parameters } from "./command.ts"
+
+/**
+ * Runs until it is stopped, or until all its nodes have moved to processes elsewhere. Fails with `CannotRun` if another
+ * cluster has the name, or if no node can start.
+ */
+export const startCluster = (input: CommonFlags.Input<typeof parameters>) =>
+  Effect.gen(function* () {
+    const { challenge, cluster, dataDir, durability, http, nodes, replicas, transport } = input
+    const chosen = yield* ChallengeLookup.strategy(challenge, Option.getOrUndefined(input.strategy))
+    const { name } = chosen
+    yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
+    const own = { challenge: challenge.id, strategy: name, build: Version.unique }
+    const candidate = yield* NatsFlags.candidate(own, { nodes: Option.some(nodes), replicas })
+    const record = yield* NatsCluster.join(cluster, candidate)
+    const level = usesDurability(chosen) ? flag("--durability", durability) : []
+    const shared = ["node", challenge.id, "--strategy", name, "--transport", show(transport), "--cluster", cluster]
+    const env = { ...NatsFlags.environment(transport, input.login), ...Parent.environment }
+    const members = record.nodes.map((node, index) => {
+      const served = Option.map(http, (first) => CommonFlags.httpOfNode(first, index))
+      const argumentsOf = (folder: typeof dataDir) =>
+        shared.concat("--node", node, level, flag("--data-dir", folder), flag("--http", served))
+      const commandOf = (folder: typeof dataDir) =>
+        ChildProcess.make(process.execPath, [process.argv[1]!, ...argumentsOf(folder)], {
+          env,
+          extendEnv: true,
+          stdout: "ignore",
+          stderr: "inherit",
+          // A paused process does not react to SIGTERM.
+          forceKillAfter: "2 seconds"
+        })
+      return { cluster, node, dataDir, commandOf, elsewhere: `  glomers ${quoted(argumentsOf(dataDir))}` }
+    })
+    const local = transport.servers.map((server) => server.replace(/:\d+$/, "")).find(isLocal)
+    const address = local === undefined ? "" : `, with an address of this machine for ${local}`
+    const copied = Option.isSome(dataDir) ? "copy its data and " : ""
+    yield* Console.log(`To move a node to another machine, ${copied}run its command there${address}:`)
+    yield* Console.log(members.map(({ elsewhere }) => elsewhere).join("\n"))
+    const haveStarted = yield* Effect.forEach(members, (member) => keepNode(member), { concurrency: "unbounded" })
+    return yield* haveStarted.includes(true) ? Effect.void : Effect.fail(cannotRun(`no node of ${cluster} could start`))
+  }).pipe(NatsFlags.connected(input.transport, input.login))
+
+const flag = (name: string, value: Option.Option<string>): ReadonlyArray<string> =>
+  Option.match(value, { onNone: () => [], onSome: (text) => [name, text] })
+
+export interface Options {
+  readonly cluster: NatsCluster.ClusterName
+  readonly node: NodeId
+  /** The folder for the node's data, if any. Each test gets a new folder inside it, which is removed at the end. */
+  readonly dataDir: Option.Option<string>
+  readonly commandOf: (dataDir: Option.Option<string>) => ChildProcess.StandardCommand
+}
+
+/**
+ * Runs a node until it is told to stop, or has moved to another process. Restarts it whenever it is killed, and as
+ * often as it then fails to start, for instance because the disk is full. Returns whether it could start the first
+ * time.
+ */
+export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, dataDir, node }: Options) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const { isConnected } = yield* Nats
+  const turn = Semaphore.makeUnsafe(1)
+  const isWanted = Latch.makeUnsafe(true)
+  let condition: NatsFaults.NodeCondition = NatsFaults.condition.usual
+  let folder = dataDir
+  let running: ChildProcessSpawner.ChildProcessHandle | undefined
+  let isEndedByTest = false
+  let hasStarted = false
+
+  const end = Effect.gen(function* () {
+    isWanted.closeUnsafe()
+    const process = running
+    if (process !== undefined) {
+      isEndedByTest = true
+      yield* Effect.ignore(process.kill({ killSignal: "SIGKILL" }))
+      running = undefined
+    }
+  })
+  const folderOf = Effect.fnUntraced(function* (dataOf: string | undefined) {
+    if (dataOf === undefined || Option.isNone(dataDir)) {
+      return dataDir
+    }
+    yield* fileSystem.makeDirectory(dataDir.value, { recursive: true })
+    return Option.some(yield* fileSystem.makeTempDirectoryScoped({ directory: dataDir.value, prefix: `${dataOf}-` }))
+  }, Effect.orDie)
+  const obey = Effect.fnUntraced(function* (next: NatsFaults.NodeCondition) {
+    const { dataOf, is } = condition
+    condition = next
+    if (next.is === "down" || next.dataOf !== dataOf) {
+      yield* end
+    }
+    if (next.dataOf !== dataOf) {
+      folder = yield* folderOf(next.dataOf)
+    }
+    if (next.is !== "down") {
+      isWanted.openUnsafe()
+      yield* running === undefined || next.is === is
+        ? Effect.void
+        : sendSignal(running, next.is === "paused" ? "SIGSTOP" : "SIGCONT")
+    }
+    return dataOf === undefined ? {} : { dataOf }
+  }, turn.withPermit)
+  yield* NatsFaults.follow(NatsCluster.subject(cluster, "process", node), NatsFaults.condition, obey)
+
+  const start = Effect.gen(function* () {
+    if (condition.is === "down") {
+      return undefined
+    }
+    isEndedByTest = false
+    return (running = yield* commandOf(folder))
+  }).pipe(turn.withPermit)
+
+  const run = Effect.gen(function* () {
+    if (!isConnected()) {
+      return yield* notRunning
+    }
+    yield* isWanted.await
+    const process = yield* start
+    if (process === undefined) {
+      return yield* notRunning
+    }
+    // A node that has claimed its name may exit with an error later, for instance if its store loses data.
+    const up = Effect.repeat(Lease.isTaken(cluster, node), {
+      until: (isTaken) => isTaken,
+      schedule: Schedule.spaced("1 second")
+    }).pipe(Effect.andThen(Effect.sync(() => void (hasStarted = true))), Effect.ignore, Effect.andThen(Effect.never))
+    // A process that was ended by a signal has no exit code.
+    const code = yield* Effect.raceFirst(Effect.option(process.exitCode), up)
+    running = undefined
+    if (Option.isSome(code) && isConnected()) {
+      if (code.value === 0 || (yield* Lease.isTaken(cluster, node))) {
+        return true
+      }
+      if (!hasStarted) {
+        return false
+      }
+    }
+    hasStarted = true
+    yield* isEndedByTest ? Effect.void : Effect.sleep("1 second")
+    return yield* notRunning
+  })
+  return yield* retryWhileAway(run, (error) => error === notRunning, Schedule.spaced("100 millis"))
+}, Effect.scoped)
+
+/** The node must be started again. */
+const notRunning = new Disconnected({ text: "the node is not running" })

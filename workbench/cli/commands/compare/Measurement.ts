@@ -1,0 +1,104 @@
+/** Measures runs by the figures that strategies are compared by. */
+import { Record, Struct } from "effect"
+import { type TestReport, type VerdictWord, verdict } from "../../../plan/TestReport.ts"
+import * as RunResults from "../../../run/RunResults.ts"
+
+/** The measurement of a strategy, as printed by `--json`. A figure that the run does not have is null. */
+export interface Measurement {
+  readonly challenge: string | null
+  readonly strategy: string
+  readonly seed: number | null
+  readonly verdict: VerdictWord
+  /** Messages between servers, and the characters in them, for each operation of a client. */
+  readonly messagesPerOperation: number | null
+  readonly charactersPerOperation: number | null
+  readonly latencyMillis: LatencyMillis | null
+  /** The fraction of operations that succeeded. */
+  readonly availability: number | null
+  /** The challenges whose limits are met. */
+  readonly within: ReadonlyArray<string>
+  /** Whether no other valid run has both fewer messages and a lower median latency, see `ParetoFrontier`. */
+  readonly frontier: boolean
+}
+
+/**
+ * `stable`: from a value's acknowledgement until all nodes show it. `operation`: of successful operations, of the
+ * slowest kind if there are several.
+ */
+export interface LatencyMillis {
+  readonly kind: "stable" | "operation"
+  readonly median: number
+  readonly p99: number
+  readonly maximum: number
+}
+
+export interface Result {
+  readonly name: string
+  readonly report: TestReport
+}
+
+/** Measures all runs, sorted by messages. */
+export const compare = (
+  results: ReadonlyArray<Result>,
+  limits: { readonly [challenge: string]: RunResults.Limits }
+): ReadonlyArray<Measurement> => {
+  const measured = results.map((result) => measure(result, limits))
+  const best = new Set(frontier(measured.flatMap(pointOf)).map(({ name }) => name))
+  return measured
+    .toSorted(
+      (a, b) =>
+        (a.messagesPerOperation ?? Infinity) - (b.messagesPerOperation ?? Infinity) ||
+        (a.latencyMillis?.median ?? Infinity) - (b.latencyMillis?.median ?? Infinity)
+    )
+    .map((figures) => Object.assign(figures, { frontier: best.has(figures.strategy) }))
+}
+
+const pointOf = ({ latencyMillis, messagesPerOperation, strategy, verdict }: Figures) =>
+  verdict === "valid" && latencyMillis !== null && messagesPerOperation !== null
+    ? [{ name: strategy, messages: messagesPerOperation, latency: latencyMillis.median }]
+    : []
+
+/** The part of a measurement that does not depend on other runs. */
+type Figures = Omit<Measurement, "frontier">
+
+const measure = ({ name, report }: Result, limits: { readonly [challenge: string]: RunResults.Limits }): Figures => {
+  const figures = RunResults.figures(report.workload, report.results)
+  const latencyMillis = latencyOf(figures)
+  return {
+    challenge: report.challenge,
+    strategy: name,
+    seed: report.seed,
+    verdict: verdict(report),
+    messagesPerOperation: figures.serverMessagesPerOperation ?? null,
+    charactersPerOperation: figures.serverCharactersPerOperation ?? null,
+    latencyMillis,
+    availability: figures.okFraction ?? null,
+    within: Record.toEntries(limits).flatMap(([id, limit]) => {
+      const checked = RunResults.checkLimits(limit, { ...figures, stableLatencyMillis: latencyMillis ?? undefined })
+      return report.valid && checked.every(({ ok }) => ok) ? [id] : []
+    })
+  }
+}
+
+const latencyOf = ({ operationLatencyMillis, stableLatencyMillis }: RunResults.Figures): LatencyMillis | null => {
+  const [slowest] = Object.values(operationLatencyMillis).toSorted((left, right) => right.median - left.median)
+  const quantiles = stableLatencyMillis ?? slowest
+  const kind = stableLatencyMillis === undefined ? "operation" : "stable"
+  return quantiles === undefined ? null : { kind, ...Struct.pick(quantiles, ["median", "p99", "maximum"]) }
+}
+
+/** Two figures, where less is better. */
+export interface Point {
+  readonly messages: number
+  readonly latency: number
+}
+
+/**
+ * The Pareto frontier: the points for which no other point is at least as good in both figures and better in one. Keeps
+ * the order.
+ */
+export const frontier = <P extends Point>(points: ReadonlyArray<P>): ReadonlyArray<P> =>
+  points.filter((point) => !points.some((other) => dominates(other, point)))
+
+const dominates = (a: Point, b: Point): boolean =>
+  a.messages <= b.messages && a.latency <= b.latency && (a.messages < b.messages || a.latency < b.latency)

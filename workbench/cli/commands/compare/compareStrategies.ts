@@ -1,0 +1,189 @@
+/** `glomers compare`: runs all strategies of a challenge at the same setting, and prints or draws the comparison. */
+import { Array, Console, Effect, Equal, FileSystem, Option, Path, Record } from "effect"
+import { type Challenge, promisedModels, type Strategy, withSamples } from "../../../../src/challenges/Challenge.ts"
+import { publishedResults } from "../../../plan/PublishedResults.ts"
+import { challenges } from "../../../../src/challenges/registry.ts"
+import type { Nodes, ProgramNodes, TestPlan } from "../../../plan/TestPlan.ts"
+import type { TestReport } from "../../../plan/TestReport.ts"
+import * as Text from "../../../plan/Text.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
+import { nodesOf } from "../../flags/ProgramFlags.ts"
+import { silenceOf } from "../../../plan/TestRequest.ts"
+import { nodeSettings, problemOf, testFlags, testOptions, type TestFlags } from "../../../plan/flags/TestFlags.ts"
+import { type Output, prepareFolder, remark } from "../../output/Output.ts"
+import { CannotRun, cannotRun, Invalid } from "../../../plan/CannotRun.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
+import * as Measurement from "./Measurement.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** Prints the comparison. Fails with `Invalid` if a run is not valid, unless its strategy is a published design. */
+export const compareStrategies = Effect.fn("compareStrategies")(function* (input: Input<typeof parameters>) {
+  const programs = yield* Effect.forEach(new Set(input.bin), (bin) => nodesOf(bin, [], input.simulated))
+  const plan = yield* makePlan({ id: input.challenge, flags: input, seed: input.seed, programs })
+  if (Option.isSome(input.out)) {
+    yield* prepareFolder((yield* Path.Path).dirname(input.out.value))
+  }
+  const measurements = yield* ThreadPool.makeFor(plan.contestants.length).pipe(
+    Effect.flatMap(({ run }) => measure(plan, (task) => run(task, output))),
+    Effect.scoped,
+    Effect.catchTag("RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
+  )
+  yield* Console.log(
+    input.json ? measurements.map((measurement) => JSON.stringify(measurement)).join("\n") : render(measurements)
+  )
+  if (Option.isSome(input.out)) {
+    const published = plan.official ? (publishedResults[plan.setting.id] ?? []) : []
+    const setting = plan.setting.id === input.challenge ? "" : ` at the setting of ${plan.setting.id}`
+    const title = `Challenge ${input.challenge}${setting}, seed ${input.seed}`
+    const { svg } = yield* Effect.promise(() => import("./Plane.ts"))
+    const fileSystem = yield* FileSystem.FileSystem
+    const image = svg(title, measurements, published)
+    yield* Effect.mapError(fileSystem.writeFileString(input.out.value, image), CannotRun.because)
+  }
+  const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))
+  return yield* measurements.every(({ strategy, verdict }) => verdict === "valid" || published.has(strategy))
+    ? Effect.void
+    : new Invalid()
+})
+
+export const measure = Effect.fnUntraced(function* <E, R>(
+  { contestants, limits }: ComparisonPlan,
+  run: (plan: TestPlan) => Effect.Effect<TestReport, E, R>
+) {
+  const results = yield* Effect.forEach(
+    contestants,
+    ({ name, plan }) => Effect.map(run(plan), (report): Measurement.Result => ({ name, report })),
+    { concurrency: "unbounded" }
+  )
+  return Measurement.compare(results, limits)
+})
+
+const output: Output = { directory: "store", keep: "invalid", shrink: false }
+
+/** A table with a row per strategy. Strategies on the Pareto frontier are marked, and empty columns omitted. */
+export const render = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
+  const shown = Record.filter(columns, (cell) => measurements.some((measurement) => cell(measurement) !== ""))
+  const rows = measurements.map((measurement) => Object.values(shown).map((cell) => cell(measurement)))
+  return `${Text.table(Object.keys(shown), rows)}\n\n${legend(measurements)}`
+}
+
+const decimals = (value: number | null | undefined, count: number): string =>
+  value === null || value === undefined ? "-" : value.toFixed(count)
+
+const columns: { readonly [header: string]: (measurement: Measurement.Measurement) => string } = {
+  "": ({ frontier }) => (frontier ? mark : ""),
+  strategy: ({ strategy }) => strategy,
+  "msgs/op": ({ messagesPerOperation }) => decimals(messagesPerOperation, 2),
+  "chars/op": ({ charactersPerOperation }) => decimals(charactersPerOperation, 0),
+  "median ms": ({ latencyMillis }) => decimals(latencyMillis?.median, 0),
+  "p99 ms": ({ latencyMillis }) => decimals(latencyMillis?.p99, 0),
+  "max ms": ({ latencyMillis }) => decimals(latencyMillis?.maximum, 0),
+  available: ({ availability }) => decimals(availability, 3),
+  verdict: ({ verdict }) => verdict,
+  "limits kept": ({ within }) => within.join(", ")
+}
+
+const mark = "●"
+
+const legend = (measurements: ReadonlyArray<Measurement.Measurement>): string => {
+  const latency = measurements.some(({ latencyMillis }) => latencyMillis?.kind === "stable")
+    ? "Latency runs from a value's acknowledgement until every node shows it."
+    : "Latency is that of the slowest type of successful operation."
+  return [
+    `${mark} on the Pareto frontier: no other strategy is better in messages or median latency without being worse in the other.`,
+    `Messages and characters are those between servers. ${latency}`
+  ].join("\n")
+}
+
+interface ComparisonPlan extends Effect.Success<ReturnType<typeof makePlan>> {}
+
+interface Comparison {
+  /** A challenge's id, or a number that stands for several challenges. */
+  readonly id: string
+  readonly flags: TestFlags
+  readonly seed: number
+  readonly programs?: ReadonlyArray<ProgramNodes>
+}
+
+/**
+ * Plans the comparison of a challenge, or of all challenges of a number: `3` stands for 3b to 3e. Several challenges
+ * use the flags of the first challenge with limits, or else of the last, and strategies for a single node are omitted.
+ * A strategy shared by several challenges runs once.
+ */
+export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id, programs = [], seed }: Comparison) {
+  const chosen = choose(id)
+  const setting = chosen.find(({ limits }) => limits !== undefined) ?? chosen.at(-1)
+  if (setting === undefined) {
+    const known = challenges.map((challenge) => challenge.id).join(", ")
+    return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number such as 3`)
+  }
+  const options = testOptions(flags, setting.flags, seed)
+  const hasProcesses = programs.some(({ kind }) => kind === "process")
+  const problem = problemOf(flags, options, hasProcesses)
+  if (problem !== undefined) {
+    return yield* cannotRun(problem)
+  }
+  const entries = distinct(chosen)
+  yield* remark(
+    entries.flatMap(({ challenge, strategy }) => ChallengeLookup.remarks(challenge, strategy, flags.durability))
+  )
+  const contestant = (name: string, challenge: Challenge, nodes: Nodes, strategy?: Strategy) => {
+    const models = Option.isSome(flags.consistencyModels)
+      ? undefined
+      : promisedModels(setting, options.nodeCount, strategy)
+    const plan: TestPlan = {
+      challenge: challenge.id,
+      workload: setting.workload,
+      nodes,
+      seed,
+      options: { ...options, ...(models && { consistencyModels: models }), ...silenceOf(nodes, flags) },
+      limits: null,
+      strict: flags.strict
+    }
+    return { name, plan, isPublished: strategy?.isPublished === true }
+  }
+  const official = Record.keys(testFlags).every((name) => !isGiven(flags[name]))
+  return {
+    /** The challenge whose official flags are used, unless overridden. */
+    setting,
+    /** Whether the official flags are unchanged. */
+    official,
+    /** The limits of the compared challenges, by id; empty with other flags, since limits assume the official ones. */
+    limits: Object.fromEntries(
+      chosen.flatMap(({ flags, id, limits }) =>
+        limits !== undefined && official && Equal.equals(flags, setting.flags) ? [[id, limits]] : []
+      )
+    ),
+    /** Strategies, prefixed with the id of their challenge if their name is ambiguous, and programs. */
+    contestants: [
+      ...entries.map(({ challenge, strategy }) => {
+        const { name } = strategy
+        const isAmbiguous = entries.filter((other) => other.strategy.name === name).length > 1
+        const nodes = { kind: "layer", strategy: name, ...nodeSettings(flags) } as const
+        return contestant(isAmbiguous ? `${challenge.id}/${name}` : name, challenge, nodes, strategy)
+      }),
+      ...programs.map((nodes) => contestant(nodes.bin, setting, nodes))
+    ]
+  }
+})
+
+const isGiven = (flag: unknown): boolean => Option.isOption(flag) && Option.isSome(flag)
+
+const choose = (id: string): ReadonlyArray<Challenge> => {
+  const exact = challenges.filter((challenge) => challenge.id === id)
+  if (exact.length > 0) {
+    return exact
+  }
+  const parts = challenges.filter((challenge) => /^\d+/.exec(challenge.id)?.[0] === id)
+  const clusters = parts.filter(({ flags }) => flags.nodeCount > 1)
+  return clusters.length > 0 ? clusters : parts
+}
+
+/** All strategies of these challenges. A shared strategy is listed once. */
+const distinct = (challenges: ReadonlyArray<Challenge>): ReadonlyArray<ChallengeLookup.Chosen> => {
+  const all = challenges.flatMap((challenge) =>
+    withSamples(challenge).map(([name, strategy]) => ({ challenge, strategy: { ...strategy, name } }))
+  )
+  return Array.dedupeWith(all, (one, other) => one.strategy.layer === other.strategy.layer)
+}

@@ -1,0 +1,118 @@
+/** `glomers grade`: tests programs with the same seeds, and prints a row for each with its first failure. */
+import { Console, Effect, FileSystem, Option, Path } from "effect"
+import { find } from "../../../../src/challenges/registry.ts"
+import * as PageData from "../../../pages/report/PageData.ts"
+import { CannotRun } from "../../../plan/CannotRun.ts"
+import * as Outcome from "../../../plan/Outcome.ts"
+import { limitNames } from "../../../plan/ReportTable.ts"
+import { size } from "../../../plan/SeedSet.ts"
+import { withSeed } from "../../../plan/TestPlan.ts"
+import { problemsOf, verdict } from "../../../plan/TestReport.ts"
+import * as TestRequest from "../../../plan/TestRequest.ts"
+import * as Text from "../../../plan/Text.ts"
+import { nodesOf } from "../../flags/ProgramFlags.ts"
+import { isUntouched } from "../init/writeNode.ts"
+import { prepareFolder } from "../../output/Output.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** How a program did, as printed by `--json`. */
+interface Grade {
+  readonly program: string
+  readonly valid: number
+  /** The number of tests that showed too little for a verdict. */
+  readonly unknown: number
+  readonly seeds: number
+  /** The findings of the first invalid test, or why the program could not be tested; null if all tests are valid. */
+  readonly problem: string | null
+  /** The page with the report of that test. */
+  readonly report: string | null
+}
+
+/** Prints the grades. The exit code is 0 even if programs fail: finding that out is what the command is for. */
+export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<typeof parameters>) {
+  yield* prepareFolder(input.out)
+  const programs = [...new Set(input.programs)]
+  const names = distinctParts(programs, (yield* Path.Path).sep)
+  const { run, size: threads } = yield* ThreadPool.makeFor(programs.length)
+  const fileSystem = yield* FileSystem.FileSystem
+  const others = yield* Effect.mapError(fileSystem.makeTempDirectoryScoped(), CannotRun.because)
+
+  const gradeOf = Effect.fnUntraced(function* (program: string, name: string) {
+    const [plan] = yield* TestRequest.plans({
+      ...input,
+      program: yield* nodesOf(program, [], input.simulated),
+      seed: input.seeds.first,
+      isSearch: true,
+      nodeNames: Option.none()
+    })
+    const outcomes: Array<Outcome.Outcome> = []
+    for (let { first: seed } = input.seeds; seed <= input.seeds.last && !Outcome.isHopeless(outcomes); seed++) {
+      // One report is enough to learn from.
+      const directory = outcomes.every(Outcome.isValid) ? `${input.out}/${name}` : others
+      const output = { directory, keep: "invalid", shrink: false } as const
+      outcomes.push(yield* Outcome.fromRun(run(withSeed(plan!, seed), output)))
+    }
+    const failed = outcomes.find((outcome) => !Outcome.isValid(outcome))
+    const challenge = find(plan!.challenge ?? "")
+    const isTemplate = challenge !== undefined && (yield* isUntouched(program, challenge))
+    const stored = failed !== undefined && Outcome.isJudged(failed) ? failed.stored : undefined
+    return {
+      valid: outcomes.filter(Outcome.isValid).length,
+      unknown: outcomes.filter(Outcome.isUnknown).length,
+      problem: failed === undefined ? null : isTemplate ? "untouched template" : problemOf(failed),
+      report: stored === undefined ? null : `${stored}/${PageData.fileName}`
+    }
+  })
+
+  const grades = yield* Effect.forEach(
+    programs,
+    (program, index) =>
+      gradeOf(program, names[index]!).pipe(
+        Effect.catchTag("CannotRun", ({ text }) =>
+          Effect.succeed({ valid: 0, unknown: 0, problem: text, report: null })
+        ),
+        Effect.map((found): Grade => ({ program, seeds: size([input.seeds]), ...found })),
+        Effect.tap((grade) => (input.json ? Console.log(JSON.stringify(grade)) : Effect.void))
+      ),
+    { concurrency: threads }
+  )
+  yield* input.json ? Effect.void : Console.log(table(grades, names))
+}, Effect.scoped)
+
+/** The names of a test's findings, or why there is no verdict. */
+const problemOf = (failed: Outcome.Outcome): string => {
+  if (!Outcome.isJudged(failed)) {
+    // As Node, Ruby and Python name a place in a program.
+    const [, file, line] = /([\w-]+\.(?:[cm]?[jt]s|rb|py))(?::|", line )(\d+)/.exec(failed.log.join("\n")) ?? []
+    return file === undefined ? failed.problem : `${file}, line ${line}: ${failed.problem}`
+  }
+  const problems = new Set([
+    ...problemsOf(failed).map(({ name }) => name),
+    ...failed.limits.flatMap(({ id, ok }) => (ok ? [] : [limitNames[id]]))
+  ])
+  return problems.size === 0 ? verdict(failed) : [...problems].join(", ")
+}
+
+const table = (grades: ReadonlyArray<Grade>, names: ReadonlyArray<string>): string =>
+  Text.table(
+    ["program", "valid", "first problem", "report"],
+    grades.map(({ problem, report, seeds, unknown, valid }, index) => [
+      names[index]!,
+      `${valid} of ${seeds}${unknown === 0 ? "" : `, ${unknown} unknown`}`,
+      problem ?? "",
+      report ?? ""
+    ])
+  )
+
+/** The paths without the folders and file names that they all share: `ada` for `submissions/ada/node.mjs`. */
+const distinctParts = (paths: ReadonlyArray<string>, separator: string): ReadonlyArray<string> =>
+  withoutShared(withoutShared(paths.map((path) => path.split(separator)))).map((parts) => parts.join("-"))
+
+/** Drops the leading parts that all paths share, except for each path's last part, and reverses the rest. */
+const withoutShared = (all: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<ReadonlyArray<string>> => {
+  const isShared = (part: string, at: number) => all.every((parts) => parts.length > at + 1 && parts[at] === part)
+  const start = all[0]!.findIndex((part, at) => all.length === 1 || !isShared(part, at))
+  return all.map((parts) => parts.slice(start).toReversed())
+}

@@ -1,0 +1,206 @@
+/** Plans runs of Maelstrom, runs them, and reads the results. */
+import { Clock, Console, Effect, Fiber, FileSystem, Option, Path, Schedule, Stream, SubscriptionRef } from "effect"
+import { ChildProcess } from "effect/process"
+import { flagArguments } from "../../../../src/challenges/Official.ts"
+import type { TestReport } from "../../../plan/TestReport.ts"
+import { build } from "../../../plan/Version.ts"
+import { checkLimits, figures, type Limits } from "../../../run/RunResults.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
+import * as Arguments from "../../../plan/flags/Arguments.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
+
+/** The executables and the output of a run. */
+export interface Options {
+  readonly maelstrom: string
+  /** The executable for the nodes. */
+  readonly nodes: string
+  /** The working directory, in which Maelstrom creates its store. */
+  readonly directory: string
+  /** Whether to print Maelstrom's output on stderr. */
+  readonly verbose: boolean
+  /** Updated several times a second. */
+  readonly progress: SubscriptionRef.SubscriptionRef<Progress>
+}
+
+/** The progress of a run, in real time. */
+export interface Progress extends MaelstromLog {
+  readonly seconds: number
+}
+
+/** Runs Maelstrom. Fails with `CannotRun` if it writes no results. */
+export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan, options: Options) {
+  const { challenge, limits, strategy } = plan
+  const subject = `challenge ${challenge.id}`
+  const beganMillis = yield* Clock.currentTimeMillis
+  const before = yield* latest(options.directory)
+  const { code, log } = yield* follow(plan, options).pipe(
+    Effect.mapError((error) => cannotRun(`${subject}: ${error.message}`))
+  )
+  const failed = (problem: string) => {
+    const words = lastWords(log).map((line) => `  ${line}`)
+    const text = [`${subject}: ${problem}`, ...(words.length > 0 ? ["Its last output:", ...words] : [])]
+    return cannotRun(text.join("\n"))
+  }
+  // These exit codes mean valid, invalid and unknown.
+  if (![0, 1, 2].includes(code)) {
+    return yield* failed(`Maelstrom ended with exit code ${code}`)
+  }
+  const stored = yield* latest(options.directory)
+  if (stored === undefined || stored === before) {
+    return yield* failed(`Maelstrom left no results, and ended with exit code ${code}`)
+  }
+  const written = yield* MaelstromResults.load(stored)
+  if (Option.isNone(written)) {
+    return yield* cannotRun(`${subject}: Maelstrom left no readable results in ${stored}`)
+  }
+
+  const results = MaelstromResults.results(challenge.workload, written.value)
+  const checked = limits === undefined ? [] : checkLimits(limits, figures(challenge.workload, results))
+  return {
+    challenge: challenge.id,
+    workload: challenge.workload,
+    strategy: strategy.name,
+    seed: null,
+    valid: results.validity === true && checked.every(({ ok }) => ok),
+    wallMillis: (yield* Clock.currentTimeMillis) - beganMillis,
+    results,
+    limits: checked,
+    strict: false,
+    warnings: [],
+    anomalies: MaelstromResults.anomalies(written.value),
+    ...build,
+    stored
+  } satisfies TestReport
+})
+
+/** Starts Maelstrom and reads its output until it ends. Interruption ends Maelstrom. */
+const follow = Effect.fnUntraced(function* (
+  plan: MaelstromPlan,
+  { directory, maelstrom, nodes, progress, verbose }: Options
+) {
+  const beganMillis = yield* Clock.currentTimeMillis
+  let log = empty
+  const handle = yield* ChildProcess.make(maelstrom, commandLine(plan, nodes), {
+    cwd: directory,
+    stdin: "ignore",
+    forceKillAfter: "5 seconds"
+  })
+  yield* Effect.gen(function* () {
+    const seconds = ((yield* Clock.currentTimeMillis) - beganMillis) / 1000
+    yield* SubscriptionRef.set(progress, { ...log, seconds })
+  }).pipe(Effect.repeat(Schedule.spaced("250 millis")), Effect.forkScoped)
+  const listening = yield* handle.all.pipe(
+    Stream.decodeText(),
+    Stream.splitLines,
+    Stream.runForEach((line) => {
+      log = add(log, line)
+      return verbose ? Console.error(line) : Effect.void
+    }),
+    Effect.forkScoped
+  )
+  const code = Number(yield* handle.exitCode)
+  // An orphaned child may hold the output open.
+  yield* Effect.timeoutOption(Fiber.join(listening), "1 second")
+  return { code, log }
+}, Effect.scoped)
+
+/** The folder of the last completed run, to which Maelstrom creates a link. */
+const latest = Effect.fnUntraced(function* (directory: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const store = path.join(directory, "store")
+  return yield* Effect.all([fileSystem.realPath(store), fileSystem.realPath(path.join(store, "latest"))]).pipe(
+    Effect.map(([root, folder]) => path.join(store, path.relative(root, folder))),
+    Effect.orElseSucceed(() => undefined)
+  )
+})
+
+/** The progress that Maelstrom's output shows. */
+export interface MaelstromLog {
+  readonly phase: string
+  /** The number of operations that clients have started. */
+  readonly operations: number
+  readonly tail: ReadonlyArray<string>
+}
+
+export const empty: MaelstromLog = { phase: "starting", operations: 0, tail: [] }
+
+export const add = ({ operations, phase, tail }: MaelstromLog, line: string): MaelstromLog => ({
+  phase: phases.find(({ begins }) => line.includes(begins))?.name ?? phase,
+  operations: operations + (line.includes("\t:invoke\t") ? 1 : 0),
+  tail: [...tail.slice(1 - tailLength), line]
+})
+
+/** The last lines, or the message of the exception that ended Maelstrom. */
+export const lastWords = ({ tail }: MaelstromLog): ReadonlyArray<string> => {
+  const lines = tail.filter((line) => line.trim() !== "" && !/^\s+at /.test(line))
+  const exception = lines.findLastIndex((line) => line.includes(exceptionFollows))
+  return exception === -1 ? lines.slice(-shownLines) : lines.slice(exception + 1).slice(0, shownLines)
+}
+
+// Jepsen's log messages.
+const phases = [
+  { begins: "Setting up ", name: "setting up" },
+  { begins: "Relative time begins now", name: "running" },
+  { begins: "Waiting for recovery", name: "waiting for recovery" },
+  { begins: "Run complete, writing", name: "writing" },
+  { begins: "Analyzing...", name: "analyzing" }
+]
+
+const exceptionFollows = "Jepsen broke. Here's why:"
+
+/** Large enough for the stack trace of an exception. */
+const tailLength = 300
+
+const shownLines = 12
+
+export interface MaelstromPlan extends ChallengeLookup.Chosen {
+  /** The official limits; undefined if the challenge has none, or if other flags change the load or the network. */
+  readonly limits: Limits | undefined
+  /** Flags of Maelstrom that override the official ones. */
+  readonly flags: ReadonlyArray<string>
+}
+
+/** The plans of a command line. Fails with `CannotRun` if it is invalid. */
+export const plans = Effect.fn("MaelstromPlan.plans")(function* (
+  id: string | undefined,
+  strategy: string | undefined,
+  flags: ReadonlyArray<string>
+) {
+  const [first] = flags
+  if (first !== undefined && !first.startsWith("-")) {
+    return yield* cannotRun(`expected one challenge, got: ${id}, ${first}`)
+  }
+  const given = Arguments.values(flags)
+  const fixed = ["--workload", "-w", "--bin"].find((flag) => given.has(flag))
+  if (fixed !== undefined) {
+    return yield* cannotRun(`${fixed} is set by the challenge; run Maelstrom itself to test something else`)
+  }
+  const chosen = yield* ChallengeLookup.choose(id, { "--strategy": strategy })
+  const isOfficial = !ofLoad.some((flag) => given.has(flag))
+  return chosen.map(({ challenge, strategy }): MaelstromPlan => {
+    return { challenge, strategy, flags, limits: isOfficial ? challenge.limits : undefined }
+  })
+})
+
+/** The arguments of Maelstrom, with `bin` as the executable for the nodes. */
+const commandLine = ({ challenge, flags, strategy }: MaelstromPlan, bin: string): ReadonlyArray<string> => [
+  "test",
+  "-w",
+  challenge.workload,
+  "--bin",
+  bin,
+  // Maelstrom uses the last occurrence of a flag.
+  ...flagArguments(challenge.flags),
+  ...flags,
+  "--",
+  "node",
+  challenge.id,
+  "--strategy",
+  strategy.name
+]
+
+/** The flags that change the load or the network, for which the limits were set. */
+const ofLoad =
+  "--node-count --nodes --nodes-file --node -n --concurrency --rate --latency --latency-dist --nemesis".split(" ")

@@ -1,0 +1,28 @@
+/** The arguments and flags of `glomers node`. `bridge` and `cluster up` share some of them. */
+import { Flag } from "effect/cli"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { abortRate, durability } from "../../../plan/flags/TestFlags.ts"
+import * as CommonFlags from "../../flags/CommonFlags.ts"
+import * as NatsFlags from "../../flags/NatsFlags.ts"
+
+export const parameters = {
+  challenge: CommonFlags.challenge("The challenge that this node solves"),
+  strategy: CommonFlags.strategy("Built-in solution to run"),
+  abortRate,
+  durability,
+  dataDir: Flag.String("data-dir").pipe(
+    Flag.withDescription("Folder for stored data, with a subfolder per node; created if needed"),
+    Flag.optional
+  ),
+  transport: NatsFlags.transport,
+  cluster: NatsFlags.anyCluster,
+  node: Flag.String("node").pipe(
+    Flag.withSchema(NodeId),
+    Flag.withDescription("Name of this node in the cluster, such as n0 (default: the first free name)"),
+    Flag.optional
+  ),
+  nodes: Flag.optional(NatsFlags.nodes),
+  replicas: NatsFlags.replicas,
+  http: CommonFlags.http,
+  login: NatsFlags.login
+}

@@ -1,0 +1,26 @@
+/**
+ * Starts a node on stdin and stdout with as little code as possible. `rolldown.config.ts` builds it as a separate
+ * program: chunks that it shared with other commands would also have code that only those need.
+ */
+import { Effect } from "effect"
+import { findStrategy } from "../../../../src/challenges/Challenge.ts"
+import { find } from "../../../../src/challenges/registry.ts"
+import * as NodeProcess from "../../../../src/services/NodeProcess.ts"
+import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+import { runMain } from "../../process/runMain.ts"
+
+/** Runs the node of a strategy as the main program. Returns whether there is such a strategy. */
+export const startNode = (node: { readonly challenge: string; readonly strategy: string | undefined }): boolean => {
+  const challenge = find(node.challenge)
+  const strategy = challenge && findStrategy(challenge, node.strategy)
+  if (strategy === undefined) {
+    return false
+  }
+  runMain(runNode(strategy.layer))
+  return true
+}
+
+/** Runs a strategy's node until its stdin ends. Fails with `CannotRun` if its storage does. */
+export const runNode = (layer: NodeLayer) =>
+  NodeProcess.onStdio(layer).pipe(Effect.catchTag("StorageError", ({ text }) => Effect.fail(cannotRun(text))))

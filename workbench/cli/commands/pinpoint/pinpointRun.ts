@@ -1,0 +1,96 @@
+/** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
+import { Clock, Console, Effect, FileSystem, Number, Option, Path, SubscriptionRef } from "effect"
+import { fileName } from "../../../pages/report/PageData.ts"
+import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
+import { maxFutures } from "../../../search/pinpoint.ts"
+import * as ReportTable from "../../../plan/ReportTable.ts"
+import { mainProblem } from "../../../plan/TestReport.ts"
+import { failureOf } from "../../../search/tryFuture.ts"
+import * as TurningPoint from "../../../search/TurningPoint.ts"
+import * as HistoryFile from "../../../stored-runs/HistoryFile.ts"
+import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as ProgressLine from "../../output/ProgressLine.ts"
+import * as Replay from "../replay/replayRun.ts"
+import * as StoredRuns from "../serve/StoredRuns.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
+export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, run: name }: Input<typeof parameters>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(name), (): ReadonlyArray<string> => [])
+  if (names.includes("jepsen.log") || names.includes("results.edn")) {
+    return yield* cannotRun(`${name} is a run of Maelstrom, which has no seed to repeat it`)
+  }
+  const stored = yield* Replay.read(name)
+  const { file, plan, report } = stored
+  const problem = mainProblem(report)
+  if (problem === undefined) {
+    yield* json ? Console.log("null") : Effect.void
+    return yield* Console.error(
+      `glomers: ${name} has no anomaly (${ReportTable.title(report)}), so there is nothing to find`
+    )
+  }
+  if (plan.nodes.kind === "process" || plan.nodes.kind === "cluster") {
+    return yield* cannotRun(
+      `${file} is a run of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, which cannot be repeated exactly; --simulated runs many programs in simulated time`
+    )
+  }
+  const [change] = (yield* Replay.sinceThen(stored)).changes
+  if (change !== undefined) {
+    return yield* cannotRun(`${change}: run the test again`)
+  }
+
+  const folder = path.dirname(file)
+  const history = yield* Effect.mapError(HistoryFile.load(path.join(folder, "history.jsonl")), CannotRun.because)
+  const journal = Option.getOrElse(yield* StoredRun.messages(folder, history), () => [])
+  const failure = failureOf(plan, history, problem)
+  const { future, size: concurrency } = yield* ThreadPool.makeFor(Infinity)
+  const { fails, originNanos } = yield* future(plan, failure)
+  if (!fails) {
+    return yield* cannotRun(`${name} does not fail in this way again: its program may have changed`)
+  }
+
+  const beganMillis = yield* Clock.currentTimeMillis
+  // The futures run on other threads, so this is the CPU time of the whole process.
+  const beganUsage = process.cpuUsage()
+  const usedShare = () => Number.sumAll(Object.values(process.cpuUsage(beganUsage))) / (atMost * 1e6)
+  const print = (point: TurningPoint.TurningPoint) =>
+    Console.log(json ? JSON.stringify(point) : TurningPoint.lines(point, report.smallest?.steps).join("\n"))
+  let tried = 0
+  let soFar: TurningPoint.TurningPoint | undefined
+  const search = (progress: SubscriptionRef.SubscriptionRef<string>) =>
+    TurningPoint.find(
+      failure,
+      // Stored messages use the history's time.
+      { ...plan.options, history, journal, originNanos: 0 },
+      ({ fromNanos, seed }) =>
+        Effect.map(future(plan, failure, { fromNanos: fromNanos + originNanos, seed }), ({ fails }) => {
+          tried += 1
+          return fails
+        }),
+      {
+        concurrency,
+        isTimeUp: () => usedShare() >= 1,
+        onFound: Effect.fnUntraced(function* (point) {
+          soFar = point
+          // The search ends at the latest when its futures or its CPU time are used up.
+          const done = Math.min(1, Math.max(tried / maxFutures, usedShare()))
+          const left = ((((yield* Clock.currentTimeMillis) - beganMillis) / 1000) * (1 - done)) / done
+          yield* SubscriptionRef.set(progress, `${tried} replays so far, at most ${Math.ceil(left)} s left`)
+        })
+      }
+    )
+  const shown = { initial: "", describe: (text: string) => text, isEager: true }
+  const point = yield* ProgressLine.showing(`${name}, ${failure.name}`, shown, search, json).pipe(
+    Effect.onInterrupt(() =>
+      soFar === undefined ? Effect.void : Effect.andThen(Console.error("glomers: interrupted, so far:"), print(soFar))
+    )
+  )
+  yield* print(point)
+  yield* fileSystem.writeFileString(path.join(folder, TurningPoint.fileName), TurningPoint.encode(point))
+  const page = yield* StoredRuns.page(folder, name)
+  yield* Option.isSome(page) ? fileSystem.writeFileString(path.join(folder, fileName), page.value) : Effect.void
+}, Effect.scoped)

@@ -1,0 +1,286 @@
+/**
+ * The stored runs: the list, the details of a run, and its report page. Each run is read once after it has a verdict,
+ * since it no longer changes.
+ */
+import { Cache, Duration, Effect, Exit, FileSystem, Option, Order, Path, Schema, Struct } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
+import { challenges } from "../../../../src/challenges/registry.ts"
+import type { TestRecord } from "../../../run/TestProgram.ts"
+import { reportOf } from "../../../plan/execute.ts"
+import { entryOf, toArguments } from "../../../plan/Scenario.ts"
+import * as PageData from "../../../pages/report/PageData.ts"
+import * as PageFile from "../../../pages/report/PageFile.ts"
+import * as ReportPage from "../../../pages/report/ReportPage.ts"
+import type { Choices, Details, Run, Runs } from "../../../pages/runs/Api.ts"
+import { textOf } from "../../../../src/services/Files.ts"
+import * as HistoryFile from "../../../stored-runs/HistoryFile.ts"
+import * as Nemesis from "../../../world/faults/Nemesis.ts"
+import type { History } from "../../../record/History.ts"
+import { Faults } from "../../../world/network/Fate.ts"
+import { runner } from "../../../plan/PackageManager.ts"
+import { scenarioOf } from "../../../plan/ScenarioPlan.ts"
+import * as ReportTable from "../../../plan/ReportTable.ts"
+import { Nodes } from "../../../plan/TestPlan.ts"
+import * as TestReport from "../../../plan/TestReport.ts"
+import * as TurningPoint from "../../../search/TurningPoint.ts"
+import { LimitResult } from "../../../run/RunResults.ts"
+import { workloadNames } from "../../../workloads/Workloads.ts"
+import { judge } from "../check/checkHistory.ts"
+import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
+import { queriedPath, Refusal, Store } from "./Store.ts"
+import { pathInStore } from "../../output/Output.ts"
+
+/** Lists the runs of the store, newest first. Unreadable folders are skipped. */
+const makeList = Effect.gen(function* () {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const { root } = yield* Store
+  const runs = yield* Cache.makeWith((folder: string) => read(root, folder), {
+    capacity: Number.POSITIVE_INFINITY,
+    timeToLive: (exit) =>
+      Exit.isSuccess(exit) && exit.value !== undefined && exit.value.verdict !== "no verdict" ? Duration.infinity : 0
+  })
+
+  const runsIn = Effect.fnUntraced(function* (folder: string, depth: number): Effect.fn.Return<ReadonlyArray<Run>> {
+    const run = yield* Cache.get(runs, folder)
+    if (run !== undefined) {
+      return [run]
+    }
+    // Skips links: `latest` is one, and others may lead out of the store.
+    const entries = yield* Effect.orElseSucceed(fileSystem.readDirectoryEntries(folder), () => [])
+    const folders = depth === 0 ? [] : entries.filter(({ type }) => type === "Directory")
+    const found = yield* Effect.forEach(folders, ({ name }) => runsIn(path.join(folder, name), depth - 1), {
+      concurrency: 16
+    })
+    return found.flat()
+  })
+
+  const all = Effect.map(runsIn(root, depth), (runs) => runs.toSorted(newestFirst))
+  // Reads ahead of the first request, as thousands of runs take a second or two.
+  yield* Effect.forkScoped(all)
+  return all
+})
+
+/** The maximum depth of runs in the store. Maelstrom's are two levels deep. */
+const depth = 4
+
+const newestFirst = Order.combine(
+  Order.flip(Order.mapInput(Order.Number, ({ began }: Run) => began ?? 0)),
+  Order.mapInput(Order.String, ({ path }: Run) => path)
+)
+
+/**
+ * Reads a run's summary for the list from its `results.json`, or Maelstrom's `results.edn`. The run has no verdict if
+ * there is neither; the result is `undefined` if the folder does not contain a run.
+ *
+ * Decodes only the parts of the report that are needed, and does not keep numbers exact: for thousands of runs that
+ * would take seconds.
+ */
+const read = Effect.fnUntraced(function* (
+  root: string,
+  folder: string
+): Effect.fn.Return<Run | undefined, never, FileSystem.FileSystem | Path.Path> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const workload = workloadNames.find((name) => name === path.basename(path.dirname(folder))) ?? null
+  const unjudged: Run = {
+    path: pathInStore(root, folder),
+    began: beganOf(path.basename(folder)),
+    verdict: "no verdict",
+    workload,
+    challenge: null,
+    strategy: null,
+    program: null,
+    seed: null,
+    nodeCount: null,
+    nemesis: [],
+    found: [],
+    figures: []
+  }
+  const own = Option.flatMap(yield* textOf(`${folder}/results.json`), Schema.decodeOption(Summary))
+  if (Option.isSome(own)) {
+    const { anomalies = [], limits = [], nodes, options, results, valid, warnings = [], workload } = own.value
+    const known = workloadNames.find((name) => name === workload)
+    const measured = known && results && { workload: known, results: MaelstromResults.results(known, results), limits }
+    return {
+      ...unjudged,
+      ...Struct.pick(own.value, ["workload", "challenge", "strategy", "seed"]),
+      program: nodes !== undefined && "bin" in nodes ? nodes.bin : null,
+      nodeCount: options?.nodeCount ?? null,
+      nemesis: options === undefined ? [] : ReportPage.faultNames(options),
+      found: [...new Set([...anomalies, ...warnings].map(({ name }) => name))],
+      verdict: measured ? TestReport.verdict({ ...own.value, ...measured }) : valid ? "valid" : "invalid",
+      figures: measured ? figures(measured) : []
+    }
+  }
+  const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
+  if (!names.some(isOfRun)) {
+    return undefined
+  }
+  const ofMaelstrom = { ...unjudged, ...(yield* StoredRun.subject(folder)) }
+  return Option.match(yield* MaelstromResults.load(folder), {
+    onNone: () => ofMaelstrom,
+    onSome: (written) => ({
+      ...ofMaelstrom,
+      verdict: MaelstromResults.verdict(written),
+      figures:
+        workload === null ? [] : figures({ workload, results: MaelstromResults.results(workload, written), limits: [] })
+    })
+  })
+})
+
+const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
+  ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
+
+/** Whether a file of this name identifies the folder of a run, ours or Maelstrom's. */
+const isOfRun = (name: string): boolean => /^(history\.|results\.(json|edn)$|jepsen\.log$|node-logs$)/.test(name)
+
+/** The names of anomalies. Early reports of 0.1.0 have them under other keys. */
+const Found = Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String })))
+
+/** Programs that use the workbench as a library have workloads of their own, whose results are unknown here. */
+const Summary = Schema.fromJsonString(
+  Schema.Struct({
+    workload: Schema.String,
+    challenge: Schema.NullOr(Schema.String),
+    strategy: Schema.NullOr(Schema.String),
+    seed: Schema.NullOr(Schema.Int),
+    valid: Schema.Boolean,
+    strict: Schema.optionalKey(Schema.Boolean),
+    results: Schema.optionalKey(MaelstromResults.Results),
+    limits: Schema.optionalKey(Schema.Array(LimitResult)),
+    nodes: Schema.optionalKey(Nodes),
+    anomalies: Found,
+    warnings: Found,
+    options: Schema.optionalKey(
+      Schema.Struct({
+        nodeCount: Schema.Int,
+        nemesis: Schema.Array(Schema.String),
+        faults: Schema.optionalKey(Faults),
+        interventions: Schema.optionalKey(Schema.Array(Schema.Unknown))
+      })
+    )
+  })
+)
+
+/**
+ * The time in the name of a run's folder, of ours (`20261217T182403.073Z-seed-0`) or of Jepsen's
+ * (`20261217T182403.073+0100`); null for any other name.
+ */
+const beganOf = (name: string): number | null => {
+  const time = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d+)(?:Z|([+-]\d\d)(\d\d))/.exec(name)
+  if (time === null) {
+    return null
+  }
+  const [, year, month, day, hour, minute, second, hours = "+00", minutes = "00"] = time
+  const millis = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${hours}:${minutes}`)
+  return Number.isNaN(millis) ? null : millis
+}
+
+/** The data of a run that the pages show and compare. */
+const details = Effect.fn("StoredReport.details")(function* (root: string, folder: string) {
+  const run = yield* read(root, folder)
+  if (run === undefined) {
+    return yield* Refusal.notFound("run there")
+  }
+  const report = yield* load(folder)
+  const plan = Option.flatMapNullishOr(report, TestReport.planOf)
+  return {
+    ...run,
+    title: Option.match(report, { onNone: () => run.workload ?? run.path, onSome: ReportTable.title }),
+    problems: Option.match(report, {
+      onNone: () => [],
+      onSome: ({ anomalies, warnings }) =>
+        [...anomalies, ...warnings].map(({ message, name }) => ({ name, message: `${message}` }))
+    }),
+    // Pages cannot start a test of a cluster.
+    arguments:
+      Option.isSome(plan) && plan.value.nodes.kind !== "cluster" ? toArguments(yield* scenarioOf(plan.value)) : null,
+    files: yield* names(folder)
+  } satisfies Details
+})
+
+/** The report in `results.json`; none for runs of Maelstrom, or of a newer release. */
+export const load = (folder: string) => Effect.orElseSucceed(StoredRun.report(folder), Option.none)
+
+/**
+ * Makes the report page of a run from the stored files. A run of Maelstrom is judged for it. `name` is the folder as
+ * the user knows it.
+ */
+export const page = Effect.fn("StoredReport.page")(function* (folder: string, name: string) {
+  const path = yield* Path.Path
+  const own = yield* load(folder)
+  const files = (yield* names(folder)).filter((name) => name !== PageData.fileName)
+  const messages = (history: History) =>
+    Effect.map(
+      StoredRun.messages(folder, history),
+      Option.getOrElse(() => [])
+    )
+  if (Option.isSome(own) && own.value.options !== undefined) {
+    const history = yield* HistoryFile.load(path.join(folder, "history.jsonl"))
+    const run = { history, journal: yield* messages(history), originNanos: 0 }
+    const point = Option.flatMap(yield* textOf(`${folder}/${TurningPoint.fileName}`), TurningPoint.decode)
+    const report = withFacts(own.value, { ...run, logs: {} })
+    const summary = ReportPage.summary(report, {
+      ...ReportPage.example(report, run),
+      ...(Option.isSome(point) && { pinpoint: point.value }),
+      files,
+      again: `${runner()} glomers replay ${name}`
+    })
+    return yield* PageFile.make(folder, summary, { ...own.value.options, ...run })
+  }
+  const { report, setting } = yield* judge(folder)
+  const { challenge, strategy } = yield* StoredRun.subject(folder)
+  // Only Maelstrom has counted the messages.
+  const { net } = Option.match(yield* MaelstromResults.load(folder), {
+    onNone: () => report.results,
+    onSome: (written) => MaelstromResults.results(report.workload, written)
+  })
+  const results = net === undefined ? report.results : { ...report.results, net }
+  const summary = ReportPage.summary({ ...report, challenge, strategy, results }, { files })
+  return yield* PageFile.make(folder, summary, {
+    ...setting,
+    journal: yield* messages(setting.history),
+    originNanos: 0
+  })
+})
+
+/** The sorted names in a folder, with a slash after subfolders. */
+export const names = Effect.fn("StoredReport.names")(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const entries = yield* Effect.orElseSucceed(fileSystem.readDirectoryEntries(folder), () => [])
+  return entries.map(({ name, type }) => (type === "Directory" ? `${name}/` : name)).toSorted()
+})
+
+/** `/api/runs`, `/api/run?path=` and `/api/choices`. */
+export const api = HttpRouter.use(
+  Effect.fnUntraced(function* (router) {
+    const { locate, name, root } = yield* Store
+    const list = yield* makeList
+
+    const runs = Effect.map(list, (runs) => HttpServerResponse.jsonUnsafe({ store: name, runs } satisfies Runs))
+    const run = Effect.gen(function* () {
+      return HttpServerResponse.jsonUnsafe(yield* details(root, yield* locate(yield* queriedPath("Which run?"))))
+    })
+    yield* router.add("GET", "/api/runs", runs)
+    yield* router.add("GET", "/api/run", run)
+    yield* router.add("GET", "/api/choices", HttpServerResponse.jsonUnsafe(choices))
+  })
+)
+
+const choices: Choices = { challenges: challenges.map(entryOf), faults: Nemesis.kinds }
+
+/**
+ * A report whose anomalies have facts. Runs of earlier releases are judged again. If that finds other anomalies, as for
+ * a run that was stopped, the stored messages are kept.
+ */
+const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
+  const plan = TestReport.planOf(report)
+  const isOld = [...report.anomalies, ...report.warnings].some(({ finding }) => finding === undefined)
+  const { anomalies, warnings } = plan !== undefined && isOld ? reportOf(plan, record) : report
+  const namesOf = (all: typeof anomalies) => [...new Set(all.map(({ name }) => name))].toSorted().join()
+  return namesOf([...anomalies, ...warnings]) === namesOf([...report.anomalies, ...report.warnings])
+    ? { ...report, anomalies, warnings }
+    : report
+}

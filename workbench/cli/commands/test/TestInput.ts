@@ -1,0 +1,65 @@
+/** The parsed arguments and flags of `glomers test`. */
+import { Effect, Option, Stdio } from "effect"
+import { find } from "../../../../src/challenges/registry.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
+import { nodeNames } from "../../flags/nodeNames.ts"
+import * as ProgramFlags from "../../flags/ProgramFlags.ts"
+import { excluding } from "../../../plan/flags/TestFlags.ts"
+import type { TestPlan } from "../../../plan/TestPlan.ts"
+import * as TestRequest from "../../../plan/TestRequest.ts"
+import { remark } from "../../output/Output.ts"
+import * as Arguments from "../../../plan/flags/Arguments.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+export interface TestInput extends Input<typeof parameters> {}
+
+/** The plans of a request. A single strategy comes with remarks on its flags. */
+export const plans = Effect.fn("TestInput.plans")(function* (request: TestRequest.Request) {
+  const all = yield* TestRequest.plans(request)
+  const [{ challenge: id, nodes }, ...others] = all as [TestPlan]
+  if (nodes.kind === "layer" && others.length === 0) {
+    const challenge = yield* ChallengeLookup.challenge(id)
+    const strategy = yield* ChallengeLookup.strategy(challenge, nodes.strategy)
+    yield* remark(ChallengeLookup.remarks(challenge, strategy, request.durability))
+  }
+  const changed = Option.isSome(request.nodeNames) ? "--nodes" : excluding("limits", request)
+  const limited = all.filter(({ challenge }) => find(challenge ?? "")?.limits !== undefined)
+  if (changed !== undefined && limited.length > 0) {
+    yield* remark([
+      `the limits of ${limited.map(({ challenge }) => challenge).join(" and ")} are not checked with ${changed}`
+    ])
+  }
+  return all
+})
+
+/** The part of the input that determines the plans, which `glomers sweep` also has. */
+type PlanInput = Omit<
+  TestInput,
+  "cluster" | "logNetRecv" | "logNetSend" | "logStderr" | "otlp" | "testCount" | "transport" | "watch"
+>
+
+/** The request of a command line, with the first of its seeds. Fails with `CannotRun` if it is invalid. */
+export const request = Effect.fn("TestInput.request")(function* (input: PlanInput) {
+  const args = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
+  const { operands, trailing } = Arguments.operands(args, input.challenge)
+  // As in Maelstrom, the arguments of a program need no `--` if the workload is named.
+  const areArguments =
+    Option.isSome(input.bin) && Option.isSome(input.workload) && !ChallengeLookup.exists(operands[0] ?? "")
+  if (operands.length > 1 && !areArguments) {
+    const hint = Option.isSome(input.bin) ? "; put the arguments of the program after --" : ""
+    return yield* cannotRun(`expected one challenge, got: ${operands.join(", ")}${hint}`)
+  }
+  return {
+    ...input,
+    challenge: areArguments ? undefined : operands[0],
+    program: yield* ProgramFlags.nodes(input, areArguments ? input.challenge : trailing),
+    seed: Option.match(input.seeds, {
+      onNone: () => Option.getOrElse(input.seed, () => 0),
+      onSome: ({ first }) => first
+    }),
+    isSearch: Option.isSome(input.seeds),
+    nodeNames: yield* nodeNames(input)
+  } satisfies TestRequest.Request
+})

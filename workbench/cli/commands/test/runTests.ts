@@ -1,0 +1,184 @@
+/** `glomers test`: runs tests one after another and prints their details, or hands many seeds to `runSeeds`. */
+import { Console, Effect, FileSystem, Option, Path, Stream, Struct } from "effect"
+import * as ReportTable from "../../../plan/ReportTable.ts"
+import { subject, type TestPlan, type TestPlans } from "../../../plan/TestPlan.ts"
+import type { TestReport } from "../../../plan/TestReport.ts"
+import { quoted } from "../../../plan/Text.ts"
+import { ignored } from "../../../plan/flags/TestFlags.ts"
+import * as ProgramFlags from "../../flags/ProgramFlags.ts"
+import { type Output, prepareFolder, remark } from "../../output/Output.ts"
+import * as ProgressLine from "../../output/ProgressLine.ts"
+import * as RepeatCommand from "../../output/RepeatCommand.ts"
+import { CannotRun, cannotRun, type Invalid } from "../../../plan/CannotRun.ts"
+import * as Outcome from "../../../plan/Outcome.ts"
+import * as TestRun from "../../testing/TestRun.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
+import { runSeeds, withSeeds } from "./runSeeds.ts"
+import * as TestInput from "./TestInput.ts"
+import type * as TestRequest from "../../../plan/TestRequest.ts"
+
+/**
+ * Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. With
+ * `untilShrunk`, it stops at the first invalid run and shrinks it. `plan` returns the plans of a request, each with the
+ * first seed.
+ */
+export const runTests = Effect.fn("runTests")(function* <R = never>(
+  input: TestInput.TestInput,
+  {
+    plan = TestInput.plans,
+    untilShrunk = false
+  }: {
+    readonly plan?: (request: TestRequest.Request) => Effect.Effect<ReadonlyArray<TestPlan>, CannotRun, R>
+    readonly untilShrunk?: boolean
+  } = {}
+) {
+  if (Option.isSome(input.seed) && Option.isSome(input.seeds)) {
+    return yield* cannotRun("expected --seed or --seeds, got both")
+  }
+  if (Option.isSome(input.testCount) && Option.isSome(input.seeds)) {
+    return yield* cannotRun("expected --test-count or --seeds, got both")
+  }
+  const isGuided = Option.contains(input.search, "guided")
+  if (isGuided && untilShrunk) {
+    return yield* cannotRun("--search guided requires glomers test; pass the run that it stores to glomers shrink")
+  }
+  if (isGuided && Option.isNone(input.seeds)) {
+    return yield* cannotRun("--search guided requires --seeds: it learns from earlier runs")
+  }
+  yield* remark(ignored(input))
+  yield* ProgramFlags.suggestSimulation(input)
+  const first = Option.getOrElse(input.seed, () => 0)
+  const seeds = Option.getOrElse(input.seeds, () => ({
+    first,
+    last: first + (Option.getOrElse(input.testCount, () => 1) - 1)
+  }))
+  if (seeds.last > Number.MAX_SAFE_INTEGER) {
+    return yield* cannotRun(`--test-count goes beyond the last seed, ${Number.MAX_SAFE_INTEGER}`)
+  }
+  const planned = Effect.flatMap(TestInput.request(input), plan)
+  const plans = yield* planned
+  const output: Output = {
+    directory: input.out,
+    keep: Option.isSome(input.seeds) ? "invalid" : "all",
+    // Most failing runs fail in the same way. Processes run in real time, so shrinking them takes long.
+    shrink:
+      untilShrunk ||
+      (input.shrink && Option.isNone(input.seeds) && plans.every(({ nodes }) => nodes.kind !== "process")),
+    ...Struct.pick(input, ["logStderr", "logNetSend", "logNetRecv"]),
+    ...(isGuided && { reached: true }),
+    ...(Option.isSome(input.otlp) && { otlp: input.otlp.value })
+  }
+  if (output.otlp !== undefined) {
+    const { prepare } = yield* Effect.promise(() => import("../../output/Otlp.ts"))
+    yield* prepare(output.otlp)
+  }
+  // With --seeds, only invalid runs create a folder.
+  yield* output.keep === "all" ? prepareFolder(output.directory) : Effect.void
+  const run = (plans: ReadonlyArray<TestPlan>) =>
+    Option.isSome(input.seeds) && !untilShrunk
+      ? runSeeds(plans, seeds, output, input.json)
+      : runAndPrint(withSeeds(plans, seeds), output, {
+          json: input.json,
+          untilInvalid: untilShrunk || Option.isSome(input.testCount)
+        })
+  if (!input.watch) {
+    return yield* run(plans)
+  }
+  return Option.isSome(input.bin)
+    ? yield* repeatOnChange(input.bin.value, Effect.flatMap(planned, run))
+    : yield* cannotRun("--watch requires --bin")
+})
+
+/**
+ * Runs tests one after another, with `untilInvalid` up to the first invalid run. Prints the details of each and a table
+ * of all, or only a line of JSON per run. Fails with `Invalid` if any run is not valid, and with `CannotRun` if no run
+ * has a verdict.
+ */
+export const runAndPrint = Effect.fn("runAndPrint")(function* (
+  plans: TestPlans,
+  output: Output,
+  { json, untilInvalid = false }: { readonly json: boolean; readonly untilInvalid?: boolean }
+) {
+  const program = RepeatCommand.program(yield* Path.Path, process.cwd())
+  const outcomes: Array<Outcome.Outcome> = []
+  /** Whether the only remark about a run is that a fault had no effect. These remarks are printed below the table. */
+  const isNoted = (outcome: Outcome.Outcome): outcome is TestReport =>
+    plans.length > 1 && Outcome.isJudged(outcome) && ReportTable.isOnlyIdle(outcome)
+  for (const plan of plans) {
+    // A program that never waits can only be stopped on a thread of its own.
+    const run = plan.nodes.kind === "guest" ? runOnThread : TestRun.run
+    const test = json
+      ? run(plan, output)
+      : ProgressLine.showing(subject(plan), ProgressLine.ofTest, (progress) => run(plan, output, progress))
+    const noted = RepeatCommand.during(test, plan, { json })
+    const outcome = yield* plans.length === 1
+      ? Effect.catchTag(noted, "RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
+      : Outcome.fromRun(noted)
+    const text = json ? Outcome.jsonLine(outcome) : isNoted(outcome) ? "" : Outcome.details(outcome, program)
+    if (text !== "") {
+      yield* Console.log(json ? text : `${text}\n`)
+    }
+    outcomes.push(outcome)
+    if (untilInvalid && !Outcome.isValid(outcome)) {
+      break
+    }
+  }
+  if (!json) {
+    yield* Console.log(ReportTable.table(outcomes))
+    const noted = outcomes.filter(isNoted)
+    yield* noted.length === 0 ? Effect.void : Console.log(`\n${ReportTable.idleNote(noted)}`)
+    if (outcomes.length < plans.length) {
+      yield* Console.log(`\n${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`)
+    }
+    yield* printStored(outcomes, output, program)
+  }
+  return yield* Outcome.requireValid(outcomes)
+})
+
+/** Prints the folder of the results, and the command that opens the first invalid run, or else the last run. */
+const printStored = Effect.fnUntraced(function* (
+  outcomes: ReadonlyArray<Outcome.Outcome>,
+  { directory }: Output,
+  program: ReadonlyArray<string>
+) {
+  const stored = outcomes.filter(Outcome.isJudged).filter((report) => report.stored !== undefined)
+  const shown = stored.find((report) => !report.valid) ?? stored.at(-1)
+  if (shown?.stored !== undefined) {
+    yield* Console.log(`\nThe results are in ${stored.length === 1 ? shown.stored : directory}.`)
+    yield* Console.log(`To look at a run in a browser: ${quoted([...program, "open", shown.stored])}`)
+  }
+})
+
+const runOnThread = (...test: Parameters<ThreadPool.ThreadPool["run"]>) =>
+  Effect.scoped(Effect.flatMap(ThreadPool.make(1), (pool) => pool.run(...test)))
+
+/**
+ * `--watch`: runs an effect now, and again when the program changes, or a file next to it with the same extension, such
+ * as an imported module. A change interrupts the current run. Errors are printed and do not stop watching.
+ */
+const repeatOnChange = Effect.fn("repeatOnChange")(function* <R>(
+  bin: string,
+  run: Effect.Effect<unknown, CannotRun | Invalid, R>
+) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const program = path.resolve(bin)
+  const isPartOfProgram = (name: string) =>
+    name === path.basename(program) || (path.extname(name) !== "" && path.extname(name) === path.extname(program))
+
+  const changes = fileSystem.watch(path.dirname(program)).pipe(
+    Stream.filter((event) => isPartOfProgram(event.path)),
+    Stream.mapError(CannotRun.because),
+    // A build writes several files.
+    Stream.debounce("200 millis")
+  )
+  const reported = run.pipe(
+    Effect.catchTags({ CannotRun: ({ text }) => Console.error(`glomers: ${text}`), Invalid: () => Effect.void }),
+    Effect.andThen(Console.log(`\nRuns again when ${bin} changes; Ctrl+C ends it.`))
+  )
+  yield* Stream.make(undefined).pipe(
+    Stream.merge(changes),
+    Stream.switchMap(() => Stream.fromEffectDrain(reported)),
+    Stream.runDrain
+  )
+})

@@ -1,0 +1,99 @@
+/** `glomers test`: tests local nodes, or with `--transport` a running cluster on NATS. */
+import { Duration, Effect, Option, Schedule } from "effect"
+import { find } from "../../../../src/challenges/registry.ts"
+import * as NatsCluster from "../../../nats/NatsCluster.ts"
+import * as Settings from "../../../nats/Settings.ts"
+import type { ClusterNodes, TestPlan } from "../../../plan/TestPlan.ts"
+import * as NatsFlags from "../../flags/NatsFlags.ts"
+import { excluding, nameOf, problemOf, testOptions } from "../../../plan/flags/TestFlags.ts"
+import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
+import type { Request } from "../../../plan/TestRequest.ts"
+import type { TestInput } from "./TestInput.ts"
+import { runTests } from "./runTests.ts"
+
+/** Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. */
+export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: TestInput) {
+  if (Option.isNone(input.transport) && Option.isNone(input.cluster)) {
+    return yield* runTests(input)
+  }
+  const cluster = Option.getOrElse(input.cluster, () => NatsFlags.usualCluster)
+  const address = yield* NatsFlags.orUsual(input.transport)
+  const server = Settings.show(address)
+  const planned = Effect.fnUntraced(function* ({ challenge }: Request) {
+    const record = yield* Effect.mapError(Effect.retry(NatsCluster.read(cluster), startingUp), ({ text }) =>
+      cannotRun(
+        `${text}: glomers cluster up ${challenge ?? "5b"} --nodes 3 --cluster ${cluster} --transport ${server} starts one`
+      )
+    )
+    return [yield* plan(input, challenge, { server, cluster, record })]
+  })
+  return yield* Effect.provide(runTests(input, { plan: planned }), NatsFlags.layer(address, input.login))
+})
+
+/** Waits for up to a second until a cluster that was just started is registered. */
+const startingUp = Schedule.upTo(Schedule.spaced("100 millis"), { duration: "1 second" })
+
+/**
+ * The plan of a command line. `asked` is the challenge that it names, if any. Fails with `CannotRun` if it is invalid.
+ */
+export const plan = (
+  input: TestInput,
+  asked: string | undefined,
+  { cluster, record, server }: Pick<ClusterNodes, "cluster" | "server"> & { readonly record: NatsCluster.ClusterRecord }
+): Effect.Effect<TestPlan, CannotRun> => {
+  const { nodes, strategy } = record
+  const challenge = find(record.challenge)
+  const flag = refused(input)
+  const seed = Option.getOrElse(input.seed, () => 0)
+  const options = {
+    ...testOptions(input, challenge?.flags ?? {}, seed, Option.some(nodes)),
+    // The network is real, so latencies are not simulated.
+    latency: Duration.zero
+  }
+  const runs = `the cluster ${cluster} runs ${record.challenge} ${strategy} on ${nodes.length} nodes`
+  if (Option.isSome(input.seeds)) {
+    return cannotRun("a cluster runs one test at a time: use --seed and --test-count instead of --seeds")
+  }
+  const machineFault = options.nemesis.find((kind) => kind === "clock" || kind === "disk")
+  if (machineFault !== undefined) {
+    return cannotRun(`--nemesis ${machineFault} requires simulated time, so it cannot be used on a cluster`)
+  }
+  if (flag !== undefined) {
+    return cannotRun(`${flag} cannot be combined with --transport`)
+  }
+  if (challenge === undefined) {
+    return cannotRun(`${runs}, which this glomers does not know`)
+  }
+  if (asked !== undefined && find(asked) !== challenge) {
+    return cannotRun(`${runs}, and not ${asked}`)
+  }
+  if (Option.exists(input.strategy, (name) => name !== strategy)) {
+    return cannotRun(`${runs}; remove --strategy`)
+  }
+  if (Option.exists(input.nodeCount, (count) => count !== nodes.length)) {
+    return cannotRun(`${runs}; remove --node-count`)
+  }
+  const problem = problemOf(input, options, true)
+  return problem === undefined
+    ? Effect.succeed({
+        challenge: challenge.id,
+        workload: Option.getOrElse(input.workload, () => challenge.workload),
+        nodes: { kind: "cluster", server, cluster, strategy },
+        seed,
+        options,
+        // The limits assume other numbers of nodes and simulated latencies.
+        limits: null,
+        strict: input.strict
+      })
+    : cannotRun(problem)
+}
+
+/** The first given flag that is fixed by the cluster or requires a simulation. */
+const refused = (input: TestInput): string | undefined => {
+  const { bin, logStderr, node, nodes, nodesFile, search } = input
+  const flags = { bin, search, node: node.length > 0, nodes, nodesFile, logStderr }
+  const found = Object.entries(flags).find(([, given]) =>
+    Option.isOption(given) ? Option.isSome<unknown>(given) : given
+  )
+  return found === undefined ? excluding("cluster", input) : `--${nameOf(found[0])}`
+}

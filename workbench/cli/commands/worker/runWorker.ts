@@ -1,0 +1,62 @@
+/** Takes ranges of seeds from a NATS server, runs them on threads, and publishes the results. */
+import { Array, Duration, Effect } from "effect"
+import { Nats } from "../../../nats/Nats.ts"
+import * as Settings from "../../../nats/Settings.ts"
+import type { Taken } from "../../../nats/WorkQueue.ts"
+import * as NatsFlags from "../../flags/NatsFlags.ts"
+import { subject } from "../../../plan/TestPlan.ts"
+import * as Version from "../../../plan/Version.ts"
+import { counted } from "../../../plan/Text.ts"
+import * as Workers from "../sweep/Workers.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
+import type { Input } from "../../flags/CommonFlags.ts"
+import type { parameters } from "./command.ts"
+
+/** If this many workers die while running a range, the range is considered the cause. */
+const maxAttempts = 5
+
+/** The time that a request for work waits on the server. */
+const patience = Duration.seconds(30)
+
+/** Works until interrupted. Fails with `CannotRun` if the server does not answer or refuses the login. */
+export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, login }: Input<typeof parameters>) {
+  const work = Effect.gen(function* () {
+    const { closed } = yield* Nats
+    const { count } = yield* ThreadPool.make(cores)
+    const { answers, tasks } = yield* Workers.openQueues()
+    const take = yield* tasks.taker(Workers.build)
+    yield* Effect.logInfo(
+      `Runs seeds for ${Settings.show(transport)} on ${counted(cores, "core")}, for sweeps of the build ${Version.unique}`
+    )
+
+    const carryOut = Effect.fnUntraced(function* ({ done, giveBack, times, value, working }: Taken<Workers.Task>) {
+      const { plan, seeds } = value
+      const what = `${subject(plan)}, seeds ${seeds.first} to ${seeds.last}`
+      const outcome =
+        times > maxAttempts
+          ? Effect.succeed({ problem: `${what}: ${maxAttempts} workers exited while running them` })
+          : Effect.catch(count(plan, seeds), ({ text }) => Effect.succeed({ problem: text }))
+      yield* working(
+        Effect.gen(function* () {
+          const name = Workers.nameOf(value)
+          const answer = { seeds, counted: yield* outcome }
+          yield* Effect.retry(answers.put(name, answer), Workers.whileAway).pipe(
+            // Reports a result that is too large for a message.
+            Effect.catchTag("Refused", ({ text }) =>
+              answers.put(name, { seeds, counted: { problem: `${what}: ${text}` } })
+            )
+          )
+        })
+      ).pipe(Effect.onInterrupt(() => giveBack))
+      yield* done
+      yield* Effect.logDebug(`Ran ${what}`)
+    })
+    const next = Effect.flatMap(take(1, patience), Effect.forEach(carryOut, { discard: true }))
+    const forever = Effect.forever(Effect.retry(next, Workers.whileAway))
+    return yield* Effect.raceFirst(
+      Effect.all(Array.replicate(forever, cores), { concurrency: cores, discard: true }),
+      closed
+    )
+  })
+  return yield* Effect.scoped(work).pipe(NatsFlags.connected(transport, login))
+})

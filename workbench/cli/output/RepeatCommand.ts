@@ -1,0 +1,67 @@
+/** The shell command that repeats a single run, even if it was one of many. */
+import { Console, Effect, Path, Stdio } from "effect"
+import { runner } from "../../plan/PackageManager.ts"
+import { toArguments } from "../../plan/Scenario.ts"
+import { scenarioOf } from "../../plan/ScenarioPlan.ts"
+import { forCluster } from "../../plan/flags/TestFlags.ts"
+import { subject, type TestPlan, withSeed } from "../../plan/TestPlan.ts"
+import { quoted } from "../../plan/Text.ts"
+import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import * as Arguments from "../../plan/flags/Arguments.ts"
+import * as ProgressLine from "./ProgressLine.ts"
+
+/** The command that runs `plan` again. Commands other than `glomers test` run a single plan, and stay as typed. */
+export const command = Effect.fnUntraced(function* (plan: TestPlan) {
+  const path = yield* Path.Path
+  const typed = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
+  if (typed[0] !== "test") {
+    return quoted([...program(path, process.cwd()), ...typed])
+  }
+  const out = Arguments.values(typed).get("--out")?.slice(-1) ?? []
+  const args = [...(yield* argumentsOf(plan)), ...out.flatMap((folder) => ["--out", folder])]
+  return quoted([...program(path, process.cwd()), ...commandLine(args, plan)])
+})
+
+/** The arguments of `glomers test` that give a plan, without its seed and the arguments of its program. */
+export const argumentsOf = Effect.fnUntraced(function* (plan: TestPlan) {
+  const { nodes } = plan
+  const scenario = yield* scenarioOf(withSeed(plan, 0))
+  return nodes.kind === "cluster"
+    ? [...toArguments(forCluster(scenario)), "--transport", nodes.server, "--cluster", nodes.cluster]
+    : [...toArguments(scenario), ...("bin" in nodes ? ProgramFlags.flagsOf(nodes) : [])]
+})
+
+/** The whole command line for one seed. */
+export const commandLine = (args: ReadonlyArray<string>, { nodes, seed }: TestPlan): ReadonlyArray<string> => [
+  "test",
+  ...args,
+  "--seed",
+  String(seed),
+  ...("args" in nodes && nodes.args.length > 0 ? ["--", ...nodes.args] : [])
+]
+
+/** The words that start this program from `folder`, in the same way as it was started. */
+export const program = (path: Path.Path, folder: string): ReadonlyArray<string> => {
+  const entry = process.argv[1] ?? "glomers"
+  const tool = runner()
+  // pnpm and yarn start the file in the package, whereas npm starts a link to it.
+  if (tool !== "npx" && (path.extname(entry) === "" || entry.split(path.sep).includes("node_modules"))) {
+    return [tool, "glomers"]
+  }
+  return path.extname(entry) !== ""
+    ? ["node", path.relative(folder, entry)]
+    : [...(process.env["npm_command"] === "exec" ? ["npx"] : []), path.basename(entry)]
+}
+
+/** Runs `run`. After ten seconds, prints its seed and the command that repeats it, in case the process is killed. */
+export const during = <A, E, R>(run: Effect.Effect<A, E, R>, plan: TestPlan, { json }: { readonly json: boolean }) => {
+  const note = Effect.gen(function* () {
+    // Shorter runs print the command with their result.
+    yield* Effect.sleep("10 seconds")
+    const text = `${subject(plan)}, seed ${plan.seed} is still running; to repeat it: ${yield* command(plan)}`
+    yield* ProgressLine.clear
+    yield* json ? Console.error(text) : Console.log(text)
+    return yield* Effect.never
+  })
+  return Effect.raceFirst(run, note)
+}

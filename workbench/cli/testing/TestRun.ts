@@ -1,0 +1,148 @@
+/** Carries out a plan: runs the test, judges it, and stores the results. */
+import { Array, Clock, Console, Effect, Order, Path, SubscriptionRef } from "effect"
+import * as Drawings from "../../pages/report/Drawings.ts"
+import * as PageFile from "../../pages/report/PageFile.ts"
+import * as ReportPage from "../../pages/report/ReportPage.ts"
+import { CannotRun } from "../../plan/CannotRun.ts"
+import { execute, reportOf, watched } from "../../plan/execute.ts"
+import { findSmallest, type Smallest } from "../../search/findSmallest.ts"
+import * as ReportTable from "../../plan/ReportTable.ts"
+import type { TestPlan } from "../../plan/TestPlan.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import { RunFailed } from "../../plan/TestReport.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
+import { NodeFailed } from "../../world/hosts/NodeHost.ts"
+import * as RunFolder from "../../stored-runs/RunFolder.ts"
+import type { Progress, TestRecord } from "../../run/TestProgram.ts"
+import { reached } from "../../search/Guide.ts"
+import type { Output } from "../output/Output.ts"
+import * as ProgressLine from "../output/ProgressLine.ts"
+import * as Computation from "../process/Computation.ts"
+import { withPrograms } from "./withPrograms.ts"
+
+/**
+ * Runs one test and updates `progress`. Fails with `RunFailed` if a node fails, and with `CannotRun` if the test cannot
+ * run.
+ */
+export const run = Effect.fn("TestRun.run")(
+  function* (plan: TestPlan, output: Output, progress?: SubscriptionRef.SubscriptionRef<Progress>) {
+    const { nodes, seed, workload } = plan
+    const beganMillis = yield* Clock.currentTimeMillis
+    const makeFolder = RunFolder.makeFolder(output.directory, workload, seed)
+    // Processes write their logs while they run.
+    const begun = nodes.kind === "process" ? yield* makeFolder : undefined
+    const logDirectory = begun === undefined ? undefined : yield* RunFolder.nodeLogs(begun)
+    const record = yield* execute(plan, { progress }).pipe(
+      withPrograms({ logDirectory, logStderr: output.logStderr }),
+      // Without logs, the folder of a failed run is empty.
+      Effect.tapError((error) =>
+        begun === undefined || (error instanceof NodeFailed && error.log.length > 0)
+          ? Effect.void
+          : RunFolder.removeFolder(begun)
+      )
+    )
+    yield* printLogs(record, output)
+    const judged = yield* Computation.run(() => reportOf(plan, record))
+    const report: TestReport.TestReport = {
+      ...judged,
+      ...(output.reached === true && { reached: reached(record.journal) }),
+      wallMillis: (yield* Clock.currentTimeMillis) - beganMillis
+    }
+    if (output.otlp !== undefined) {
+      const { send } = yield* Effect.promise(() => import("../output/Otlp.ts"))
+      yield* send(output.otlp, ReportTable.title(report), record.journal)
+    }
+    if (output.keep === "invalid" && report.valid) {
+      yield* begun === undefined ? Effect.void : RunFolder.removeFolder(begun)
+      return report
+    }
+    const stored = begun ?? (yield* makeFolder)
+    let soFar: Smallest | undefined
+    // If the search is interrupted, the run is stored anyway.
+    const keep = Effect.gen(function* () {
+      yield* ProgressLine.clear
+      yield* storeWhole(plan, stored, report, record, soFar)
+      yield* Console.error(
+        `${ReportTable.title(report)}: ${TestReport.verdict(report)}, and shrinking was interrupted: ${stored}` +
+          (soFar === undefined
+            ? ""
+            : `; the smallest so far, with ${TestReport.sizeInWords(soFar.said)}, is in its folder ${TestReport.smallestFolder}`)
+      )
+    })
+    const smallest =
+      !output.shrink || nodes.kind === "cluster"
+        ? undefined
+        : yield* findSmallest(plan, report, record, {
+            onSmaller: (smaller) => void (soFar = smaller),
+            onTried: (smallest) =>
+              progress === undefined
+                ? Effect.void
+                : SubscriptionRef.update(progress, (before): Progress => ({ ...before, smallest }))
+          }).pipe(
+            withPrograms({}),
+            Effect.onInterrupt(() => Effect.ignore(keep))
+          )
+    return { ...(yield* storeWhole(plan, stored, report, record, smallest)), stored }
+  },
+  (effect, plan) =>
+    Effect.mapError(effect, (error) =>
+      error instanceof NodeFailed ? RunFailed.because(plan, error) : CannotRun.because(error)
+    )
+)
+
+/** Stores a run, and in a subfolder the smallest run that fails in the same way. */
+const storeWhole = Effect.fnUntraced(function* (
+  plan: TestPlan,
+  stored: string,
+  report: TestReport.TestReport,
+  record: TestRecord,
+  smallest: Smallest | undefined
+) {
+  let whole = report
+  if (smallest !== undefined) {
+    const { options, said } = smallest
+    const record = yield* watched({ ...plan, options }, smallest.record).pipe(withPrograms({}))
+    const judged = yield* Computation.run(() => reportOf({ ...plan, options, limits: null }, record))
+    // The smallest run may have further anomalies. Its headline is the one that it was shrunk for.
+    const sorted = (all: typeof judged.anomalies) =>
+      Array.sortWith(all, ({ name }) => name !== said.name, Order.Boolean)
+    const small = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
+    yield* store((yield* Path.Path).join(stored, TestReport.smallestFolder), small, record, RunFolder.writeFiles)
+    const evidence = TestReport.mainProblem(small)
+    const isAlike = evidence?.name === said.name && Finding.first(small)?.name === Finding.first(report)?.name
+    whole = { ...report, smallest: { ...said, ...(isAlike && { evidence }) } }
+  }
+  yield* store(stored, whole, record, RunFolder.write)
+  return whole
+})
+
+/** Stores a run with its report page, if the page was built, and its drawings. */
+const store = Effect.fnUntraced(function* (
+  folder: string,
+  report: TestReport.TestReport,
+  record: TestRecord,
+  write: typeof RunFolder.writeFiles
+) {
+  yield* write(folder, record, TestReport.toJson(report))
+  const summary = ReportPage.summary(report, {
+    ...ReportPage.example(report, record),
+    again: `npx glomers replay ${folder}`,
+    files: [...RunFolder.fileNames(record), ...Drawings.filesOf(report)]
+  })
+  yield* PageFile.write(folder, summary, { ...record, ...report.options! })
+  yield* report.valid ? Effect.void : Drawings.write(folder, report, record.history)
+})
+
+/** Prints the nodes' messages, and their logs unless the nodes have printed them already. */
+const printLogs = Effect.fnUntraced(function* ({ journal, logs }: TestRecord, output: Output) {
+  for (const [node, lines] of output.logStderr ? Object.entries(logs) : []) {
+    for (const line of lines) {
+      yield* Console.error(`${node}: ${line}`)
+    }
+  }
+  for (const { event, message, timeNanos } of journal) {
+    if (event === "send" ? output.logNetSend : output.logNetRecv) {
+      yield* Console.error(`${(timeNanos / 1e9).toFixed(6)} ${event} ${JSON.stringify(message)}`)
+    }
+  }
+})

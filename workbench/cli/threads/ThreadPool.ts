@@ -1,0 +1,303 @@
+/**
+ * Worker threads that run tests. Many seeds use all cores this way, and a program in simulated time can be stopped even
+ * if it never waits and blocks its thread.
+ */
+import * as NodeWorker from "@effect/platform-node/NodeWorker"
+import { Duration, Effect, Layer, Option, Pool, Predicate, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
+import type { RpcClientError } from "effect/rpc/RpcClientError"
+import { realpathSync } from "node:fs"
+import { finished } from "node:stream/promises"
+import * as WorkerThreads from "node:worker_threads"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { maxBytes } from "../../world/guests/Limits.ts"
+import { NodeFailed } from "../../world/hosts/NodeHost.ts"
+import { TestPlan } from "../../plan/TestPlan.ts"
+import { Line, RunFailed, type TestReport } from "../../plan/TestReport.ts"
+import { Future } from "../../world/time/Seeds.ts"
+import { Progress } from "../../run/TestProgram.ts"
+import { Output } from "../output/Output.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import { Bounds, Explored } from "../../search/explorePlan.ts"
+import { TriedFuture } from "../../search/tryFuture.ts"
+import { Failure } from "../../search/TurningPoint.ts"
+import { Seeds, size as sizeOf } from "../../plan/SeedSet.ts"
+import { Counted } from "../../search/Tally.ts"
+
+/** Starts a thread for each core of this machine, but no more than there are tests to run. */
+export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
+
+export interface ThreadPool extends Effect.Success<ReturnType<typeof make>> {}
+
+/**
+ * Starts `size` threads, which end with the scope. Each call waits for the next free thread, so any number of them may
+ * be made at once.
+ */
+export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
+  const threads = yield* Pool.make({ acquire: start, size })
+
+  /** Makes a call that carries out `runs` runs of a plan. */
+  const call = <A, E>(
+    plan: TestPlan,
+    runs: number,
+    make: (client: Thread["client"]) => Effect.Effect<A, E | RpcClientError>
+  ): Effect.Effect<A, Exclude<E, RpcClientError> | RunFailed> =>
+    Effect.gen(function* () {
+      const thread = yield* Pool.get(threads)
+      const result = Effect.catchIf(make(thread.client), isClientError, (error) =>
+        thread.isOutOfMemory() && thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Effect.die(error)
+      )
+      if (plan.nodes.kind === "process") {
+        return yield* result
+      }
+      const ended = Effect.andThen(thread.terminate, Pool.invalidate(threads, thread))
+      const untilEnd = Effect.onInterrupt(result, () => ended)
+      if (plan.nodes.kind === "layer") {
+        return yield* untilEnd
+      }
+      const value = yield* Effect.raceFirst(
+        untilEnd,
+        Effect.mapError(stuck(thread), (failed) => RunFailed.because(plan, failed))
+      )
+      thread.starts += runs * plan.options.nodeCount
+      yield* thread.starts > maxStarts ? Pool.invalidate(threads, thread) : Effect.void
+      return value
+    }).pipe(Effect.scoped)
+
+  return {
+    size,
+    /** Runs `TestRun.run` on a thread. */
+    run: (plan: TestPlan, output: Output, progress?: SubscriptionRef.SubscriptionRef<Progress>) =>
+      call(plan, 1, ({ follow, run }) =>
+        progress === undefined ? run({ plan, output }) : resultOf(follow({ plan, output }), isReport, progress)
+      ),
+    /** Runs `countSeeds` on a thread. */
+    count: (plan: TestPlan, seeds: Seeds) =>
+      orCannotRun(call(plan, sizeOf([seeds]), ({ count }) => count({ plan, seeds }))),
+    /** Runs `explorePlan` on a thread. */
+    explore: (plan: TestPlan, bounds: Bounds, progress: SubscriptionRef.SubscriptionRef<number>) =>
+      orCannotRun(call(plan, 1, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
+    /** Runs `tryFuture` on a thread. */
+    future: (plan: TestPlan, failure: Failure, future?: Future) =>
+      orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) })))
+  }
+})
+
+const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
+
+const isReport = (next: Progress | TestReport): next is TestReport => "valid" in next
+
+const isExplored = (next: number | Explored): next is Explored => Predicate.isObject(next)
+
+const orCannotRun = <A>(run: Effect.Effect<A, CannotRun | RunFailed>): Effect.Effect<A, CannotRun> =>
+  Effect.catchTag(run, "RunFailed", ({ description }) => cannotRun(description))
+
+/** The result of a call, which is the last element of its stream. Earlier elements report progress. */
+const resultOf = <P, A extends object, E>(
+  stream: Stream.Stream<A | P, E>,
+  isResult: (next: A | P) => next is A,
+  progress: SubscriptionRef.SubscriptionRef<P>
+): Effect.Effect<A, E> =>
+  stream.pipe(
+    Stream.tap((next: A | P) => (isResult(next) ? Effect.void : SubscriptionRef.set(progress, next))),
+    Stream.filter(isResult),
+    Stream.runHead,
+    Effect.map(Option.getOrThrow)
+  )
+
+/**
+ * How many nodes in JavaScript a thread may start, with some 0.2 MB each: Node does not free the realm of a module that
+ * is no longer used (https://github.com/nodejs/node/issues/59118).
+ */
+const maxStarts = 500
+
+/** The flags for nodes in JavaScript, see `JavaScript.flags`, without Node's warnings about them. */
+const flags = [
+  "--experimental-vm-modules",
+  "--experimental-import-meta-resolve",
+  "--disable-warning=ExperimentalWarning"
+]
+
+/**
+ * Starts a thread with the flags of this process, if threads accept them. Flags that apply to the whole process, such
+ * as `--max-old-space-size`, are named in an error.
+ */
+const startThread = (options: WorkerThreads.WorkerOptions, inherited = process.execArgv): WorkerThreads.Worker => {
+  try {
+    // Sockets close the pipes to processes. A thread that tracked these descriptors would close them a second time.
+    const untracked = { trackUnmanagedFds: false }
+    return new WorkerThreads.Worker(ownFile(), { ...options, ...untracked, execArgv: [...inherited, ...flags] })
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    const left = inherited.filter((flag) => !message.includes(flag))
+    if (code !== "ERR_WORKER_INVALID_EXEC_ARGV" || left.length === inherited.length) {
+      throw error
+    }
+    return startThread(options, left)
+  }
+}
+
+/** The file of this program, which may have been started through a link. */
+const ownFile = (): string => realpathSync(process.argv[1] ?? "")
+
+/**
+ * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
+ * which could not even react to Ctrl-C itself.
+ */
+export const continueOnThread: Effect.Effect<never, NodeFailed> = Effect.gen(function* () {
+  const watched = newCounts()
+  const worker = startThread({
+    argv: process.argv.slice(2),
+    stdin: true,
+    workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY }
+  })
+  process.stdin.pipe(worker.stdin!)
+  const ended = Effect.callback<never, NodeFailed>((resume) => {
+    worker.on("error", (error) => resume(isOutOfMemory(error) ? Effect.fail(tooLarge({ watched })) : Effect.die(error)))
+    worker.on("exit", async (code) => {
+      await Promise.all([finished(worker.stdout), finished(worker.stderr)])
+      // An exiting process drops unwritten output.
+      process.stdout.write("", () => process.stderr.write("", () => process.exit(code)))
+    })
+  })
+  const terminate = Effect.promise(() => {
+    worker.removeAllListeners("exit")
+    return worker.terminate()
+  })
+  return yield* Effect.raceFirst(ended, stuck({ watched, usage: usageOf(() => worker) })).pipe(
+    Effect.ensuring(terminate)
+  )
+})
+
+/** On a worker thread: the counters that its guests share with the watching thread, see `Guest.watched`. */
+export const ownCounts = (): Int32Array => {
+  const shared: unknown = WorkerThreads.workerData?.watched
+  return shared instanceof SharedArrayBuffer ? new Int32Array(shared) : newCounts()
+}
+
+const newCounts = (): Int32Array<SharedArrayBuffer> => new Int32Array(new SharedArrayBuffer(1024))
+
+interface Watched {
+  /** The thread's counters, see `Guest.watched`. */
+  readonly watched: Int32Array
+  readonly usage: ReturnType<typeof usageOf>
+}
+
+type Thread = Effect.Success<typeof start>
+
+const start = Effect.gen(function* () {
+  const watched = newCounts()
+  const workers: Array<WorkerThreads.Worker> = []
+  let ranOutOfMemory = false
+  const spawn = () => {
+    const worker = startThread({ argv: ["thread"], workerData: { watched: watched.buffer } })
+    worker.on("error", (error) => {
+      ranOutOfMemory = isOutOfMemory(error)
+    })
+    workers.push(worker)
+    return worker
+  }
+  const protocol = yield* Effect.orDie(
+    Layer.build(RpcClient.layerProtocolWorker({ size: 1 }).pipe(Layer.provide(NodeWorker.layer(spawn))))
+  )
+  const client = yield* RpcClient.make(TestRpcs).pipe(Effect.provideContext(protocol))
+
+  // The protocol interrupts a call with a message, and gives a thread five seconds to end. A thread that runs nodes
+  // in-process does not read messages while it computes, and has nothing to clean up, so there is no need to wait for
+  // it. A thread that has started processes reads at once, and ends them.
+  const terminate = Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
+
+  const usage = usageOf(() => workers[0]!)
+  return { client, terminate, watched, usage, isOutOfMemory: () => ranOutOfMemory, starts: 0 }
+})
+
+const isOutOfMemory = (error: NodeJS.ErrnoException): boolean => error.code === "ERR_WORKER_OUT_OF_MEMORY"
+
+/** The memory and the CPU time of a thread. A thread reports them even while it computes, once it has started. */
+const usageOf = (workerOf: () => WorkerThreads.Worker) =>
+  Effect.tryPromise(async () => {
+    const worker: Partial<WorkerThreads.Worker> = workerOf()
+    const memory = await worker.getHeapStatistics?.()
+    const cpu = await worker.cpuUsage?.()
+    return {
+      heap: memory?.used_heap_size ?? 0,
+      external: memory?.external_memory ?? 0,
+      // Node before 24.6 only reports real time.
+      cpuMillis: cpu === undefined ? performance.now() : (cpu.user + cpu.system) / 1000
+    }
+  }).pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.orDie)
+
+/** The CPU time that a node may take without a pause. */
+const maxComputing = Duration.seconds(10)
+
+/**
+ * Fails once a node has computed for so long that it will never wait for anything, or uses too much memory meanwhile.
+ * The thread cannot notice this itself, since the node keeps it busy.
+ */
+const stuck = (thread: Watched): Effect.Effect<never, NodeFailed> =>
+  Effect.gen(function* () {
+    const { watched } = thread
+    let [node, begun] = watched
+    let { cpuMillis: beganMillis } = yield* thread.usage
+    for (;;) {
+      yield* Effect.sleep("200 millis")
+      const { cpuMillis, external, heap } = yield* thread.usage
+      const isSame = node! > 0 && watched[0] === node && watched[1] === begun
+      // The heap also holds garbage from earlier runs, but that is collected while a node computes for long.
+      if (watched[0]! > 0 && external + (isSame ? heap : 0) > maxBytes) {
+        return yield* tooLarge(thread)
+      }
+      if (!isSame) {
+        ;[node, begun] = watched
+        beganMillis = cpuMillis
+      } else if (cpuMillis - beganMillis > Duration.toMillis(maxComputing)) {
+        const text =
+          `has computed for ${Duration.format(maxComputing)} without reading a message, waiting or looking at the clock, ` +
+          "and time stands still meanwhile"
+        return yield* failure(thread, text)
+      }
+    }
+  })
+
+const tooLarge = (thread: Pick<Watched, "watched">): NodeFailed =>
+  failure(
+    thread,
+    `was computing when all nodes together used more than ${maxBytes / 2 ** 20} MiB of memory, expected them to use less`
+  )
+
+/** The failure of the node that is computing. */
+const failure = ({ watched }: Pick<Watched, "watched">, text: string): NodeFailed =>
+  new NodeFailed({ node: NodeId.make(String.fromCharCode(...watched.subarray(3, 3 + watched[2]!))), text, log: [] })
+
+/** The errors of calls. A defect comes with the stack of the worker thread. */
+const failing = { error: CannotRun, defect: Schema.Defect({ includeStack: true }) }
+
+const runCall = { ...failing, payload: { plan: TestPlan, output: Output }, error: Schema.Union([CannotRun, RunFailed]) }
+
+/**
+ * Runs one test. The report travels as text, because an exact number in it, see `ExactNumber`, cannot be cloned into
+ * another thread.
+ */
+export const Run = Rpc.make("run", { ...runCall, success: Line })
+
+/** Runs one test and streams its progress; the report is the last element. */
+const Follow = Rpc.make("follow", { ...runCall, success: Schema.Union([Progress, Line]), stream: true })
+
+const Count = Rpc.make("count", { ...failing, payload: { plan: TestPlan, seeds: Seeds }, success: Counted })
+
+/** Explores a plan and streams the number of orders tried; the result is the last element. */
+const Explore = Rpc.make("explore", {
+  ...failing,
+  payload: { plan: TestPlan, bounds: Bounds },
+  success: Schema.Union([Schema.Int, Explored]),
+  stream: true
+})
+
+const TryFuture = Rpc.make("future", {
+  ...failing,
+  payload: { plan: TestPlan, failure: Failure, future: Schema.optionalKey(Future) },
+  success: TriedFuture
+})
+
+/** The calls that a worker thread answers, one at a time. */
+export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture) {}

@@ -1,0 +1,105 @@
+/** Converts a scenario, as pages and links use it, into the plans of its runs, and a plan back into its scenario. */
+import { ConfigProvider, Effect, FileSystem, Record } from "effect"
+import { Flag } from "effect/cli"
+import { defaultStrategy } from "../../src/challenges/Challenge.ts"
+import { find } from "../../src/challenges/registry.ts"
+import { defaults } from "../run/TestOptions.ts"
+import { CannotRun, cannotRun } from "./CannotRun.ts"
+import * as Flags from "./flags/Flags.ts"
+import { nearest } from "./nearest.ts"
+import * as NodeFlags from "./flags/NodeFlags.ts"
+import type { Scenario } from "./Scenario.ts"
+import { abortRate, flagsOfNodes, flagsOfOptions, nameOf, testFlags } from "./flags/TestFlags.ts"
+import type { ProgramNodes, TestPlan } from "./TestPlan.ts"
+import * as TestRequest from "./TestRequest.ts"
+
+/** The flags of a scenario: all flags of `glomers test` that apply to a single run. */
+const parameters = {
+  workload: Flags.workload("What is tested").pipe(Flag.optional),
+  strategy: Flags.strategy("How our own nodes solve it"),
+  seed: Flags.seed("Decides everything that is left to chance").pipe(Flag.withDefault(0)),
+  search: Flag.Literals("search", ["random", "pct"]).pipe(Flag.optional),
+  shrink: Flag.Boolean("shrink").pipe(Flag.withDefault(false)),
+  nodes: NodeFlags.nodeFlags.nodes,
+  ...testFlags,
+  abortRate
+}
+
+const names = Object.keys(parameters).map(nameOf)
+
+/** Flags of `glomers test` that name files and programs, or many runs. */
+const ofCommandLine = new Set("bin nodes-file seeds test-count transport cluster".split(" "))
+
+/**
+ * The plans of a scenario, one per challenge, with our own nodes or a program. With `isSearch`, it is one of many runs
+ * in search of a failure. Fails with `CannotRun` if a flag is wrong.
+ */
+export const plansOf = Effect.fn("ScenarioPlan.plansOf")(
+  function* ({ challenge, flags }: Scenario, program?: ProgramNodes, isSearch = false) {
+    const unknown = Object.keys(flags).find((name) => !names.includes(name))
+    if (unknown !== undefined) {
+      const meant = nearest(unknown, names)
+      return yield* cannotRun(
+        ofCommandLine.has(unknown)
+          ? `--${unknown} is for the command line, and not for a page`
+          : `there is no flag --${unknown}${meant === undefined ? "" : `, did you mean --${meant}?`}`
+      )
+    }
+    const texts = Record.map(flags, (text) => [text])
+    const input = yield* Effect.mapError(Flags.parse(parameters, texts), CannotRun.because)
+    return yield* TestRequest.plans({
+      ...input,
+      challenge: challenge === "" ? undefined : challenge,
+      program,
+      isSearch,
+      nodeNames: yield* NodeFlags.names({ node: [], ...input })
+    })
+  },
+  // A scenario is complete: no flag falls back on the environment.
+  Effect.provide([FileSystem.layerNoop({}), ConfigProvider.layer(ConfigProvider.fromUnknown({}))])
+)
+
+/** The plan of a scenario with one challenge. */
+export const planOf = Effect.fn("ScenarioPlan.planOf")(function* (
+  scenario: Scenario,
+  program?: ProgramNodes,
+  isSearch?: boolean
+) {
+  const [one, another] = yield* plansOf(scenario, program, isSearch)
+  return one === undefined || another !== undefined
+    ? yield* cannotRun(`expected one challenge, got ${scenario.challenge}`)
+    : one
+})
+
+/**
+ * The scenario that gives a plan, without the program of `--bin`. Flags with the official values are omitted, since the
+ * official limits apply only without them.
+ */
+export const scenarioOf = Effect.fn("ScenarioPlan.scenarioOf")(function* (plan: TestPlan) {
+  const { nodes, options, seed, strict, workload } = plan
+  const challenge = plan.challenge === null ? undefined : find(plan.challenge)
+  const subject: Scenario = {
+    challenge: plan.challenge ?? "",
+    flags: {
+      ...(challenge?.workload !== workload && { workload }),
+      ...(nodes.kind === "layer" &&
+        Record.filter(
+          flagsOfNodes(nodes),
+          (text, flag) => flag !== "strategy" || challenge === undefined || defaultStrategy(challenge) !== text
+        )),
+      ...(seed !== 0 && { seed: String(seed) }),
+      ...(strict && { strict: "true" }),
+      ...(options.nodeNames !== undefined
+        ? { nodes: options.nodeNames.join(",") }
+        : options.nodeCount !== (challenge?.flags ?? defaults).nodeCount && { "node-count": String(options.nodeCount) })
+    }
+  }
+  // The defaults of some flags depend on the number of nodes, on the strategy and on `--strict`.
+  const program = nodes.kind === "process" || nodes.kind === "guest" ? nodes : undefined
+  const usual = flagsOfOptions((yield* planOf(subject, program)).options)
+  const changed = Object.entries(flagsOfOptions(options)).filter(
+    (flag): flag is [string, string] => flag[1] !== undefined && flag[1] !== usual[flag[0]]
+  )
+  const scenario: Scenario = { ...subject, flags: { ...subject.flags, ...Object.fromEntries(changed) } }
+  return scenario
+})

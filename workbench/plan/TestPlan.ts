@@ -1,0 +1,89 @@
+/**
+ * The plan of one run: everything that determines it, as data that is stored with the results and sent to worker
+ * threads. A challenge and a strategy are only names here.
+ */
+import { Schema } from "effect"
+import { DurabilityLevel } from "../../src/services/Storage.ts"
+import { Limits } from "../run/RunResults.ts"
+import { TestOptions } from "../run/TestOptions.ts"
+import { WorkloadName } from "../workloads/Workloads.ts"
+
+/**
+ * Our own nodes, in this process.
+ *
+ * - `strategy`: how they solve the plan's challenge.
+ * - `abortRate`: the share of writing transactions that they abort.
+ * - `durability`: when they acknowledge a write; `memory` if absent.
+ */
+export const LayerNodes = Schema.Struct({
+  kind: Schema.Literal("layer"),
+  strategy: Schema.String,
+  abortRate: Schema.optionalKey(Schema.Finite),
+  durability: Schema.optionalKey(DurabilityLevel)
+})
+export interface LayerNodes extends Schema.Schema.Type<typeof LayerNodes> {}
+
+/** A program that is started as one process for each node. */
+export const ProcessNodes = Schema.Struct({
+  kind: Schema.Literal("process"),
+  bin: Schema.String,
+  args: Schema.Array(Schema.String)
+})
+export interface ProcessNodes extends Schema.Schema.Type<typeof ProcessNodes> {}
+
+/** A program whose nodes run in this process, in simulated time. `digest` identifies its build. */
+export const GuestNodes = Schema.Struct({
+  ...ProcessNodes.fields,
+  kind: Schema.Literal("guest"),
+  digest: Schema.String
+})
+export interface GuestNodes extends Schema.Schema.Type<typeof GuestNodes> {}
+
+/** Nodes of a cluster on a NATS server, started before the test. */
+export const ClusterNodes = Schema.Struct({
+  kind: Schema.Literal("cluster"),
+  /** The server's URL without credentials. */
+  server: Schema.String,
+  cluster: Schema.String,
+  strategy: Schema.String
+})
+export interface ClusterNodes extends Schema.Schema.Type<typeof ClusterNodes> {}
+
+export type ProgramNodes = GuestNodes | ProcessNodes
+
+/** The nodes under test. */
+export const Nodes = Schema.Union([LayerNodes, GuestNodes, ProcessNodes, ClusterNodes])
+export type Nodes = typeof Nodes.Type
+
+/** The strategy of the nodes; null for a program, whose strategy is unknown. */
+export const strategyOf = (nodes: Nodes): string | null => ("strategy" in nodes ? nodes.strategy : null)
+
+/**
+ * - `challenge`: its id; null for a workload that is run without a challenge.
+ * - `limits`: the official limits; null if the challenge has none, or if the run differs from the official one.
+ */
+export const TestPlan = Schema.Struct({
+  challenge: Schema.NullOr(Schema.String),
+  workload: WorkloadName,
+  nodes: Nodes,
+  seed: Schema.Int,
+  options: TestOptions,
+  limits: Schema.NullOr(Limits),
+  strict: Schema.Boolean
+})
+export interface TestPlan extends Schema.Schema.Type<typeof TestPlan> {}
+
+/** The plans of several runs, possibly computed on demand. */
+export interface TestPlans extends Iterable<TestPlan> {
+  readonly length: number
+}
+
+export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
+  ...plan,
+  seed,
+  options: { ...plan.options, seed: String(seed) }
+})
+
+/** The name of what is tested, for messages. */
+export const subject = ({ challenge, workload }: Pick<TestPlan, "challenge" | "workload">): string =>
+  challenge === null ? `workload ${workload}` : `challenge ${challenge}`

@@ -1,0 +1,211 @@
+/**
+ * The report of one run: what was run, the verdict, the figures and the evidence; or the failure of a node that left
+ * the run without a verdict.
+ */
+import { Predicate, Runtime, Schema } from "effect"
+import { versioned } from "../../src/services/StoredFormat.ts"
+import { Evidence } from "../explain/Evidence.ts"
+import { fromText } from "../data/ExactNumber.ts"
+import { lastLines, type NodeFailed } from "../world/hosts/NodeHost.ts"
+import { format, LimitResult, limitsOf, resultsOf, Size } from "../run/RunResults.ts"
+import { TestOptions } from "../run/TestOptions.ts"
+import { WorkloadName, workloadNames } from "../workloads/Workloads.ts"
+import { Nodes, strategyOf, subject, type TestPlan } from "./TestPlan.ts"
+import { counted } from "./Text.ts"
+import { Build } from "./Version.ts"
+
+/**
+ * The smallest run that was found to fail in the same way as another run.
+ *
+ * - `name`: the anomaly that both runs have.
+ * - `tried`: how many runs the search tried.
+ * - `isMinimal`: whether nothing more can be left out; false if the search ran out of time.
+ * - `fails`: how often it failed when repeated; present if the same test does not always run the same way.
+ * - `steps`: what was done to the cluster, in words and in order.
+ * - `evidence`: its proof of the anomaly; absent if its report has another headline than that of the whole run.
+ */
+export const SmallestRun = Schema.Struct({
+  name: Schema.String,
+  ...Size.fields,
+  tried: Schema.Int,
+  isMinimal: Schema.Boolean,
+  fails: Schema.optionalKey(Schema.Struct({ times: Schema.Int, of: Schema.Int })),
+  steps: Schema.Array(Schema.String),
+  evidence: Schema.optionalKey(Evidence)
+})
+export interface SmallestRun extends Schema.Schema.Type<typeof SmallestRun> {}
+
+/** The folder of the smallest run, inside the folder of the original run. */
+export const smallestFolder = "smallest"
+
+/** The size of a run in words, as in "2 nodes, 1 operation and no faults". */
+export const sizeInWords = ({ faults, nodes, operations }: Size): string =>
+  `${counted(nodes, "node")}, ${counted(operations, "operation")} and ${counted(faults, "fault")}`
+
+/** How often the smallest run fails, as in "it fails 9 of 10 times"; `undefined` if it always does. */
+export const failureRate = ({ fails }: SmallestRun): string | undefined =>
+  fails === undefined ? undefined : `it fails ${fails.times} of ${fails.of} times`
+
+const reportOf = (workload: WorkloadName) =>
+  Schema.Struct({
+    /** The challenge's id; null for a workload that was run without a challenge. */
+    challenge: Schema.NullOr(Schema.String),
+    workload: Schema.Literal(workload),
+    /** The strategy of our own nodes; null for another program. */
+    strategy: Schema.NullOr(Schema.String),
+    /** null for a saved history. */
+    seed: Schema.NullOr(Schema.Int),
+    valid: Schema.Boolean,
+    /** How long the run took in real time, in milliseconds. */
+    wallMillis: Schema.Number,
+    results: resultsOf(workload),
+    limits: Schema.Array(LimitResult),
+    strict: Schema.Boolean,
+    /** Findings that Maelstrom would let pass. They make the run invalid only if `strict`. */
+    warnings: Schema.Array(Evidence),
+    /** Why the run is invalid. */
+    anomalies: Schema.Array(Evidence),
+    /** The messages behind a missed limit: a breakdown if there were too many, or else the route of a slow value. */
+    traffic: Schema.optionalKey(Evidence),
+    /** The smallest run that fails in the same way, stored in `smallestFolder`; absent if none was searched for. */
+    smallest: Schema.optionalKey(SmallestRun),
+    /** Faults of the nemesis that had no effect; absent for a saved history and for Maelstrom's runs. */
+    idleFaults: Schema.optionalKey(Schema.Array(Schema.String)),
+    /** States that nodes reached, for a guided search, see `search/Guide`; absent in other runs. */
+    reached: Schema.optionalKey(Schema.Array(Schema.Int)),
+    /** How long nodes were left alone before the final operations, in milliseconds; absent without final operations. */
+    recoveryMillis: Schema.optionalKey(Schema.Number),
+    /** The nodes and options of the run; absent for a saved history and for Maelstrom's runs. */
+    nodes: Schema.optionalKey(Nodes),
+    options: Schema.optionalKey(TestOptions),
+    /** The version of glomers that ran and judged the test. */
+    ...Build.fields,
+    /** The folder in which the run is stored. */
+    stored: Schema.optionalKey(Schema.String)
+  })
+
+/**
+ * A run and its verdict. Its encoded form is what `results.json` holds and what `--json` prints, one line for each run,
+ * with the results under Maelstrom's keys. It holds everything needed to run the same test again, see {@link planOf}.
+ */
+export const TestReport = Schema.Union(workloadNames.map(reportOf))
+export type TestReport = typeof TestReport.Type
+
+/**
+ * Early reports of 0.1.0 have other names for warnings and anomalies, and lack the build, the nodes and the options.
+ * Reports of its `it.simulate` lack the build.
+ */
+const upgrade = (stored: unknown): unknown => {
+  if (!Predicate.isObject(stored)) {
+    return stored
+  }
+  const { evidence, findings, ...report } = { evidence: undefined, findings: undefined, ...stored }
+  return { version: "0.1.0", ...(evidence !== undefined && { anomalies: evidence, warnings: findings }), ...report }
+}
+
+const Stored = versioned(format, TestReport, upgrade)
+
+/** The report as JSON data, except for numbers that only text can represent exactly, see `ExactNumber`. */
+export const toJson = Schema.encodeSync(Stored)
+
+/** The report as one line of JSON. */
+export const Line = fromText(Stored)
+
+export const encode = Schema.encodeSync(Line)
+
+/** The plan from which the test can be run again; `undefined` if glomers did not run it. */
+export const planOf = (report: TestReport): TestPlan | undefined => {
+  const { challenge, limits, nodes, options, seed, strict, workload } = report
+  return nodes === undefined || options === undefined || seed === null
+    ? undefined
+    : { challenge, workload, nodes, seed, options, limits: limitsOf(limits) ?? null, strict }
+}
+
+/** Names the faults of a run that had no effect; `undefined` if there were none. */
+export const idle = ({ idleFaults = [] }: TestReport): string | undefined =>
+  idleFaults.length === 0 ? undefined : `${idleFaults.join(", ")} had no effect`
+
+/** The problems that make a run invalid: its anomalies, and with `strict` its warnings too. */
+export const problemsOf = <A>(found: {
+  readonly anomalies: ReadonlyArray<A>
+  readonly strict?: boolean | undefined
+  readonly warnings: ReadonlyArray<A>
+}): ReadonlyArray<A> => (found.strict === true ? [...found.anomalies, ...found.warnings] : found.anomalies)
+
+/** The first problem that the operations of an invalid run show. Smaller runs and replays are compared by it. */
+export const mainProblem = ({ anomalies, results, strict, valid, warnings }: TestReport): Evidence | undefined =>
+  valid
+    ? undefined
+    : // A run that tested nothing would only shrink to a run that tests even less.
+      problemsOf({ strict, warnings, anomalies: results.validity === "unknown" ? [] : anomalies })[0]
+
+export type VerdictWord = "valid" | "over limit" | "unknown" | "invalid"
+
+interface Judged extends Pick<TestReport, "limits" | "results" | "valid"> {
+  readonly strict?: boolean
+  readonly warnings?: ReadonlyArray<{ readonly name: string }>
+}
+
+/**
+ * The verdict in a word. It is also unknown if a strict judge only found something `undecided`, and invalid if this
+ * judge found a bug where Maelstrom's checker has no verdict.
+ */
+export const verdict = (report: Judged): VerdictWord => {
+  const { limits, results, strict = false, valid, warnings = [] } = report
+  if (valid) {
+    return "valid"
+  }
+  if (results.validity === "unknown") {
+    return strict && warnings.some(({ name }) => !untested.has(name)) ? "invalid" : "unknown"
+  }
+  if (results.validity && limits.some(({ ok }) => !ok)) {
+    return "over limit"
+  }
+  const isUndecided = results.validity && warnings.length > 0 && warnings.every(({ name }) => name === "undecided")
+  return isUndecided ? "unknown" : "invalid"
+}
+
+/** The warnings that report an untested property. */
+const untested: ReadonlySet<string> = new Set(["undecided", "no-operations", "unanswered-final-read"])
+
+/**
+ * A run without a verdict: the node `node` did not start, ended, or broke the protocol.
+ *
+ * `problem` completes a sentence that begins with the node's name; `log` holds the last lines that the node logged. The
+ * error concerns a single run: other runs of the same program may still reach a verdict.
+ */
+export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
+  challenge: Schema.NullOr(Schema.String),
+  workload: WorkloadName,
+  strategy: Schema.NullOr(Schema.String),
+  seed: Schema.Int,
+  node: Schema.String,
+  problem: Schema.String,
+  log: Schema.Array(Schema.String)
+}) {
+  /** The command line's exit code for a command that cannot run. */
+  override readonly [Runtime.errorExitCode] = 2
+  override readonly message = `${this.node} ${this.problem}`
+
+  /** The failure of a planned run, derived from its node's failure. */
+  static readonly because = (
+    { challenge, nodes, seed, workload }: TestPlan,
+    { log, node, text: problem }: NodeFailed
+  ): RunFailed => new RunFailed({ challenge, workload, strategy: strategyOf(nodes), seed, node, problem, log })
+
+  /** The failure with what was run and the last lines of the log, for a command that has no other result to print. */
+  get description(): string {
+    return [`${subject(this)}, seed ${this.seed}: ${this.message}`, ...this.logLines].join("\n")
+  }
+
+  /** The failure as a line of JSON, beside those of reports: what was run, and `error` in place of the results. */
+  get line(): string {
+    const { challenge, log, message: error, seed, strategy, workload } = this
+    return JSON.stringify({ challenge, workload, strategy, seed, valid: null, error, log })
+  }
+
+  /** The last lines that the node logged, under a heading; empty if it logged nothing. */
+  get logLines(): ReadonlyArray<string> {
+    return lastLines(this.log)
+  }
+}

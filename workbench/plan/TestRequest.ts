@@ -1,0 +1,181 @@
+/** Converts the flags of a test into plans, and reports conflicting flags. */
+import { Duration, Effect, Option } from "effect"
+import { type Challenge, promisedModels, type Strategy } from "../../src/challenges/Challenge.ts"
+import type { NodeId } from "../../src/protocol/NodeId.ts"
+import type { TestOptions } from "../run/TestOptions.ts"
+import { usualChangePoints } from "../world/network/DeliveryOrder.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import { type WorkloadName, workloads } from "../workloads/Workloads.ts"
+import * as ChallengeLookup from "./ChallengeLookup.ts"
+import { type CannotRun, cannotRun } from "./CannotRun.ts"
+import * as TestFlags from "./flags/TestFlags.ts"
+import type { Nodes, ProgramNodes, TestPlan } from "./TestPlan.ts"
+
+/** The input for plans: the flags as given, and values derived from other flags. */
+export interface Request extends TestFlags.AllFlags {
+  /** The id of a challenge, or a word for several, see `ChallengeLookup`. */
+  readonly challenge: string | undefined
+  readonly workload?: Option.Option<WorkloadName>
+  readonly strategy?: Option.Option<string>
+  readonly search?: Option.Option<"random" | "pct" | "guided">
+  /** The program of `--bin`. Our own nodes run without it. */
+  readonly program?: ProgramNodes | undefined
+  readonly seed: number
+  /** Whether the run is one of many in search of a failure. */
+  readonly isSearch?: boolean
+  /** The names of the nodes, if they were given. */
+  readonly nodeNames: Option.Option<ReadonlyArray<NodeId>>
+}
+
+/** The plans of a request, one per challenge. Fails with `CannotRun` if the request is invalid. */
+export const plans = Effect.fn("TestRequest.plans")(function* (request: Request) {
+  yield* refuse(conflictOf(request))
+  const all = (yield* subjectsOf(request)).map((subject) => plan(request, subject))
+  for (const { nodes, options, workload } of all) {
+    yield* refuse(
+      TestFlags.problemOf(request, options, nodes.kind === "process") ?? operationsProblem(options, workload)
+    )
+  }
+  return all
+})
+
+const refuse = (problem: string | undefined) => (problem === undefined ? Effect.void : Effect.fail(cannotRun(problem)))
+
+/** Why `--bin` or `--search pct` cannot be combined with another flag; undefined if they can. */
+const conflictOf = (request: Request): string | undefined => {
+  const { program, search = Option.none(), strategy = Option.none() } = request
+  const [ofOwnNodes, ofLatency] = [TestFlags.excluding("program", request), TestFlags.excluding("pct", request)]
+  if (program !== undefined && Option.isSome(strategy)) {
+    return "--strategy chooses among our own nodes, expected it without --bin"
+  }
+  if (program !== undefined && ofOwnNodes !== undefined) {
+    return `${ofOwnNodes} is for our own nodes, expected it without --bin, or after -- for the program`
+  }
+  if (!Option.contains(search, "pct")) {
+    return undefined
+  }
+  return program?.kind === "process"
+    ? "--search pct decides when messages arrive in simulated time, expected it without a --bin that runs as processes"
+    : ofLatency && `--search pct gives messages no latencies, expected it without ${ofLatency}`
+}
+
+/** The problem with the first operation that no client could invoke. */
+const operationsProblem = ({ concurrency, operations = [] }: TestOptions, workload: WorkloadName) => {
+  const { functions, malformed, misfit }: AnyWorkload = workloads[workload]
+  for (const [index, operation] of operations.entries()) {
+    const { client, f, value } = operation
+    const entry = `--operations has in entry ${index + 1} a`
+    if (!functions.includes(f)) {
+      return `${entry} ${f}, and the operations of ${workload} are: ${functions.join(", ")}`
+    }
+    if (client < 0 || client >= concurrency) {
+      return `${entry} client ${client}, expected 0 to ${concurrency - 1}: see --concurrency`
+    }
+    const expected = malformed?.(operation) ?? misfit?.({ ...operation, index, process: client, type: "invoke" })
+    if (expected !== undefined) {
+      return `${entry} ${f} of ${JSON.stringify(value)}, expected ${expected}`
+    }
+  }
+  return undefined
+}
+
+/** What a plan tests, without its options. `strategy` is undefined for a program. */
+interface Subject {
+  readonly challenge: Challenge | undefined
+  readonly strategy: Strategy | undefined
+  readonly workload: WorkloadName
+  readonly nodes: Nodes
+}
+
+const subjectsOf = Effect.fnUntraced(function* (request: Request): Effect.fn.Return<ReadonlyArray<Subject>, CannotRun> {
+  const { challenge: id, program, strategy = Option.none(), workload: named = Option.none() } = request
+  const workload = Option.getOrUndefined(named)
+  const settings = TestFlags.nodeSettings(request)
+  if (id === undefined && workload !== undefined) {
+    return program === undefined
+      ? yield* cannotRun(`workload ${workload} needs nodes: name a challenge or a --bin`)
+      : [{ challenge: undefined, strategy: undefined, workload, nodes: program }]
+  }
+  if (id === undefined && program !== undefined) {
+    return yield* cannotRun(
+      `--bin needs a challenge or a --workload, expected one of: ${ChallengeLookup.idsOrSeveral()}`
+    )
+  }
+  const chosen = yield* ChallengeLookup.choose(id, {
+    "--strategy": Option.getOrUndefined(strategy),
+    "--workload": workload,
+    "--abort-rate": settings.abortRate
+  })
+  if (program === undefined && settings.abortRate !== undefined) {
+    yield* refuse(TestFlags.abortRateProblem(chosen[0]!.challenge))
+  }
+  return chosen.map(({ challenge, strategy }) => ({
+    challenge,
+    strategy: program === undefined ? strategy : undefined,
+    workload: workload ?? challenge.workload,
+    nodes: program ?? { kind: "layer", strategy: strategy.name, ...settings }
+  }))
+})
+
+/**
+ * The options that a strict test adds to the official flags. With one client for each node, or without latencies,
+ * hardly anything happens while a request waits. And official models are weaker than the guarantees of most nodes.
+ */
+const strictOptions = (
+  flags: Request,
+  { challenge, strategy, workload }: Subject,
+  { nodeCount }: TestOptions
+): Partial<TestOptions> => {
+  const models = promisedModels({ workload }, nodeCount, strategy)
+  // Official limits are for the official load.
+  const hasOfficialLoad = challenge?.flags.concurrency !== undefined || challenge?.limits !== undefined
+  return {
+    ...(Option.isNone(flags.latency) && challenge?.flags.latency === undefined && { latency: Duration.millis(2) }),
+    ...(Option.isNone(flags.concurrency) && !hasOfficialLoad && { concurrency: 4 * nodeCount }),
+    ...(Option.isNone(flags.consistencyModels) && models !== undefined && { consistencyModels: models })
+  }
+}
+
+const plan = (request: Request, subject: Subject): TestPlan => {
+  const { challenge, nodes, workload } = subject
+  const { nodeNames, search: chosen = Option.none(), seed, strict } = request
+  const given = TestFlags.testOptions(request, challenge?.flags ?? {}, seed, nodeNames)
+  // Nodes that are told to abort transactions cannot have the availability that the challenge requires.
+  const aborts = nodes.kind === "layer" && (nodes.abortRate ?? 0) > 0 && Option.isNone(request.availability)
+  const options = {
+    ...given,
+    ...(aborts && { availability: null }),
+    ...(strict && strictOptions(request, subject, given)),
+    ...silenceOf(nodes, request)
+  }
+  const changed = TestFlags.excluding("limits", request)
+  const isOfficial = workload === challenge?.workload && changed === undefined && Option.isNone(nodeNames)
+  const limits = (isOfficial ? challenge.limits : undefined) ?? null
+  const canHavePriorities =
+    nodes.kind !== "process" && options.nodeCount > 1 && TestFlags.excluding("pct", request) === undefined
+  // Random priorities find the most failures. But messages then have no latencies, so limits cannot be judged.
+  const usual = request.isSearch === true && canHavePriorities && limits === null ? "pct" : "random"
+  const search = Option.getOrElse(chosen, () => usual)
+  const hasPriorities = search === "pct" || (search === "guided" && canHavePriorities)
+  return {
+    challenge: challenge?.id ?? null,
+    workload,
+    nodes,
+    seed,
+    options: { ...options, ...(hasPriorities && { changePoints: usualChangePoints }) },
+    // The limits assume the official distribution of latencies and faults.
+    limits: search === "random" ? limits : null,
+    strict
+  }
+}
+
+/**
+ * The time for which processes must be silent before the final operations, unless `--recovery` sets a fixed time. It is
+ * longer than most nodes pause between two rounds; `per-node` nodes pause for 1.7 seconds. In simulated time a fixed
+ * wait costs nothing.
+ */
+export const silenceOf = (
+  { kind }: Nodes,
+  { recovery }: Pick<TestFlags.TestFlags, "recovery">
+): Pick<TestOptions, "silence"> =>
+  kind === "process" && Option.isNone(recovery) ? { silence: Duration.seconds(2) } : {}

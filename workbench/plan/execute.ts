@@ -1,0 +1,86 @@
+/** Runs the test of a plan, whatever its nodes are, and judges the record that it leaves. */
+import { Context, Effect, Layer } from "effect"
+import { withAborts } from "../../src/challenges/6-transactions/AbortRate.ts"
+import { Durability } from "../../src/services/Storage.ts"
+import { idleFaults } from "../world/faults/FaultsInForce.ts"
+import * as Watch from "../world/guests/Watch.ts"
+import type { NodeFailed } from "../world/hosts/NodeHost.ts"
+import * as SimulatedTest from "../run/SimulatedTest.ts"
+import type { TestRecord } from "../run/TestProgram.ts"
+import { judged } from "../run/judged.ts"
+import { workloads } from "../workloads/Workloads.ts"
+import { type CannotRun, cannotRun } from "./CannotRun.ts"
+import * as ChallengeLookup from "./ChallengeLookup.ts"
+import { strategyOf, type TestPlan } from "./TestPlan.ts"
+import type { TestReport } from "./TestReport.ts"
+import { build } from "./Version.ts"
+
+/**
+ * Runs a plan. Fails with `NodeFailed` if a node fails, and with `CannotRun` if its nodes are unknown or cannot be
+ * started here.
+ */
+export const execute = Effect.fn("execute")(function* <E = never>(
+  plan: TestPlan,
+  setting: SimulatedTest.Controls<E> = {}
+) {
+  const { nodes } = plan
+  if (nodes.kind !== "layer") {
+    return yield* (yield* Programs)(plan, setting)
+  }
+  const { layer } = yield* ChallengeLookup.strategy(yield* ChallengeLookup.challenge(plan.challenge), nodes.strategy)
+  const behaviour = Layer.provide(
+    nodes.abortRate === undefined ? layer : withAborts(layer, nodes.abortRate),
+    Layer.succeed(Durability, nodes.durability ?? "memory")
+  )
+  return yield* SimulatedTest.run(behaviour, workloads[plan.workload], plan.options, setting)
+})
+
+/**
+ * Runs the plan of a guest again, and returns its record with the nodes' variables. Returns the record unchanged for
+ * other nodes, for a long run, and if the program behaves differently under watch.
+ */
+export const watched = Effect.fn("watched")(function* (plan: TestPlan, record: TestRecord) {
+  if (plan.nodes.kind !== "guest" || record.journal.length > maxWatchedEntries) {
+    return record
+  }
+  const watch = Watch.make()
+  const again = yield* Effect.orElseSucceed(execute(plan, { watch }), () => undefined)
+  return again?.journal.length === record.journal.length ? { ...record, watch } : record
+})
+
+/** Every turn copies all variables of its node, so the cost grows with the square of the length. */
+const maxWatchedEntries = 6000
+
+/**
+ * Runs plans whose nodes are not our own. The command line starts programs from files, and the workshop starts its
+ * visitor's program.
+ */
+export const Programs = Context.Reference<
+  <E>(plan: TestPlan, setting: SimulatedTest.Controls<E>) => Effect.Effect<TestRecord, CannotRun | NodeFailed | E>
+>("glomers/plan/execute/Programs", { defaultValue: () => () => cannotRun("no programs can be started here") })
+
+/** Judges the record of a plan, and selects the evidence. `wallMillis` is how long the run took. */
+export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport => {
+  const { challenge, limits, nodes, options, seed, strict, workload } = plan
+  const { result, ...evidence } = judged(workloads[workload], options, record, {
+    limits: limits ?? undefined,
+    strict
+  })
+  return {
+    challenge,
+    workload,
+    strategy: strategyOf(nodes),
+    seed,
+    valid: result.valid,
+    wallMillis,
+    results: result.results,
+    limits: result.limits,
+    strict,
+    ...evidence,
+    idleFaults: idleFaults(record.history),
+    ...(record.recoveryMillis !== undefined && { recoveryMillis: record.recoveryMillis }),
+    nodes,
+    options,
+    ...build
+  }
+}

@@ -1,0 +1,66 @@
+/** `--node`, `--nodes` and `--nodes-file`: the names of a test's nodes, joined as Jepsen and Maelstrom join them. */
+import { Effect, Option } from "effect"
+import { type Command, Flag } from "effect/cli"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { isClient } from "../../record/isClient.ts"
+import * as Services from "../../world/stores/Services.ts"
+import { nodeIds } from "../../run/TestOptions.ts"
+import { type CannotRun, cannotRun } from "../CannotRun.ts"
+
+export const nodeFlags = {
+  node: Flag.String("node").pipe(
+    Flag.withAlias("n"),
+    Flag.withDescription("Name of a node; may be repeated"),
+    Flag.atLeast(0)
+  ),
+  nodes: Flag.String("nodes").pipe(
+    Flag.map((text) => text.split(/,\s*/)),
+    Flag.withDescription("Names of nodes, separated by commas"),
+    Flag.optional
+  ),
+  nodesFile: Flag.String("nodes-file").pipe(
+    Flag.withDescription("File with the names of nodes, one per line"),
+    Flag.optional
+  )
+}
+
+/** The values of the flags that name nodes, and of `--node-count`. */
+export interface NodeFlags extends Pick<Command.Command.Config.Infer<typeof nodeFlags>, "node" | "nodes"> {
+  readonly nodeCount: Option.Option<number>
+}
+
+/**
+ * Returns the given names: those `listed` in a file, then those of `--nodes` (or default names, if `--node-count` is
+ * given), then each `--node`. Returns none if only `--node-count` is given. Fails with `CannotRun` if a name is
+ * invalid.
+ */
+export const names = (
+  { node, nodeCount, nodes }: NodeFlags,
+  listed: ReadonlyArray<string> = []
+): Effect.Effect<Option.Option<ReadonlyArray<NodeId>>, CannotRun> => {
+  if (node.length === 0 && Option.isNone(nodes) && listed.length === 0) {
+    return Effect.succeedNone
+  }
+  const usual = Option.match(nodeCount, { onNone: () => Option.getOrElse(nodes, () => []), onSome: nodeIds })
+  const all = [...listed, ...usual, ...node]
+  const problem =
+    all.map(problemOf).find((text) => text !== undefined) ??
+    all.filter((name, index) => all.indexOf(name) !== index).map((name) => `two nodes are named ${name}`)[0]
+  return problem === undefined
+    ? Effect.succeedSome(all.map((name) => NodeId.make(name)))
+    : Effect.fail(cannotRun(problem))
+}
+
+/** Why a name is invalid for a node; undefined if it is valid. */
+const problemOf = (name: string): string | undefined => {
+  if (!/^[^\s/\\]+$/.test(name) || name === "." || name === "..") {
+    return `expected the name of a node, without spaces and slashes, got ${JSON.stringify(name)}`
+  }
+  // Maelstrom has the same rule, but does not report it.
+  if (isClient(NodeId.make(name))) {
+    return `${name} cannot be the name of a node: names that begin with c are those of clients`
+  }
+  return Services.names.some((service) => service === name)
+    ? `${name} cannot be the name of a node: it is that of a service`
+    : undefined
+}

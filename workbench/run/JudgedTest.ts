@@ -1,0 +1,47 @@
+/** Tests nodes in this process with a workload, and judges the run. */
+import { Effect } from "effect"
+import type * as Evidence from "../explain/Evidence.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import { type WorkloadName, workloadNames, workloads } from "../workloads/Workloads.ts"
+import * as InProcessTest from "./InProcessTest.ts"
+import { judged } from "./judged.ts"
+import type { Nodes } from "./Simulation.ts"
+import * as TestOptions from "./TestOptions.ts"
+import type { TestRecord } from "./TestProgram.ts"
+import type { TestResult } from "./TestResult.ts"
+
+/**
+ * The workload, and the options that differ from Maelstrom's defaults. By default there is one client for each node.
+ */
+export interface Settings extends TestOptions.Settings {
+  /** The name of a workload of Maelstrom, or a workload of your own. */
+  readonly workload: WorkloadName | AnyWorkload
+  /** Whether warnings make a test invalid. False by default. */
+  readonly strict?: boolean
+}
+
+export interface JudgedTest {
+  readonly workload: AnyWorkload
+  readonly options: TestOptions.TestOptions
+  readonly record: TestRecord
+  readonly result: TestResult<any>
+  /** The smallest proof for each kind of anomaly. */
+  readonly anomalies: ReadonlyArray<Evidence.Evidence>
+  readonly warnings: ReadonlyArray<Evidence.Evidence>
+}
+
+/** Runs a test in simulated time. Fails with `NodeFailed` if a node ends or breaks the protocol. */
+export const run = Effect.fn("JudgedTest.run")(function* (
+  nodes: Nodes,
+  { strict = false, workload: chosen, ...settings }: Settings
+) {
+  if (typeof chosen === "string" && !workloadNames.includes(chosen)) {
+    return yield* Effect.die(new TypeError(`workload is ${chosen}, expected one of ${workloadNames.join(", ")}`))
+  }
+  const workload: AnyWorkload = typeof chosen === "string" ? workloads[chosen] : chosen
+  const { nodeCount = TestOptions.defaults.nodeCount } = settings
+  const options = TestOptions.make({ concurrency: nodeCount, ...settings })
+  const record = yield* InProcessTest.run(nodes, workload, options)
+  const test: JudgedTest = { workload, options, record, ...judged(workload, options, record, { strict }) }
+  return test
+})

@@ -1,0 +1,160 @@
+/** Tests nodes in simulated time, with a workload and its faults. */
+import { Data, Effect, Logger, Option, References, SubscriptionRef } from "effect"
+import { excerpt } from "../../src/protocol/Text.ts"
+import type { Anomaly } from "../checkers/Verdict.ts"
+import { found } from "../checkers/findings/Finding.ts"
+import { calls, entries, type History } from "../record/History.ts"
+import type { Journal } from "../record/Journal.ts"
+import { isClient } from "../record/isClient.ts"
+import * as Watch from "../world/guests/Watch.ts"
+import type { Behaviour } from "../world/hosts/InProcess.ts"
+import { NodeFailed } from "../world/hosts/NodeHost.ts"
+import * as DeliveryOrder from "../world/network/DeliveryOrder.ts"
+import * as Draw from "../world/time/Draw.ts"
+import * as FiberOrder from "../world/time/FiberOrder.ts"
+import * as Seeds from "../world/time/Seeds.ts"
+import type { Timeline } from "../world/time/Timeline.ts"
+import { nodesOf, type TestOptions } from "./TestOptions.ts"
+import * as TestProgram from "./TestProgram.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import * as World from "./World.ts"
+
+/** Ways to observe and steer a test, besides its options. */
+export interface Controls<E = never> {
+  /** Updated every few thousand events. */
+  readonly progress?: SubscriptionRef.SubscriptionRef<TestProgram.Progress> | undefined
+  /** Called as often as `progress` is updated, and ends the test if it fails. */
+  readonly guard?: (now: TestProgram.Progress) => Effect.Effect<void, E>
+  /** How far each node's wall clock is ahead of the others, in milliseconds. */
+  readonly skewMillis?: ((node: string) => number) | undefined
+  /** Decides the order of events, instead of latencies. */
+  readonly order?: DeliveryOrder.DeliveryOrder | undefined
+  /** Runs another future of the test. */
+  readonly future?: Seeds.Future | undefined
+  /** Collects the state and the logs of guests. */
+  readonly watch?: Watch.Watch
+}
+
+/** Runs a test in simulated time. Equal options and clocks give a byte-identical history and journal. */
+export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
+  behaviour: Behaviour,
+  workload: AnyWorkload,
+  options: TestOptions,
+  { future, guard = () => Effect.void, order: chosen, progress, skewMillis, watch }: Controls<E> = {}
+) {
+  const isOrdered = (chosen ?? options.changePoints ?? options.schedule) !== undefined
+  let timeline: Timeline | undefined
+  const nowNanos = () => timeline?.nowNanos() ?? 0
+  const random: Seeds.Sources =
+    future === undefined
+      ? (name) => Seeds.random(options.seed, name)
+      : Seeds.sourcesOf(options.seed, future, nowNanos, isOrdered)
+  const order = chosen ?? orderOf(options, random)
+  const clock = (): Watch.Now => ({ journal: network.journal, timeNanos: time.nowNanos() })
+  const watched =
+    watch !== undefined && typeof behaviour === "function" ? Watch.around(behaviour, watch, clock) : behaviour
+  const { host, network, run, time } = World.make(watched, {
+    seed: options.seed,
+    skewMillis,
+    startupMillis,
+    order,
+    fibers: yield* FiberOrder.make(options.fibers, random),
+    random,
+    model: options.network,
+    latency: options.latency,
+    latencyDistribution: options.latencyDist,
+    transitNanos: typeof behaviour === "function" ? transitOf(random("transit"), nowNanos) : undefined
+  })
+  timeline = time
+  const test = TestProgram.make({ timeline: time, network, host, workload, options, order, random })
+  const stopFlood = floodGuard(nodesOf(options).length)
+  const report = Effect.gen(function* () {
+    const now = yield* test.progress
+    yield* stopFlood(now)
+    yield* guard(now)
+    yield* progress === undefined ? Effect.void : SubscriptionRef.set(progress, now)
+  })
+  // Only nodes are preempted at random. Preempting clients too would double the cost and find no race in a node.
+  const clients =
+    options.fibers === "random" ? Effect.provideService(test.run, References.PreventSchedulerYield, true) : test.run
+  return yield* Effect.catch(run(Effect.provideService(clients, Logger.CurrentLoggers, new Set()), report), (error) =>
+    error instanceof Flood
+      ? Effect.flatMap(test.soFar, (record) =>
+          Option.isSome(record)
+            ? Effect.succeed<TestProgram.TestRecord>({
+                ...record.value,
+                stopped: neverQuiet(record.value.history, error.messages)
+              })
+            : Effect.fail(notReady(network.journal, error.messages))
+        )
+      : Effect.fail(error)
+  )
+})
+
+/** Processes do not start at the same instant either. If nodes did, their periodic messages would cross. */
+const startupMillis = 40
+
+/**
+ * A message between processes takes 0.2 to 0.7 ms under Maelstrom even with `--latency 0`, as measured on its recorded
+ * runs. Programs get the same delays. Otherwise no two of their requests would overlap, and races would stay hidden.
+ *
+ * After 100 messages without a quiet moment, further messages take no time, so {@link floodGuard} still finds an
+ * endless exchange.
+ */
+const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number) => {
+  let busyUntilNanos = 0
+  let count = 0
+  return () => {
+    count = nowNanos() > busyUntilNanos ? 1 : count + 1
+    const nanos = count > 100 ? 0 : Seeds.delay(random, (next) => 200_000 + Draw.integerBelow(next, 500_000), 1)
+    busyUntilNanos = Math.max(busyUntilNanos, nowNanos() + nanos)
+    return nanos
+  }
+}
+
+/** The error for nodes that sent messages without end before the test began. */
+const notReady = (journal: Journal, messages: number): NodeFailed => {
+  const { body, dest, src } = journal.findLast(({ message }) => !isClient(message.src))!.message
+  const text = `was still sending after ${messages} messages, before any request. Its last message went to ${dest}: `
+  return new NodeFailed({ node: src, text: `${text}${excerpt(JSON.stringify(body))}`, log: [] })
+}
+
+/** The anomaly of nodes that sent messages without end, with the first request that was under way then. */
+const neverQuiet = (history: History, messages: number): Anomaly => {
+  const open = calls(history).find(({ completion }) => completion === undefined) ?? calls(history).at(-1)
+  return found({ kind: "endless-messages", count: messages }, open && entries(open))
+}
+
+class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
+
+/**
+ * Stops a test in which nodes send messages without end. Without latency, simulated time may never advance. With
+ * latencies, the messages may multiply at each hop.
+ *
+ * The limit is far above the traffic of correct nodes in a second, even if each node keeps sending all values to all
+ * others.
+ */
+const floodGuard = (nodeCount: number) => {
+  const pairs = nodeCount ** 2
+  const maximum = Math.max(1_000_000, 1000 * pairs)
+  let second = TestProgram.notStarted
+  return (now: TestProgram.Progress): Effect.Effect<void, Flood> => {
+    if (now.seconds >= second.seconds + 1) {
+      second = now
+    }
+    const messages = now.messages - second.messages
+    return messages <= Math.max(50_000, Math.min(100 * pairs * (1 + now.operations), maximum))
+      ? Effect.void
+      : Effect.fail(new Flood({ messages }))
+  }
+}
+
+const orderOf = (options: TestOptions, random: Seeds.Sources): DeliveryOrder.DeliveryOrder | undefined => {
+  const { changePoints, schedule } = options
+  if (schedule !== undefined) {
+    return DeliveryOrder.follow(schedule)
+  }
+  return changePoints === undefined
+    ? undefined
+    : DeliveryOrder.byPriorities(options, changePoints, random("priorities"))
+}

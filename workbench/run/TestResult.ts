@@ -1,0 +1,124 @@
+/** Judges a test: Maelstrom's verdict and figures, the official limits, and warnings for a strict verdict. */
+import { Duration } from "effect"
+import { composite, type CompositeResults, type Net, refusals, unknownOutcomes } from "../checkers/Composite.ts"
+import type { Anomaly, CheckerResults } from "../checkers/Verdict.ts"
+import { unmatchedReplies } from "../world/clients/Replies.ts"
+import { found } from "../checkers/findings/Finding.ts"
+import { calls, entries, nodeName, type Call, type ClientBinding } from "../record/History.ts"
+import { statistics } from "../record/Statistics.ts"
+import type { Workload } from "../workloads/Workload.ts"
+import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
+import * as LateRefusals from "./LateRefusals.ts"
+import { checkLimits, figuresOf, type LimitResult, type Limits } from "./RunResults.ts"
+import type { TestOptions } from "./TestOptions.ts"
+import type { TestRecord } from "./TestProgram.ts"
+
+/** The verdict of a test. `Results` are the results of the workload's checker. */
+export interface TestResult<out Results = WorkloadResults> {
+  /** Whether the run passes: the verdict, the limits, and with `strict` the warnings too. */
+  readonly valid: boolean
+  readonly results: TestResults<Results>
+  /** Each official limit with the measured figure. */
+  readonly limits: ReadonlyArray<LimitResult>
+  /** Why the verdict is invalid, with the fewest operations that prove it. */
+  readonly anomalies: ReadonlyArray<Anomaly>
+  /** Bugs that Maelstrom does not report. */
+  readonly warnings: ReadonlyArray<Anomaly>
+}
+
+/** The results of the checkers, and the network traffic. */
+export interface TestResults<out Results> extends CompositeResults<Results> {
+  readonly net: Net
+}
+
+export interface Options {
+  readonly limits?: Limits | undefined
+  /** Whether warnings make a run invalid. False by default. */
+  readonly strict?: boolean
+}
+
+/** Judges a test by the name of its workload. */
+export const judge = <Name extends WorkloadName>(
+  workload: Name,
+  options: TestOptions,
+  record: TestRecord,
+  judging?: Options
+): TestResult<WorkloadResults<Name>> =>
+  judgeBy(workloads[workload] as Workload<any, any, WorkloadResults<Name>>, options, record, judging)
+
+/** Judges a test of any workload. */
+export const judgeBy = <Results extends CheckerResults>(
+  workload: Workload<any, any, Results>,
+  options: TestOptions,
+  record: TestRecord,
+  { limits, strict = false }: Options = {}
+): TestResult<Results> => {
+  const { anomalies, results: checked, validity, warnings: ofHistory } = composite(workload)(record.history, options)
+  const specific = [
+    ...unanswered(record, options),
+    ...ofHistory,
+    ...(validity === false ? [] : LateRefusals.anomalies(workload, record, options))
+  ]
+  const isExplained = anomalies.length > 0 || specific.length > 0
+  const punctual = isPunctual(options)
+  const warnings = isExplained
+    ? specific
+    : [...refusals(record.history, workload.isConditional, punctual), ...unknownOutcomes(record.history, punctual)]
+  const results = { ...checked, net: { ...statistics(record.journal, record.history), validity: true } }
+  const limitResults = limits === undefined ? [] : checkLimits(limits, figuresOf(workload, results))
+  if (record.stopped !== undefined) {
+    // Other anomalies are ignored: a stopped test has an incomplete history.
+    const anomalies = [record.stopped]
+    return { valid: false, results: { ...results, validity: false }, limits: limitResults, anomalies, warnings: [] }
+  }
+  return {
+    valid: validity === true && limitResults.every(({ ok }) => ok) && !(strict && warnings.length > 0),
+    results,
+    limits: limitResults,
+    anomalies,
+    warnings
+  }
+}
+
+/**
+ * Whether a reply can only be late because of the node, or of the faults in the history. If the order of messages is
+ * chosen, or messages and nodes are slow, a reply can take seconds.
+ */
+const isPunctual = (options: TestOptions): boolean =>
+  options.changePoints === undefined &&
+  options.interventions === undefined &&
+  options.schedule === undefined &&
+  options.faults.loss === 0 &&
+  Duration.isLessThanOrEqualTo(Duration.sum(options.latency, options.jitter.mean), shortDelay)
+
+/** Clients wait at least a hundred times as long for a reply. */
+const shortDelay = Duration.millis(10)
+
+/** Warnings about clients that received no answer, because a reply matched no request or was never finished. */
+export const unanswered = (
+  { complaints = {}, history, journal, originNanos }: TestRecord,
+  binding: ClientBinding
+): ReadonlyArray<Anomaly> => {
+  const unanswered = Map.groupBy(calls(history).filter(isUnanswered), ({ invocation }) => nodeName(invocation, binding))
+  return [
+    ...unmatchedReplies(journal).map(({ node, text, timeNanos }) => {
+      const call = unanswered.get(node)?.find((call) => isUnderWay(call, timeNanos - originNanos))
+      return found({ kind: "unmatched-reply", node, problem: text }, call && entries(call))
+    }),
+    ...Object.entries(complaints).flatMap(([node, problem]) =>
+      (unanswered.get(node) ?? [])
+        .slice(0, 1)
+        .map((call) => found({ kind: "unfinished-output", node, problem }, entries(call)))
+    )
+  ]
+}
+
+/** Whether the client received nothing at all, not even an error or a malformed reply. */
+const isUnanswered = ({ completion }: Call): boolean =>
+  completion === undefined ||
+  completion.error === "net-timeout" ||
+  (typeof completion.error === "string" && completion.error.startsWith("indeterminate: timeout: no reply to "))
+
+/** In real time, a client takes a moment to send. */
+const isUnderWay = ({ completion, invocation }: Call, nanos: number): boolean =>
+  invocation.time <= nanos && nanos <= (completion?.time ?? Number.POSITIVE_INFINITY)

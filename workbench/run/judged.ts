@@ -1,0 +1,55 @@
+/** Turns the record of a test into its verdict with proofs. */
+import * as Evidence from "../explain/Evidence.ts"
+import { found } from "../checkers/findings/Finding.ts"
+import { isClientOperation, nodeName } from "../record/History.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import type { TestOptions } from "./TestOptions.ts"
+import type { TestRecord } from "./TestProgram.ts"
+import { judgeBy, type Options } from "./TestResult.ts"
+
+/** Judges a record, and selects the smallest proof for each kind of anomaly, and for a missed limit. */
+export const judged = (workload: AnyWorkload, options: TestOptions, record: TestRecord, judging: Options) => {
+  const result = judgeBy(workload, options, record, judging)
+  const run = { ...record, ...options, workload }
+  const excess = result.limits.flatMap(({ id, limit, measured, ok }) =>
+    ok || id !== "serverMessagesPerOperation" || measured === undefined || record.stopped
+      ? []
+      : found({ kind: "too-many-messages", measured, limit })
+  )
+  const isSlow = !record.stopped && result.limits.some(({ id, ok }) => !ok && id !== "serverMessagesPerOperation")
+  const [traffic] = Evidence.select(excess.length === 0 && isSlow ? [found({ kind: "too-slow" })] : excess, run)
+  const logs = new Map(Object.entries(record.storedLogs ?? record.logs))
+
+  /** A handler that throws leaves its request unanswered, and only stderr shows why. Each log is shown once. */
+  const withLog = (evidence: Evidence.Evidence): Evidence.Evidence => {
+    const timedOut = evidence.operations
+      .filter(isClientOperation)
+      .find(({ error }) => /timeout/.test(JSON.stringify(error ?? "")))
+    const node = timedOut && nodeName(timedOut, options)
+    const lines = lastError(logs.get(node ?? "") ?? [])
+    if (lines.length === 0 || evidence.finding === undefined || evidence.faults !== undefined) {
+      return evidence
+    }
+    logs.delete(node!)
+    const log = [`${node} wrote to stderr:`, ...lines.map((line) => `  ${line}`)]
+    return {
+      ...evidence,
+      message: [`${evidence.message}`, ...log].join("\n    "),
+      finding: { ...evidence.finding, log }
+    }
+  }
+  const anomalies = Evidence.select(result.anomalies, run).map(withLog)
+  return {
+    result,
+    warnings: Evidence.select(result.warnings, run).map(withLog),
+    anomalies,
+    ...(traffic !== undefined && { traffic })
+  }
+}
+
+/** The lines around the last error of a log. Many libraries also log every message, and these lines are left out. */
+const lastError = (log: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const lines = log.filter((line) => !line.includes('"type":'))
+  const at = lines.findLastIndex((line) => /error|exception|panic|fail/i.test(line) && !/^\s/.test(line))
+  return at === -1 ? [] : lines.slice(0, at + 4).slice(-10)
+}

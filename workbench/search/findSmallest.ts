@@ -1,0 +1,128 @@
+/** Finds the smallest run that fails in the same way as another. It is easier to read than the original. */
+import { Array, Cause, Duration, Effect } from "effect"
+import type { Verdict } from "../checkers/Verdict.ts"
+import * as Intervention from "../world/faults/Intervention.ts"
+import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
+import type { Progress, TestRecord } from "../run/TestProgram.ts"
+import { judge } from "../run/TestResult.ts"
+import * as Shrink from "./shrink/Shrink.ts"
+import { workloads } from "../workloads/Workloads.ts"
+import { execute } from "../plan/execute.ts"
+import type { TestPlan } from "../plan/TestPlan.ts"
+import { mainProblem, problemsOf, type SmallestRun, type TestReport } from "../plan/TestReport.ts"
+
+/** The smallest run that was found, and its description for the report. */
+export interface Smallest {
+  readonly said: SmallestRun
+  readonly options: TestOptions
+  readonly record: TestRecord
+}
+
+/** Callbacks for the progress of a search. */
+export interface Watcher {
+  /** A smaller run was found. The search may be interrupted before it ends. */
+  readonly onSmaller?: (smaller: Smallest) => void
+  /** Reports the number of runs tried so far. */
+  readonly onTried?: (smallest: NonNullable<Progress["smallest"]>) => Effect.Effect<void>
+}
+
+/**
+ * Finds the smallest run of a plan that has the first problem of the report. Returns undefined if the problem is not
+ * shown by operations, as for a limit, or if no smaller run fails often enough.
+ */
+export const findSmallest = Effect.fn("findSmallest")(function* (
+  plan: TestPlan,
+  report: TestReport,
+  record: TestRecord,
+  { onSmaller, onTried = () => Effect.void }: Watcher = {}
+) {
+  const isRepeatable = plan.nodes.kind !== "process"
+  const { atMost, each, last } = isRepeatable ? simulated : ofProcesses
+  const { options, strict, workload } = plan
+  const name = mainProblem(report)?.name
+  if (name === undefined) {
+    return undefined
+  }
+  const runOf = (
+    options: TestOptions,
+    record: TestRecord,
+    found: Pick<Verdict, "anomalies" | "warnings">
+  ): Shrink.Run => ({ options, record, anomalies: problemsOf({ ...found, strict }) })
+  const once = (options: TestOptions) =>
+    execute({ ...plan, options }).pipe(
+      Effect.map((record) => runOf(options, record, judge(workload, options, record, { strict }))),
+      // A node failure is a different bug.
+      Effect.catchCause((cause) =>
+        Cause.hasInterrupts(cause) ? Effect.interrupt : Effect.succeed({ options, record, anomalies: [] })
+      )
+    )
+  const several = Effect.fnUntraced(function* (options: TestOptions, times: number) {
+    // Runs in real time are idle most of the time.
+    const runs = yield* Effect.all(Array.replicate(once(options), times), { concurrency: 5 })
+    return Object.groupBy(runs, (each) =>
+      each.anomalies.some((anomaly) => anomaly.name === name) ? "failing" : "other"
+    )
+  })
+  const described = (
+    { isMinimal, run, size, tried }: Shrink.Shrunk,
+    fails?: NonNullable<SmallestRun["fails"]>
+  ): Smallest => ({
+    said: { name, ...size, tried, isMinimal, ...(fails && { fails }), steps: stepsOf(run.options) },
+    options: run.options,
+    record: run.record
+  })
+  let told = options
+  const shrunk = yield* Shrink.shrink(runOf(options, record, report), {
+    name,
+    atMost,
+    isRepeatable,
+    workload: workloads[workload],
+    run: (options) =>
+      Effect.map(several(options, each), ({ failing = [], other = [] }) =>
+        failing.length >= other.length ? failing[0]! : other[0]!
+      ),
+    onTried: Effect.fnUntraced(function* (size, tried, run) {
+      if (run.options !== told) {
+        told = run.options
+        onSmaller?.(described({ run, size, tried, isMinimal: false }))
+      }
+      yield* onTried({ ...size, tried })
+    })
+  })
+  if (isRepeatable) {
+    return described(shrunk)
+  }
+  const smallest = shrunk.run.options
+  if (smallest === options) {
+    return undefined
+  }
+  const { failing = [] } = yield* several(smallest, last)
+  return described(shrunk, { times: failing.length, of: last })
+})
+
+/**
+ * How long the search may take, in CPU time if simulated, and how often a test runs. Processes never run the same way
+ * twice: each candidate runs `each` times concurrently, and half of these runs must fail. The smallest runs `last`
+ * times at the end, to measure how often it fails.
+ */
+const ofProcesses = { atMost: Duration.minutes(1), each: 4, last: 10 }
+const simulated = { atMost: Duration.seconds(20), each: 1, last: 0 }
+
+/** The faults and operations of a run in words, up to a readable number. */
+const stepsOf = (options: TestOptions): ReadonlyArray<string> => {
+  const nodes = nodesOf(options)
+  const steps = [
+    ...(options.interventions ?? []).map((each) => ({
+      at: "seconds" in each ? each.seconds : 0,
+      text: Intervention.printAll([each]).replace(/^[\d.]+ /, "")
+    })),
+    ...(options.operations ?? []).map(({ client, f, time, value }) => ({
+      at: time / 1e9,
+      text: `${nodes[client % nodes.length]} is asked: ${f} ${JSON.stringify(value) ?? ""}`
+    }))
+  ].toSorted((left, right) => left.at - right.at)
+  const shown = steps.slice(0, maxSteps).map(({ at, text }) => `${at.toFixed(3)} s  ${text}`)
+  return steps.length > maxSteps ? [...shown, `… ${steps.length - maxSteps} more …`] : shown
+}
+
+const maxSteps = 12

@@ -1,0 +1,94 @@
+/**
+ * Stores runs in folders with Maelstrom's layout.
+ *
+ * `<directory>/<workload>/<time>-seed-<seed>/` contains `results.json`, `history.jsonl`, a readable `history.txt`,
+ * `messages.jsonl` and `node-logs/<node>.log`. `<directory>/<workload>/latest` and `<directory>/latest` link to the
+ * last run.
+ *
+ * If reads return all values, the files grow with the square of the operations. Very long files are stored as
+ * `history.jsonl.zst` and `messages.jsonl.zst`, and `history.txt` has only the lengths of lists.
+ */
+import { Clock, DateTime, Effect, FileSystem, Function, Path } from "effect"
+import { makeFolders } from "../../src/services/Files.ts"
+import { prefixOf } from "../data/GrowingList.ts"
+import * as HistoryFile from "./HistoryFile.ts"
+import * as LineFile from "./LineFile.ts"
+import type { History } from "../record/History.ts"
+import { lineOf } from "../record/Journal.ts"
+import type { TestRecord } from "../run/TestProgram.ts"
+
+/** Creates the folder of a new run. No other run gets the same folder. */
+export const makeFolder = Effect.fn("RunFolder.makeFolder")(function* (
+  directory: string,
+  workload: string,
+  seed: number | string
+) {
+  const path = yield* Path.Path
+  const now = DateTime.makeUnsafe(yield* Clock.currentTimeMillis)
+  const time = DateTime.formatIso(now).replaceAll(/[-:]/g, "")
+  const folder = path.join(directory, workload, `${time}-seed-${seed}`)
+  yield* makeFolders(folder)
+  return folder
+})
+
+/** The files that {@link write} creates. */
+export const fileNames = ({ history }: Pick<TestRecord, "history">): ReadonlyArray<string> => {
+  const ending = LineFile.hasZstd && isRepetitive(history) ? `.jsonl${LineFile.compressed}` : ".jsonl"
+  return ["history.txt", `history${ending}`, `messages${ending}`, "results.json", "node-logs/"]
+}
+
+/** Whether the lists of a history, which memory holds only once, would fill files of gigabytes. */
+const isRepetitive = Function.memoize(
+  (history: History): boolean =>
+    history.reduce((sum, operation) => sum + (prefixOf(operation)?.textLength ?? 0), 0) > maxRepeated
+)
+
+/** In characters. `messages.jsonl` is more than twice as long. */
+const maxRepeated = 400_000_000
+
+export const nodeLogs = (folder: string): Effect.Effect<string, never, Path.Path> =>
+  Effect.map(Path.Path, (path) => path.join(folder, "node-logs"))
+
+export const removeFolder = (folder: string) =>
+  Effect.flatMap(FileSystem.FileSystem, (fileSystem) => fileSystem.remove(folder, { recursive: true }))
+
+/** Writes all files, with `results` as `results.json`, and makes this the latest run. */
+export const write = Effect.fn("RunFolder.write")(function* (folder: string, record: TestRecord, results: unknown) {
+  yield* writeFiles(folder, record, results)
+  const path = yield* Path.Path
+  const ofWorkload = path.dirname(folder)
+  const all = path.dirname(ofWorkload)
+  yield* replaceLink(path.join(ofWorkload, "latest"), path.basename(folder))
+  yield* replaceLink(path.join(all, "latest"), path.relative(all, folder))
+})
+
+/** Writes all files into a folder, which may be inside of another run's folder. */
+export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
+  folder: string,
+  record: TestRecord,
+  results: unknown
+) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const logs = yield* nodeLogs(folder)
+  yield* fileSystem.makeDirectory(logs, { recursive: true })
+  yield* fileSystem.writeFileString(path.join(folder, "results.json"), `${JSON.stringify(results, undefined, 2)}\n`)
+  const [text, history, messages] = fileNames(record).map((name) => path.join(folder, name))
+  const isShort = isRepetitive(record.history)
+  yield* HistoryFile.save(history!, record.history)
+  yield* LineFile.write(text!, record.history, (entry) => HistoryFile.textLine(entry, isShort))
+  yield* LineFile.write(messages!, record.journal, lineOf(record.originNanos))
+  for (const [node, lines] of Object.entries(record.logs)) {
+    yield* LineFile.write(path.join(logs, `${node}.log`), lines, (line) => line)
+  }
+})
+
+// Creates a new link and renames it, because another run may replace the link at the same time.
+const replaceLink = Effect.fnUntraced(function* (link: string, target: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const fresh = `${link}-${path.basename(target)}`
+  yield* fileSystem.remove(fresh, { force: true })
+  yield* fileSystem.symlink(target, fresh)
+  yield* fileSystem.rename(fresh, link)
+})

@@ -1,0 +1,125 @@
+/**
+ * The record of a sweep: its test, its seeds, and the results so far.
+ *
+ * The folder `<store>/sweeps/<time>-<challenge>/` contains the record in `sweep.json`, and a line for each failing seed
+ * in `failing.jsonl`.
+ */
+import { DateTime, Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
+import { makeFolders, textOf } from "../../src/services/Files.ts"
+import * as StoredFormat from "../../src/services/StoredFormat.ts"
+import { fromText } from "../data/ExactNumber.ts"
+import { TestPlan } from "../plan/TestPlan.ts"
+import { Build } from "../plan/Version.ts"
+import * as SeedSet from "../plan/SeedSet.ts"
+import * as Tally from "../search/Tally.ts"
+
+/**
+ * - `id`: a unique name.
+ * - `plan`: the test, with seed 0.
+ * - `arguments`: the arguments of `glomers test` for this plan.
+ * - `began`: the start in milliseconds since 1970.
+ * - `millis`: the duration, without interruptions.
+ * - `sizes`: the sizes of the ranges that workers run.
+ * - `done`: the seeds that are counted in `tally`.
+ * - `shown`: the stored run of each finding, as a folder of the store.
+ */
+export const SweepRecord = Schema.Struct({
+  id: Schema.String,
+  plan: TestPlan,
+  arguments: Schema.Array(Schema.String),
+  seeds: SeedSet.Seeds,
+  ...Build.fields,
+  began: Schema.Number,
+  millis: Schema.Number,
+  sizes: SeedSet.Sizes,
+  done: SeedSet.SeedSet,
+  tally: Tally.Tally,
+  shown: Schema.Record(Schema.String, Schema.String)
+})
+export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
+
+export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
+
+const format: StoredFormat.StoredFormat = { name: "sweep", version: 2, since: "0.3.0" }
+
+const Line = fromText(StoredFormat.versioned(format, SweepRecord))
+/** The record as one line of JSON. */
+export const encode = Schema.encodeSync(Line)
+
+const folderName = "sweeps"
+const fileName = "sweep.json"
+const failingName = "failing.jsonl"
+
+export const makeFolder = Effect.fn("SweepRecord.makeFolder")(function* (store: string, { began, plan }: SweepRecord) {
+  const path = yield* Path.Path
+  const time = DateTime.formatIso(DateTime.makeUnsafe(began)).replaceAll(/[-:]/g, "")
+  const folder = path.join(store, folderName, `${time}-${plan.challenge ?? plan.workload}`)
+  yield* makeFolders(folder)
+  return folder
+})
+
+/** Replaces the record in its folder atomically, so that readers never see a partial record. */
+export const save = Effect.fn("SweepRecord.save")(function* (folder: string, record: SweepRecord) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const file = `${folder}/${fileName}`
+  yield* fileSystem.writeFileString(`${file}.new`, `${encode(record)}\n`)
+  yield* fileSystem.rename(`${file}.new`, file)
+})
+
+/** Appends failing seeds. If the record is not {@link save}d afterwards, {@link forgetUncounted} removes them again. */
+export const addFailing = Effect.fn("SweepRecord.addFailing")(function* (
+  folder: string,
+  failing: ReadonlyArray<Tally.Failing>
+) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const lines = failing.map(({ findings, seed }) => `${JSON.stringify({ seed, findings })}\n`)
+  yield* fileSystem.writeFileString(`${folder}/${failingName}`, lines.join(""), { flag: "a" })
+})
+
+/** Removes failing seeds that the record does not count, because the sweep was killed before it was saved. */
+export const forgetUncounted = Effect.fn("SweepRecord.forgetUncounted")(function* (
+  folder: string,
+  { done }: SweepRecord
+) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const file = `${folder}/${failingName}`
+  if (!(yield* fileSystem.exists(file))) {
+    return
+  }
+  yield* fileSystem.stream(file).pipe(
+    Stream.decodeText(),
+    Stream.splitLines,
+    Stream.filter((line) => Option.exists(decodeFailing(line), ({ seed }: Tally.Failing) => SeedSet.has(done, seed))),
+    Stream.map((line) => `${line}\n`),
+    Stream.encodeText,
+    Stream.run(fileSystem.sink(`${file}.new`))
+  )
+  yield* fileSystem.rename(`${file}.new`, file)
+})
+
+const decodeFailing = Schema.decodeOption(Schema.fromJsonString(Tally.Failing))
+
+export const load = Effect.fn("SweepRecord.load")(function* (folder: string) {
+  return Option.flatMap(yield* textOf(`${folder}/${fileName}`), Schema.decodeOption(Line))
+})
+
+/** Says why {@link load} cannot read a folder's record, as the end of a sentence. Undefined without a record. */
+export const problem = Effect.fn("SweepRecord.problem")(function* (folder: string) {
+  const text = yield* textOf(`${folder}/${fileName}`)
+  if (Option.isNone(text)) {
+    return undefined
+  }
+  const refusal = StoredFormat.refusalOfText(format, text.value)
+  return refusal === undefined
+    ? "is damaged, and may belong to this sweep: remove the folder to start again"
+    : `cannot be read: ${refusal}`
+})
+
+/** The folders of all sweeps of a store, newest first. */
+export const folders = Effect.fn("SweepRecord.folders")(function* (store: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const folder = path.join(store, folderName)
+  const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
+  return names.toSorted(Order.flip(Order.String)).map((name) => path.join(folder, name))
+})

@@ -1,0 +1,169 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Schema } from "effect"
+import { defaultOptions } from "../../checkers/Verdict.ts"
+import { check, Results } from "../../checkers/LinKvChecker.ts"
+import { indices } from "./elle/registerHistory.ts"
+import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+
+/** An operation from its beginning to its end, with nothing in between. */
+const runs = (process: number, f: string, value: unknown, read?: unknown): ReadonlyArray<TinyEntry> => [
+  [process, "invoke", f, value],
+  [process, "ok", f, read === undefined ? value : [(value as ReadonlyArray<unknown>)[0], read]]
+]
+
+const refused = (process: number, f: string, value: unknown, reason: string): ReadonlyArray<TinyEntry> => [
+  [process, "invoke", f, value],
+  [process, "fail", f, value, { error: [reason, "no"] }]
+]
+
+const judged = (...entries: ReadonlyArray<TinyEntry>) => check(tinyHistory(...entries), defaultOptions)
+
+const write = runs(0, "write", [1, 7])
+
+/** Operations on a single register, one after the other. */
+const onRegister = (...operations: ReadonlyArray<readonly [f: string, value: unknown]>) =>
+  operations.flatMap(([f, value]): ReadonlyArray<TinyEntry> => [
+    [0, "invoke", f, f === "read" ? null : value],
+    [0, "ok", f, value]
+  ])
+
+describe("LinKv", () => {
+  it("checks each key separately, and names the keys that are not linearizable", () => {
+    const { anomalies, results, validity } = judged(
+      ...write,
+      ...runs(1, "read", [1, null], 7),
+      ...runs(0, "write", [2, 8]),
+      ...runs(1, "cas", [2, [8, 9]]),
+      ...runs(0, "read", [2, null], 8)
+    )
+    assert.isFalse(validity)
+    assert.deepStrictEqual(results.failures, [2])
+    assert.deepStrictEqual(Schema.encodeSync(Results)(results)["results"], {
+      "1": { "valid?": true, linearizable: { "valid?": true } },
+      "2": {
+        "valid?": false,
+        linearizable: {
+          "valid?": false,
+          op: { index: 9, time: 9_000_000_000, type: "ok", process: 0, f: "read", value: [2, 8] },
+          configs: [{ model: { value: 9 } }]
+        }
+      }
+    })
+    assert.deepStrictEqual(
+      anomalies.map(({ message, name, operations }) => [name, message, indices(operations)]),
+      [
+        [
+          "nonlinearizable",
+          "On key 2, a read of 8 fits nowhere (9): in whatever order the 2 operations before it took place, the key held 9.",
+          [6, 7, 8, 9]
+        ]
+      ]
+    )
+  })
+
+  it("decides a key with many concurrent operations if all written values are unique", () => {
+    // Fourteen writes are under way during all reads, so there are far too many orders to try.
+    const clients = Array.from({ length: 14 }, (_, client) => client)
+    const all = clients.flatMap((client): ReadonlyArray<TinyEntry> => [[client, "invoke", "write", [1, client]]])
+    const reads = clients.flatMap((client) => runs(20, "read", [1, null], client))
+    const ends = clients.map((client): TinyEntry => [client, "ok", "write", [1, client]])
+    assert.isTrue(judged(...all, ...reads, ...ends).validity)
+    const { anomalies, validity } = judged(...all, ...reads, ...runs(20, "read", [1, null], 3), ...ends)
+    assert.isFalse(validity)
+    assert.deepStrictEqual(
+      anomalies.map(({ message, operations }) => [message, indices(operations)]),
+      [
+        [
+          "On key 1, a read of 3 fits nowhere (43): in whatever order the 4 operations shown before it took place, " +
+            "the key held 4.",
+          [3, 4, 20, 21, 22, 23, 42, 43, 47, 48]
+        ]
+      ]
+    )
+  })
+
+  it("reports which values a key may have held, and which operations wrote them", () => {
+    const { anomalies } = judged(
+      ...write,
+      [1, "invoke", "write", [1, 3]],
+      [2, "invoke", "write", [1, 4]],
+      [1, "ok", "write", [1, 3]],
+      [2, "ok", "write", [1, 4]],
+      ...runs(0, "cas", [1, [7, 8]])
+    )
+    assert.deepStrictEqual(
+      anomalies.map(({ message, operations }) => [message, indices(operations)]),
+      [
+        [
+          "On key 1, a cas from 7 to 8 fits nowhere (7): in whatever order the 3 operations before it took place, " +
+            "the key held 4 or 3.",
+          [2, 3, 4, 5, 6, 7]
+        ]
+      ]
+    )
+  })
+
+  it.each([
+    { what: "a value that nobody wrote", after: [], message: "the key held nothing yet." },
+    { what: "a value that was replaced", after: write, message: "after the operation before it the key held 7." }
+  ])("finds a read of $what", ({ after, message }) => {
+    const [anomaly] = judged(...after, ...runs(1, "read", [1, null], 5)).anomalies
+    assert.strictEqual(anomaly?.message, `On key 1, a read of 5 fits nowhere (${after.length + 1}): ${message}`)
+  })
+
+  it("treats operations without keys as operations on a single register", () => {
+    assert.isTrue(judged(...onRegister(["write", 1], ["cas", [1, 2]], ["read", 2])).validity)
+    const { anomalies, validity } = judged(...onRegister(["write", 1], ["write", 2], ["read", 1]))
+    assert.isFalse(validity)
+    assert.match(anomalies[0]!.message, /^On key "register", a read of 1 fits nowhere/)
+  })
+
+  it("takes the key of a read from its result if the request lacks it", () => {
+    const read: ReadonlyArray<TinyEntry> = [
+      [1, "invoke", "read", null],
+      [1, "ok", "read", [1, 7]]
+    ]
+    assert.isTrue(judged(...write, ...runs(0, "write", [2, 8]), ...read).validity)
+    assert.isFalse(judged(...write, ...runs(0, "write", [1, 8]), ...read).validity)
+  })
+
+  it("lets an unanswered operation take effect, but not a failed operation", () => {
+    const lost: ReadonlyArray<TinyEntry> = [[0, "invoke", "write", [1, 5]]]
+    const reads = runs(1, "read", [1, null], 5)
+    assert.isTrue(judged(...lost, ...reads).validity)
+    assert.isTrue(judged(...lost, [0, "info", "write", [1, 5], { error: "net-timeout" }], ...reads).validity)
+    assert.isFalse(judged(...refused(0, "write", [1, 5], "temporarily-unavailable"), ...reads).validity)
+  })
+
+  it.each([
+    {
+      what: "a cas that is refused although its value matches",
+      refusal: refused(1, "cas", [1, [7, 8]], "precondition-failed"),
+      message: "a cas from 7 to 8, which was refused, fits nowhere"
+    },
+    {
+      what: "an existing key that is not found",
+      refusal: refused(1, "read", [1, null], "key-does-not-exist"),
+      message: "a read that found nothing fits nowhere"
+    },
+    { what: "null for a value", refusal: runs(1, "read", [1, null]), message: "a read that found nothing fits nowhere" }
+  ])("warns of $what, which Maelstrom accepts", ({ message, refusal }) => {
+    const { validity, warnings } = judged(...write, ...refusal)
+    assert.isTrue(validity)
+    assert.deepStrictEqual(
+      warnings.map(({ name }) => name),
+      ["wrong-refusal"]
+    )
+    assert.include(warnings[0]!.message, message)
+  })
+
+  it("accepts legitimate refusals", () => {
+    const { validity, warnings } = judged(
+      ...refused(1, "read", [1, null], "key-does-not-exist"),
+      ...refused(1, "cas", [1, [7, 8]], "key-does-not-exist"),
+      ...write,
+      ...refused(1, "cas", [1, [6, 8]], "precondition-failed")
+    )
+    assert.deepStrictEqual([validity, warnings], [true, []])
+  })
+})

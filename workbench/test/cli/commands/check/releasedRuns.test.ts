@@ -1,0 +1,102 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Layer } from "effect"
+import * as Zlib from "node:zlib"
+import { readPage } from "../../../../pages/report/PageData.ts"
+import { Bundle } from "../../Bundle.ts"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import { run } from "../../Process.ts"
+
+/** Runs that earlier commits stored. The first two are of release 0.1.0; 07a3ef0 stored neither flags nor nodes. */
+const released = (commit: "07a3ef0" | "638ccb9" | "2b49091a", workload: string) =>
+  new URL(`../../../fixtures/released/runs/${commit}/${workload}`, import.meta.url).pathname
+
+/** The summary in the report page of a run. */
+const summaryIn = Effect.fnUntraced(function* (folder: string) {
+  const page = yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/report.html`)
+  const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(page)!
+  return readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString()).summary
+})
+
+const valid = "txn-rw-register"
+const invalid = "broadcast"
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
+  "a run of an earlier release",
+  (it) => {
+    it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s has the same verdict when it is checked", (commit) =>
+      Effect.gen(function* () {
+        for (const [workload, expected] of [
+          [valid, 0],
+          [invalid, 1]
+        ] as const) {
+          const { code, stderr } = yield* invoke(["check", released(commit, workload)])
+          assert.strictEqual(code, expected)
+          const assumed = commit === "638ccb9" ? /^$/ : /that are not given are those of challenge (3b|6c)\n$/
+          assert.match(stderr, assumed)
+        }
+      })
+    )
+
+    it.effect.each(["07a3ef0", "638ccb9"] as const)("of commit %s gets its page when it is opened", (commit) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = `${yield* temporaryDirectory}/run`
+        yield* fs.copy(released(commit, invalid), folder)
+        // Without a PATH there is no browser to start.
+        const { code, stderr, stdout } = yield* run(["open", folder], { PATH: "" })
+        assert.deepStrictEqual([code, stdout], [0, `${folder}/report.html`])
+        assert.notMatch(stderr, /replay|shrink/)
+        const summary = yield* summaryIn(folder)
+        assert.strictEqual(summary.again, commit === "638ccb9" ? `npx glomers replay ${folder}` : undefined)
+        // The stored report has no facts, so the run was judged again.
+        assert.strictEqual(summary.anomalies[0]?.finding?.kind, "lost")
+      })
+    )
+
+    it.effect("in the formats run 1 and pinpoint 1 opens with its smallest run and its moment", () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = `${yield* temporaryDirectory}/run`
+        yield* fs.copy(released("2b49091a", invalid), folder)
+        assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
+        const { anomalies, pinpoint, smallest } = yield* summaryIn(folder)
+        assert.strictEqual(anomalies[0]?.finding?.kind, "lost")
+        assert.isDefined(smallest)
+        assert.deepInclude(pinpoint, { verdict: "stretch", from: 0, to: 20_000_000 })
+      })
+    )
+
+    it.effect("runs again, with the same verdict", () =>
+      Effect.gen(function* () {
+        const out = yield* temporaryDirectory
+        for (const [workload, expected] of [
+          [valid, 0],
+          [invalid, 1]
+        ] as const) {
+          const { code, stderr, stdout } = yield* invoke([
+            "replay",
+            released("638ccb9", workload),
+            "--json",
+            "--out",
+            out
+          ])
+          assert.strictEqual(code, expected)
+          assert.include(stderr, "was written by glomers 0.1.0 (638ccb9202c1)")
+          assert.strictEqual(JSON.parse(stdout).workload, workload)
+        }
+      })
+    )
+
+    it.effect.each(["replay", "shrink"])(
+      "without flags is refused by %s in one line that names its challenge",
+      (command) =>
+        Effect.gen(function* () {
+          const { code, stderr, stdout } = yield* invoke([command, released("07a3ef0", invalid)])
+          assert.deepStrictEqual([code, stdout], [2, ""])
+          assert.match(stderr, /^glomers: [^\n]+ did not store flags: run the test again with glomers test 3b\n$/)
+        })
+    )
+  }
+)

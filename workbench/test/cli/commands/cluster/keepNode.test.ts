@@ -1,0 +1,92 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Fiber, FileSystem, Option, Schedule } from "effect"
+import { ChildProcess } from "effect/process"
+import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
+import { ClusterName } from "../../../../nats/NatsCluster.ts"
+import { Nats } from "../../../../nats/Nats.ts"
+import * as NatsNode from "../../../../nats/NatsNode.ts"
+import { NodeId } from "../../../../../src/protocol/NodeId.ts"
+import * as NatsServer from "../../../nats/NatsServer.ts"
+import { Bundle } from "../../Bundle.ts"
+import { run } from "../../Process.ts"
+
+/** Keeps n0 running, which is a shell script here. */
+const keep = (program: string) =>
+  keepNode({
+    cluster: ClusterName.make("test"),
+    node: NodeId.make("n0"),
+    dataDir: Option.none(),
+    commandOf: () => ChildProcess.make("sh", ["-c", program])
+  })
+
+describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
+  it.live("is restarted if it exited because the server was down, but not if it was stopped", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const server = yield* NatsServer.NatsServer
+      const { isConnected } = yield* Nats
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+      const starts = Effect.map(fileSystem.readFileString(`${folder}/starts`), (text) => text.length)
+      // Exits on command: first like a node that finds no server, then like a node that was asked to stop.
+      const program = `
+        printf . >> ${folder}/starts
+        while [ ! -e ${folder}/end ]; do sleep 0.02; done
+        [ $(wc -c < ${folder}/starts) = 2 ]`
+      const kept = yield* Effect.forkScoped(keep(program))
+      yield* Effect.retry(starts, Schedule.spaced("20 millis"))
+      yield* server.kill
+      yield* Effect.repeat(Effect.sync(isConnected), { while: (is) => is, schedule: Schedule.spaced("20 millis") })
+      yield* fileSystem.writeFileString(`${folder}/end`, "")
+      yield* Effect.sleep("300 millis")
+      assert.strictEqual(yield* starts, 1, "it waits for the server")
+      yield* server.start
+      assert.isTrue(yield* Fiber.join(kept))
+      assert.strictEqual(yield* starts, 2)
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+  )
+
+  it.live("is restarted after it was killed, even if that fails at first", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+      // The node is killed, then finds its disk full, and then is asked to stop.
+      const program = `printf . >> ${folder}/starts; case $(wc -c < ${folder}/starts) in 1) kill -9 $$;; 2) exit 2;; esac`
+      assert.isTrue(yield* keep(program))
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "...")
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+  )
+
+  it.live("is restarted if it exits with an error after it has claimed its name", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+      const program = `
+        printf . >> ${folder}/starts
+        while [ ! -e ${folder}/end ]; do sleep 0.02; done
+        [ $(wc -c < ${folder}/starts) = 2 ]`
+      const kept = yield* Effect.forkScoped(keep(program))
+      const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
+      yield* Effect.scoped(
+        Effect.andThen(
+          NatsNode.join({ cluster: ClusterName.make("test"), node: NodeId.make("n0"), candidate }),
+          Effect.sleep("1500 millis")
+        )
+      )
+      yield* fileSystem.writeFileString(`${folder}/end`, "")
+      assert.isTrue(yield* Fiber.join(kept))
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "..")
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+  )
+
+  it.live("is abandoned if it cannot start at all, and a cluster without nodes fails", () =>
+    Effect.gen(function* () {
+      assert.isFalse(yield* keep("exit 2"))
+      const { url } = yield* NatsServer.NatsServer
+      const flags = ["--nodes", "1", "--transport", url, "--durability", "synced", "--data-dir", "/dev/null/data"]
+      const { code, stderr } = yield* run(["cluster", "up", "3c", ...flags])
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /the disk failed: .*not a directory \(ENOTDIR\)[^]*no node of glomers could start/)
+    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer, Bundle.layer]))
+  )
+})

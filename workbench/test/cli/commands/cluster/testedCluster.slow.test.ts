@@ -1,0 +1,105 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, FileSystem, Layer, Schedule } from "effect"
+import * as NatsServer from "../../../nats/NatsServer.ts"
+import { Bundle } from "../../Bundle.ts"
+import { run, start } from "../../Process.ts"
+
+const services = Layer.mergeAll(NatsServer.layer(), Bundle.layer, NodeServices.layer)
+
+/** Starts a cluster of three processes with disks, and returns a function that runs `glomers` on it. */
+const up = Effect.fnUntraced(function* (challenge: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const { url } = yield* NatsServer.NatsServer
+  const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-cluster-" })
+  const kept = ["--durability", "synced", "--data-dir", `${folder}/data`]
+  const there = ["--cluster", "demo", "--transport", url]
+  const cluster = yield* start(["cluster", "up", challenge, "--nodes", "3", ...there, ...kept])
+  // SIGTERM lets it end its nodes.
+  yield* Effect.addFinalizer(() => Effect.andThen(cluster.signal("SIGTERM"), cluster.ending))
+  yield* Effect.forEach(["n0", "n1", "n2"], (node) => cluster.errorOutput(new RegExp(`"(${node} is up)"`)))
+  return {
+    glomers: (...args: ReadonlyArray<string>) => [...args, ...there],
+    test: ["test", challenge, "--out", `${folder}/store`, ...there]
+  }
+})
+
+/** Raft needs a majority of its nodes, and a run in which nothing succeeds is invalid. */
+const faultsOf: { readonly [challenge: string]: ReadonlyArray<string> } = {
+  "3c": ["partition,loss,pause,crash"],
+  "4": ["partition,loss,pause,crash"],
+  "5b": ["partition,loss,pause,crash"],
+  "6c": ["partition,loss,pause,crash"],
+  "lin-kv": ["partition", "crash"]
+}
+
+describe.skipIf(!NatsServer.isInstalled)("three processes on NATS", () => {
+  for (const [challenge, faults] of Object.entries(faultsOf)) {
+    it.live(`pass ${challenge} with ${faults.join(" and with ")}, one test after another`, () =>
+      Effect.gen(function* () {
+        const { test } = yield* up(challenge)
+        for (const nemesis of faults) {
+          const load = ["--rate", "100", "--time-limit", "6", "--recovery", "5", "--availability", "0"]
+          const { code, stderr, stdout } = yield* run([
+            ...test,
+            ...load,
+            "--nemesis",
+            nemesis,
+            "--nemesis-interval",
+            "2"
+          ])
+          assert.strictEqual(code, 0, `${stdout}\n${stderr}`)
+        }
+      }).pipe(Effect.scoped, Effect.provide(services))
+    )
+  }
+
+  it.live("lose no acknowledged record when the server is killed and restarted", () =>
+    Effect.gen(function* () {
+      const server = yield* NatsServer.NatsServer
+      const { glomers, test } = yield* up("5b")
+      const load = ["--rate", "100", "--time-limit", "8", "--recovery", "3", "--availability", "0"]
+      const tester = yield* start([...test, ...load])
+      const offsets = Object.fromEntries(Array.from({ length: 20 }, (_, key) => [key, 0]))
+      const poll = run(glomers("call", "n0", "poll", JSON.stringify({ offsets })))
+      yield* poll.pipe(
+        // The test has begun, however long its program took to start.
+        Effect.filterOrFail(({ code, stdout }) => code === 0 && stdout !== '{"msgs":{}}'),
+        Effect.retry({ times: 100, schedule: Schedule.spaced("100 millis") })
+      )
+      yield* server.kill
+      yield* Effect.sleep("2 seconds")
+      yield* server.start
+      const { code, stderr } = yield* Effect.raceFirst(tester.ending, Effect.andThen(tester.output, Effect.never))
+      assert.strictEqual(code, 0, stderr)
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("keep no data after a test", () =>
+    Effect.gen(function* () {
+      const { glomers, test } = yield* up("4")
+      const read = run(glomers("call", "n0", "read"))
+      const { code, stderr } = yield* run([...test, "--time-limit", "2", "--recovery", "4", "--nemesis", ""])
+      assert.strictEqual(code, 0, stderr)
+      const answer = Effect.filterOrFail(read, (answer) => answer.code === 0)
+      const { stdout } = yield* Effect.retry(answer, { times: 30, schedule: Schedule.spaced("500 millis") })
+      assert.strictEqual(stdout, '{"value":0}')
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+
+  it.live("recover from the faults of a test that is killed", () =>
+    Effect.gen(function* () {
+      const { glomers, test } = yield* up("5b")
+      const poll = run(glomers("call", "n0", "poll", '{"offsets":{"k":0}}'))
+      yield* run(glomers("call", "n0", "send", '{"key":"k","msg":1}'))
+      const faults = ["--nemesis", "pause,crash,partition", "--nemesis-targets", "all"]
+      const tester = yield* start([...test, "--time-limit", "60", ...faults])
+      yield* Effect.sleep("4 seconds")
+      yield* tester.signal("SIGKILL")
+      yield* poll.pipe(
+        Effect.filterOrFail(({ stdout }) => stdout === '{"msgs":{}}'),
+        Effect.retry({ times: 30, schedule: Schedule.spaced("500 millis") })
+      )
+    }).pipe(Effect.scoped, Effect.provide(services))
+  )
+})

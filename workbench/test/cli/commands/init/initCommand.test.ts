@@ -1,0 +1,151 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, inject, layer } from "@effect/vitest"
+import { Effect, FileSystem, Path } from "effect"
+import { execFileSync } from "node:child_process"
+import manifest from "../../../../../package.json" with { type: "json" }
+import { challenges } from "../../../../../src/challenges/registry.ts"
+import { languageNames, languages } from "../../../../cli/commands/init/Language.ts"
+import type { AnyWorkload } from "../../../../workloads/Workload.ts"
+import { workloads } from "../../../../workloads/Workloads.ts"
+import { run } from "../../../Sources.ts"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+
+const all = challenges.flatMap(({ id, workload }) => languageNames.map((lang) => ({ id, lang, workload })))
+
+layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) => {
+  it.effect("writes a node that has a handler for every call of any challenge, in every language", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const root = yield* temporaryDirectory
+      for (const { id, lang, workload } of all) {
+        const folder = `${root}/${lang}-${id}`
+        const { code } = yield* invoke(["init", id, folder, "--lang", lang])
+        assert.strictEqual(code, 0)
+        const handlers = yield* fileSystem.readFileString(`${folder}/${languages[lang].handlers}`)
+        for (const { replyType, type } of (workloads[workload] as AnyWorkload).rpcs.calls) {
+          assert.include(handlers, lang === "ts" ? `${type}: (` : `"${type}"`)
+          assert.isTrue(type === "echo" || lang === "ts" || handlers.includes(`{"type":"${replyType}","in_reply_to":1`))
+        }
+        // Nothing is left of the template.
+        assert.notMatch(handlers, /glomers: |sample|DESCRIPTION|REQUEST|REPLY/)
+        const readme = yield* fileSystem.readFileString(`${folder}/README.md`)
+        assert.notMatch(readme, /\b(TITLE|SUMMARY|SIMULATED|PROCESSES|HANDLERS|TEST)\b/)
+      }
+    })
+  )
+
+  it.effect("writes a node whose own test passes, and says how to run it", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryDirectory
+      const { stdout } = yield* invoke(["init", "3b", folder, "--lang", "js"])
+      assert.match(stdout, /\n {2}cd .*\n {2}.* test 3b --bin \.\/node\.mjs --simulated\n/)
+      assert.include(execFileSync("node", ["--test"], { cwd: folder, encoding: "utf8" }), "pass 1")
+    })
+  )
+
+  it.effect(
+    "writes a README that starts with simulated time, if the language supports it, and then covers processes",
+    () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const root = yield* temporaryDirectory
+        const commandsOf = Effect.fnUntraced(function* (lang: string) {
+          yield* invoke(["init", "3b", `${root}/${lang}`, "--lang", lang])
+          const readme = yield* fileSystem.readFileString(`${root}/${lang}/README.md`)
+          return Array.from(readme.matchAll(/^```sh\n(.*?)\n```$/gms), ([, commands]) => commands)
+        })
+        assert.deepStrictEqual(yield* commandsOf("go"), [
+          "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.21 or later\nnpx glomers test 3b --bin node.wasm",
+          "go build -o node .\nnpx glomers test 3b --bin ./node"
+        ])
+        assert.deepStrictEqual(yield* commandsOf("python"), ["npx glomers test 3b --bin ./node.py"])
+      })
+  )
+
+  it.effect("writes a TypeScript package with the same dependency versions as glomers", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* temporaryDirectory
+      yield* invoke(["init", "3b", folder, "--lang", "ts"])
+      const { dependencies, devDependencies } = JSON.parse(yield* fileSystem.readFileString(`${folder}/package.json`))
+      const { "@effect/platform-node": platform, "@effect/vitest": vitest, effect } = manifest.peerDependencies
+      assert.deepStrictEqual(dependencies, {
+        "@effect/platform-node": platform,
+        effect,
+        glomers: `^${manifest.version}`
+      })
+      assert.strictEqual(devDependencies["@effect/vitest"], vitest)
+      // Vitest does not run on Node 20, which the machine may have.
+      assert.strictEqual(devDependencies.node, manifest.devDependencies.node)
+      for (const name of ["@types/node", "typescript", "vitest"] as const) {
+        assert.strictEqual(devDependencies[name], `^${manifest.devDependencies[name]}`)
+      }
+    })
+  )
+
+  it.effect("writes a TypeScript package that depends on the global installation of glomers", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const root = yield* fileSystem.realPath(yield* temporaryDirectory)
+      const path = yield* Path.Path
+      const installed = `${root}/lib/node_modules/glomers`
+      yield* fileSystem.makeDirectory(installed, { recursive: true })
+      yield* fileSystem.copy(path.dirname(inject("executable")), `${installed}/dist`)
+      yield* fileSystem.copyFile("package.json", `${installed}/package.json`)
+      const write = Effect.fnUntraced(function* (folder: string) {
+        const output = yield* run(root, `${installed}/dist/glomers.mjs`, "init", "3b", folder, "--lang", "ts")
+        const { allowScripts, dependencies } = JSON.parse(
+          yield* fileSystem.readFileString(`${root}/${folder}/package.json`)
+        )
+        const files = yield* fileSystem.readDirectory(`${root}/${folder}`)
+        return { allowScripts, files, output, source: dependencies.glomers }
+      })
+
+      const { allowScripts, files, source } = yield* write("here")
+      assert.strictEqual(source, `file:${installed}`)
+      assert.deepStrictEqual(allowScripts, { node: true, [source]: true })
+      // npm would link a folder.
+      assert.include(files, ".npmrc")
+      yield* fileSystem.makeDirectory(`${root}/own`)
+      yield* fileSystem.writeFileString(`${root}/own/.npmrc`, "")
+      assert.match((yield* write("own")).output, /^\.npmrc stays as it is. npm needs install-links=true in it.$/m)
+
+      yield* fileSystem.writeFileString(`${installed}/dist/published`, "")
+      const published = yield* write("published")
+      assert.strictEqual(published.source, `^${manifest.version}`)
+      assert.notInclude(published.files, ".npmrc")
+
+      // As yarn names a tarball, for a package in a project.
+      yield* fileSystem.writeFileString(
+        `${root}/lib/package.json`,
+        '{ "dependencies": { "glomers": "../glomers.tgz" } }'
+      )
+      assert.strictEqual((yield* write("local")).source, "file:../glomers.tgz")
+    })
+  )
+
+  it.effect("leaves a package.json as it is", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* temporaryDirectory
+      yield* fileSystem.writeFileString(`${folder}/package.json`, "{}")
+      const { code, stdout } = yield* invoke(["init", "3b", folder, "--lang", "ts"])
+      assert.strictEqual(code, 0)
+      assert.match(stdout, /^package.json stays as it is[^]*\n {2}npm install glomers effect .*\n {2}npx vitest run\n$/)
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/package.json`), "{}")
+    })
+  )
+
+  it.effect("overwrites nothing", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* temporaryDirectory
+      yield* fileSystem.writeFileString(`${folder}/node.py`, "mine")
+      const { code, stderr } = yield* invoke(["init", "3b", folder, "--lang", "python"])
+      assert.deepStrictEqual([code, stderr], [2, `glomers: ${folder} already has node.py; choose another folder\n`])
+      assert.deepStrictEqual(yield* fileSystem.readDirectory(folder), ["node.py"])
+      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/node.py`), "mine")
+    })
+  )
+})

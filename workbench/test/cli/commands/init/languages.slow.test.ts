@@ -1,0 +1,91 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { execFileSync, spawnSync } from "node:child_process"
+import { type Language, languageNames, languages } from "../../../../cli/commands/init/Language.ts"
+import { Bundle } from "../../Bundle.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import { buildRust, go, goEnvironment as env, rust } from "../../Toolchains.ts"
+
+const sh = (command: string, cwd?: string) => spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" })
+
+/** Whether this machine has the first program of a language's command. */
+const isThere = ({ test }: Language) => sh(`command -v ${test.split(" ")[0]}`).status === 0
+
+/** A series of requests for a node on its own. */
+const inputOf = (bodies: ReadonlyArray<object>) =>
+  bodies.map((body) => JSON.stringify({ src: "c1", dest: "n1", body })).join("\n")
+const init = { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] }
+const echoes = Array.from({ length: 20 }, (_, index) => ({ type: "echo", msg_id: index + 2, echo: "hello" }))
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a node of glomers init", (it) => {
+  // Nodes in TypeScript need the package itself, which `workbench/test/exports/package.slow.test.ts` installs.
+  for (const name of languageNames.filter((each) => each !== "ts")) {
+    const language: Language = languages[name]
+    const title = `in ${name} passes its own test, and is a valid node`
+    if (!isThere(language)) {
+      it.effect.skip(`${title}: its tools are not installed`, () => Effect.void)
+      continue
+    }
+    it.effect(title, () =>
+      Effect.gen(function* () {
+        const { executable } = yield* Bundle
+        const cwd = yield* temporaryDirectory
+        const run = (command: string) =>
+          execFileSync("sh", ["-c", command], { cwd, env, encoding: "utf8", stdio: "pipe" })
+        // This workload has the most calls.
+        run(`node ${executable} init 5b --lang ${name}`)
+        run(language.test)
+        run(language.build ?? "true")
+        assert.include(run(`node ${executable} test 1 --time-limit 1 --bin ${language.bin}`), "valid")
+
+        // Requests before init are refused.
+        const reply = JSON.parse(run(`echo '${inputOf([{ type: "poll", msg_id: 7 }])}' | ${language.bin}`))
+        assert.deepInclude(reply, { src: "n1", dest: "c1" })
+        assert.deepInclude(reply.body, { type: "error", code: 11, in_reply_to: 7 })
+
+        // Requests that arrive together with init are handled after it, whichever thread is quicker.
+        for (let time = 0; time < 3; time++) {
+          const replies = run(`echo '${inputOf([init, ...echoes])}' | ${language.bin}`)
+          assert.lengthOf(replies.match(/hello/g) ?? [], echoes.length)
+        }
+      })
+    )
+  }
+
+  /** Writes a node and runs the commands of its README for simulated time, except for the build if there is another. */
+  const simulate = Effect.fnUntraced(function* (lang: "go" | "js" | "rust", build?: (folder: string) => void) {
+    const { executable } = yield* Bundle
+    const cwd = yield* temporaryDirectory
+    sh(`node ${executable} init 5b --lang ${lang}`, cwd)
+    build?.(cwd)
+    const commands = languages[lang].simulated(`node ${executable} test 1 --json`)
+    const line = build === undefined ? commands.join("\n") : `node ${executable} test 1 --json --bin node.wasm`
+    const { stderr, stdout } = sh(line, cwd)
+    assert.include(stdout, '"valid":true', stderr)
+  })
+
+  it.effect("in JavaScript is valid in simulated time", () => simulate("js"))
+
+  it.effect.skipIf(go === undefined)("in Go is valid in simulated time, if Go is 1.21 or later", () => simulate("go"))
+
+  // Its README builds it with cargo for a target that rustup installs; the one of a distribution needs neither.
+  it.effect.skipIf(rust === undefined)("in Rust is valid in simulated time, if the WASI target is installed", () =>
+    simulate("rust", buildRust)
+  )
+
+  it.effect.skipIf(go === undefined)("in Go has no data race, if the race detector is available", ({ skip }) =>
+    Effect.gen(function* () {
+      const { executable } = yield* Bundle
+      const cwd = yield* temporaryDirectory
+      sh(`node ${executable} init 1 --lang go`, cwd)
+      // The race detector needs a C compiler.
+      if (sh("go build -race -o node .", cwd).status !== 0) {
+        skip("go build -race does not work here")
+      }
+      const { status, stderr, stdout } = sh(`echo '${inputOf([init, ...echoes])}' | ./node`, cwd)
+      assert.strictEqual(status, 0, stderr)
+      assert.lengthOf(stdout.match(/hello/g) ?? [], echoes.length)
+    })
+  )
+})

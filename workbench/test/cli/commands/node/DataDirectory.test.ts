@@ -1,0 +1,130 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Context, Effect, Exit, FileSystem, Layer, Path, Schema } from "effect"
+import { systemError } from "effect/PlatformError"
+import { constants } from "node:os"
+import * as DataDirectory from "../../../../cli/commands/node/DataDirectory.ts"
+import { NodeId } from "../../../../../src/protocol/NodeId.ts"
+import { Storage, StorageOfNode } from "../../../../../src/services/Storage.ts"
+import * as LogRecorder from "../../../../../test/services/LogRecorder.ts"
+
+layer(NodeServices.layer)("--data-dir", (it) => {
+  it.effect("syncs the parent of a new folder, so the folder survives a power failure", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const path = yield* Path.Path
+      const temporary = yield* fileSystem.makeTempDirectoryScoped()
+      const synced: Array<string> = []
+      const watched: FileSystem.FileSystem = {
+        ...fileSystem,
+        open: (folder, options) =>
+          Effect.map(fileSystem.open(folder, options), (file) => ({
+            ...file,
+            sync: Effect.tap(
+              file.sync,
+              Effect.sync(() => synced.push(path.relative(temporary, folder)))
+            )
+          }))
+      }
+      yield* Effect.gen(function* () {
+        yield* Layer.build((yield* StorageOfNode)(NodeId.make("n0")))
+      }).pipe(
+        Effect.provide(DataDirectory.layer(path.join(temporary, "a", "b"))),
+        Effect.provideService(FileSystem.FileSystem, watched)
+      )
+      assert.deepStrictEqual(synced, ["", "a", "a/b"])
+    })
+  )
+
+  it.effect("says that a node continues with the data of an earlier cluster", () =>
+    Effect.gen(function* () {
+      const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
+      const { entries, layer } = LogRecorder.make()
+      yield* DataDirectory.check(folder, "n0")
+      yield* Effect.forEach(["2026-01-01", "2026-01-01", "2026-01-02", "2026-01-02"], (created) =>
+        Effect.scoped(DataDirectory.claim(folder, "n0", created))
+      ).pipe(Effect.provide(layer))
+      assert.strictEqual(entries.length, 1)
+      assert.match(
+        entries[0]!.text,
+        /n0 has the data of an earlier cluster, which was created at 2026-01-01: n0 continues/
+      )
+    })
+  )
+
+  it.effect("does not wait for a folder that another cluster uses", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      yield* DataDirectory.check(folder, "n0")
+      yield* Effect.scoped(DataDirectory.claim(folder, "n0", "2026-01-01"))
+      yield* fileSystem.writeFileString(`${folder}/n0/lock`, String(process.ppid))
+      const { text } = yield* Effect.flip(DataDirectory.claim(folder, "n0", "2026-01-02"))
+      assert.match(text, /n0 is in use by process/)
+    }).pipe(Effect.scoped)
+  )
+
+  it.effect("reports a read-only disk as such, and not as a missing folder", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const readOnly: FileSystem.FileSystem = {
+        ...fileSystem,
+        makeDirectory: (folder, options) =>
+          Effect.fail(
+            systemError({
+              _tag: options?.recursive === true ? "NotFound" : "Unknown",
+              module: "FileSystem",
+              method: "makeDirectory",
+              pathOrDescriptor: folder,
+              cause: { errno: -(options?.recursive === true ? constants.errno.ENOENT : constants.errno.EROFS) }
+            })
+          )
+      }
+      const directory = yield* fileSystem.makeTempDirectoryScoped()
+      const error = yield* Effect.gen(function* () {
+        return yield* Effect.flip(Layer.build((yield* StorageOfNode)(NodeId.make("n0"))))
+      }).pipe(Effect.provide(DataDirectory.layer(directory)), Effect.provideService(FileSystem.FileSystem, readOnly))
+      assert.strictEqual(error.message, `the disk failed: ${directory}/n0: read-only file system (EROFS)`)
+    })
+  )
+
+  it.effect("logs once that the disk is full, however many requests fail, and once that it works again", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const { entries, layer } = LogRecorder.make()
+      let isFull = false
+      const noSpace = systemError({
+        _tag: "Unknown",
+        module: "FileSystem",
+        method: "write",
+        pathOrDescriptor: "values.log",
+        cause: { errno: -constants.errno.ENOSPC }
+      })
+      const limited: FileSystem.FileSystem = {
+        ...fileSystem,
+        open: (path, options) =>
+          Effect.map(fileSystem.open(path, options), (file) => ({
+            ...file,
+            sync: file.sync,
+            truncate: (size) => file.truncate(size),
+            writeAll: (bytes) => Effect.suspend(() => (isFull ? Effect.fail(noSpace) : file.writeAll(bytes)))
+          }))
+      }
+      yield* Effect.gen(function* () {
+        const storage = yield* Layer.build((yield* StorageOfNode)(NodeId.make("n0")))
+        const { log } = yield* Context.get(storage, Storage).open("values", Schema.Int)
+        for (isFull of [true, true, true, false, false]) {
+          log.append(1)
+          assert.strictEqual(Exit.isFailure(yield* Effect.exit(log.sync)), isFull)
+        }
+      }).pipe(
+        Effect.provide([DataDirectory.layer(yield* fileSystem.makeTempDirectoryScoped()), layer]),
+        Effect.provideService(FileSystem.FileSystem, limited)
+      )
+      assert.deepStrictEqual(
+        entries.map(({ text }) => text),
+        ['[["the disk failed: values.log: no space left on device (ENOSPC)"],[]]', '[["the disk works again"],[]]']
+      )
+    })
+  )
+})

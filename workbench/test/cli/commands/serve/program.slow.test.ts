@@ -1,0 +1,41 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, it } from "@effect/vitest"
+import { Effect, FileSystem, Layer, Option, Schema, Stream } from "effect"
+import * as Sse from "effect/encoding/Sse"
+import { FetchHttpClient, HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
+import type { LiveTest } from "../../../../pages/runs/Api.ts"
+import { Bundle } from "../../Bundle.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import * as Process from "../../Process.ts"
+
+const services = Layer.mergeAll(Bundle.layer, NodeServices.layer, FetchHttpClient.layer)
+
+it.live("glomers serve starts the program of a stored run again", () =>
+  Effect.gen(function* () {
+    const { executable } = yield* Bundle
+    const store = yield* temporaryDirectory
+    const flags = ["--time-limit", "0.5", "--node-count", "2", "--recovery", "0"]
+    yield* Process.run(["test", "1", ...flags, "--out", store, "--bin", executable, "--", "node", "1"])
+    const [run] = yield* Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readDirectory(`${store}/echo`))
+
+    const server = yield* Process.start(["serve", store, "--port", "0"])
+    const url = (yield* server.line).split(" ")[0]!
+    const client = yield* HttpClient.HttpClient
+    yield* HttpClientRequest.post(`${url}/api/tests`).pipe(
+      HttpClientRequest.bodyJsonUnsafe({ arguments: ["1", ...flags, "--seed", "7"], programOf: `echo/${run}` }),
+      client.execute,
+      Effect.flatMap(HttpClientResponse.filterStatusOk)
+    )
+    const ended = yield* client.get(`${url}/api/tests`).pipe(
+      HttpClientResponse.stream,
+      Stream.decodeText(),
+      Stream.pipeThroughChannel(Sse.decodeDataSchema(Schema.Array(Schema.Any))),
+      Stream.map(({ data: [test] }): LiveTest => test),
+      Stream.filter(({ state }) => state !== "waiting" && state !== "running"),
+      Stream.runHead
+    )
+    const { command, run: stored, state } = Option.getOrThrow(ended)
+    assert.deepStrictEqual([state, stored?.verdict], ["ended", "valid"])
+    assert.strictEqual(command, `glomers test 1 ${flags.join(" ")} --seed 7 --bin ${executable} -- node 1`)
+  }).pipe(Effect.scoped, Effect.provide(services))
+)

@@ -1,0 +1,43 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { browserPath, open } from "../../../pages/report/Browser.ts"
+import { Bundle } from "../../Bundle.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import * as Process from "../../Process.ts"
+
+const act = <A>(action: () => Promise<A>) => Effect.promise(action)
+
+describe.skipIf(browserPath === undefined)("the pages of sweeps", () => {
+  it.live("show the findings of each strategy and the distribution of figures, and repeat a seed", () =>
+    Effect.gen(function* () {
+      const store = yield* temporaryDirectory
+      const sweep = ["sweep", "3b", "--time-limit", "1", "--nemesis", "partition", "--search", "random", "--out", store]
+      yield* Process.run([...sweep, "--seeds", "1..20"])
+      yield* Process.run([...sweep, "--seeds", "1..30", "--strategy", "flood"])
+      const server = yield* Process.start(["serve", store, "--port", "0"])
+      const [url = ""] = (yield* server.line).split(" ")
+
+      const { complaints, page } = yield* open(url, url)
+      yield* act(() => page.getByRole("link", { name: "Sweeps" }).click())
+      yield* act(() => page.waitForSelector(".findings tbody tr"))
+      const rows = yield* act(() => page.locator(".findings tbody tr").allInnerTexts())
+      assert.match(rows[0]!, /^flood\s+partition\s+30\s+[\d.]+ %\s+[\d.]+ %/)
+      assert.match(rows[1]!, /^replicated\s+partition\s+20\s/)
+
+      yield* act(() => page.getByRole("link", { name: "flood" }).click())
+      const chart = page.locator(".charts > div", { hasText: "messages between servers per operation" })
+      yield* act(() => chart.locator(".bars path").waitFor())
+      assert.match(yield* act(() => chart.innerText()), /median [\d.]+, 95 % up to [\d.]+/)
+      const found = yield* act(() => page.locator(".findings tbody tr").first().innerText())
+      assert.match(found, /^lost report\s+\d+ [\d.]+ %\s+\d+\s+\d/)
+
+      yield* act(() => page.locator(".seeds a").first().click())
+      yield* act(() => page.getByRole("button", { name: "Run it" }).click())
+      yield* act(() => page.getByRole("link", { name: "Open the report" }).click())
+      const report = page.frameLocator("iframe").locator(".last-word").first()
+      assert.include(yield* act(() => report.innerText()), "never had")
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
+  )
+})

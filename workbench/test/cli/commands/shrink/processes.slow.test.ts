@@ -1,0 +1,27 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect } from "effect"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+
+const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
+
+layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) => {
+  it.effect("finds the smallest run of processes, and says how often it fails", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const flags = ["--bin", bin, "--time-limit", "1", "--rate", "20", "--nemesis", "partition"]
+      const failed = yield* invoke(["test", "2", ...flags, "--out", out, "--json"])
+      assert.notProperty(JSON.parse(failed.stdout), "smallest")
+
+      const { stdout } = yield* invoke(["shrink", JSON.parse(failed.stdout).stored, "--out", out, "--json"])
+      const { smallest, stored: folder } = JSON.parse(stdout)
+      assert.deepInclude(smallest, { name: "duplicated", nodes: 2, operations: 2, faults: 0 })
+      assert.strictEqual(smallest.fails.of, 10)
+      assert.isAtLeast(smallest.fails.times, 8)
+
+      const again = yield* invoke(["replay", `${folder}/smallest`, "--out", out, "--json"])
+      assert.strictEqual(JSON.parse(again.stdout).anomalies[0].name, "duplicated")
+    })
+  )
+})

@@ -1,0 +1,120 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect, FileSystem, Layer, Schedule } from "effect"
+import * as SweepRecord from "../../../../stored-runs/SweepRecord.ts"
+import * as NatsServer from "../../../nats/NatsServer.ts"
+import { Bundle } from "../../Bundle.ts"
+import { invoke } from "../../Invocation.ts"
+import { parsed, temporaryDirectory } from "../../Printed.ts"
+import { run, start } from "../../Process.ts"
+import { bothWays, counted, flood } from "./sweeping.ts"
+
+/** Waits until a sweep has counted something. */
+const begun = Effect.fnUntraced(
+  function* (store: string) {
+    const [folder = ""] = yield* SweepRecord.folders(store)
+    const { done } = yield* Effect.fromOption(yield* SweepRecord.load(folder))
+    return yield* done.length > 0 ? Effect.void : Effect.fail("nothing")
+  },
+  Effect.retry(Schedule.spaced("20 millis"))
+)
+
+describe("glomers sweep", () => {
+  it.live("summarises all seeds, with the first run of each finding", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const { code, stderr, stdout } = yield* run(["sweep", ...flood, "--seeds", "1..40", "--out", out])
+      assert.deepStrictEqual([code, stderr], [1, ""])
+      assert.match(stdout, /^challenge 3b, flood, seed \d+: invalid$/m)
+      assert.match(stdout, /^ {2}The smallest run with lost has /m)
+      assert.match(stdout, /^ {2}Again: .* test 3b --strategy flood .*--seed \d+$/m)
+      assert.match(stdout, /^challenge 3b, flood: \d+ of 40 valid, /m)
+      assert.match(stdout, /^lost +\d+ +[\d.]+ % +partition /m)
+      assert.match(stdout, /^messages between servers per operation( +[\d.]+){5}$/m)
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
+  it.live("names the number of unknown runs", () =>
+    Effect.gen(function* () {
+      const flags = ["--rate", "0", "--seeds", "1..2", "--cores", "1", "--out", yield* temporaryDirectory]
+      const { code, stdout } = yield* run(["sweep", "3b", ...flags])
+      assert.strictEqual(code, 1)
+      assert.match(stdout, /: 0 of 2 valid, 2 unknown, /)
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
+  it.live("resumes after an interruption, and counts no seed twice", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const command = ["sweep", ...flood, "--seeds", "1..150", "--no-shrink", "--json", "--out"]
+      const whole = yield* run([...command, `${out}/whole`])
+      const first = yield* start([...command, `${out}/parts`])
+      yield* begun(`${out}/parts`)
+      yield* first.signal("SIGINT")
+      const { code, stderr } = yield* first.ending
+      // A fast machine may be done by then.
+      assert.include([130, 1], code)
+      assert.strictEqual(stderr === "", code === 1)
+      const second = yield* run([...command, `${out}/parts`, "--resume"])
+      assert.deepStrictEqual(counted(second.stdout), counted(whole.stdout))
+      assert.strictEqual(parsed(second.stdout)[0].tally.runs, 150)
+    }).pipe(Effect.scoped, Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
+  it.live("refuses to resume a sweep that another process runs, or whose record is damaged", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const out = yield* temporaryDirectory
+      const command = ["sweep", "1", "--seeds", "1..2", "--cores", "1", "--out", out]
+      const whole = yield* run(command)
+      assert.strictEqual(whole.code, 0)
+      const [folder = ""] = yield* SweepRecord.folders(out)
+
+      yield* fileSystem.writeFileString(`${folder}/lock`, String(process.pid))
+      const other = yield* run([...command, "--resume"])
+      assert.strictEqual(other.code, 2)
+      assert.include(other.stderr, `${folder} is in use by process ${process.pid}`)
+      yield* fileSystem.remove(`${folder}/lock`)
+      assert.strictEqual((yield* run([...command, "--resume"])).stdout, whole.stdout)
+
+      yield* fileSystem.writeFileString(`${folder}/sweep.json`, `{"id":`)
+      const damaged = yield* run([...command, "--resume"])
+      assert.strictEqual(damaged.code, 2)
+      assert.include(damaged.stderr, `the record in ${folder} is damaged`)
+
+      const format = { name: "sweep", version: 7, since: "3.1.0" }
+      yield* fileSystem.writeFileString(`${folder}/sweep.json`, JSON.stringify({ format }))
+      const newer = yield* run([...command, "--resume"])
+      assert.deepStrictEqual(
+        [newer.code, newer.stderr],
+        [2, `glomers: the record in ${folder} cannot be read: its format, sweep 7, needs glomers 3.1.0 or newer\n`]
+      )
+    }).pipe(Effect.provide([Bundle.layer, NodeServices.layer]))
+  )
+
+  it.effect.each([
+    { args: ["--resume"], problem: /^glomers: --resume finds no sweep of this command line and build in [^\n]+\n$/ },
+    {
+      args: ["--transport", "nats://127.0.0.1:1"],
+      problem: /^glomers: nats:\/\/127\.0\.0\.1:1: connection refused\n$/
+    },
+    { args: ["--search", "guided"], problem: /^glomers: --search guided requires glomers test[^\n]+\n$/ }
+  ])("says what is wrong with $args", ({ args, problem }) =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const { code, stderr } = yield* invoke(["sweep", "3b", "--seeds", "1..9", "--out", out, ...args])
+      assert.strictEqual(code, 2)
+      assert.match(stderr, problem)
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
+})
+
+describe.skipIf(!NatsServer.isInstalled)("glomers worker", () => {
+  it.live("gives the figures of a local sweep, even if another worker is killed midway", () =>
+    Effect.gen(function* () {
+      const { here, there } = yield* bothWays("1..150")
+      assert.deepStrictEqual([here.code, there.code], [1, 1])
+      assert.deepStrictEqual(counted(there.stdout), counted(here.stdout))
+    }).pipe(Effect.provide([Layer.merge(NatsServer.layer(), NodeServices.layer), Bundle.layer]))
+  )
+})

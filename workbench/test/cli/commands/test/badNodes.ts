@@ -1,0 +1,11 @@
+/** Runs tests of the bad nodes among the fixtures. */
+import { Effect } from "effect"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+
+/** The output and exit code of `glomers test 1` for a bad node. */
+export const testOf = Effect.fnUntraced(function* (name: string, ...flags: ReadonlyArray<string>) {
+  const out = yield* temporaryDirectory
+  const bin = `${import.meta.dirname}/../../../fixtures/bad-nodes/${name}.mjs`
+  return yield* invoke(["test", "1", "--bin", bin, "--time-limit", "0.3", "--rate", "50", "--out", out, ...flags])
+})

@@ -1,5 +1,0 @@
-import { describe } from "@effect/vitest"
-import { bugs } from "../nodes/broken/planted.ts"
-import { findAll } from "./run.ts"
-
-describe("planted bugs", () => findAll(bugs.filter(({ isQuick }) => isQuick !== true)))

@@ -1,0 +1,51 @@
+/** Runs right nodes with the options of `glomers test --strict`. */
+import { Effect } from "effect"
+import { join } from "node:path"
+import * as InProcessTest from "../../../run/InProcessTest.ts"
+import * as TestOptions from "../../../run/TestOptions.ts"
+import { judge } from "../../../run/TestResult.ts"
+import { usualChangePoints } from "../../../world/network/DeliveryOrder.ts"
+import * as Guide from "../../../search/Guide.ts"
+import { workloads } from "../../../workloads/Workloads.ts"
+import { type Design, type Fault, faults } from "./designs.ts"
+
+export const searches = ["random", "pct", "guided"] as const
+export type Search = (typeof searches)[number]
+
+const strict: TestOptions.Settings = {
+  nodeCount: 3,
+  concurrency: 12,
+  latency: "2 millis",
+  timeLimit: "5 seconds",
+  nemesisAlwaysStrikes: true,
+  finalReads: true
+}
+
+/** Runs one seed after the other. Returns the number of all operations, and everything that makes a run invalid. */
+export const run = Effect.fnUntraced(function* (
+  { program: [file, ...args], rate, settings, workload }: Design,
+  fault: Fault,
+  search: Search,
+  seeds: ReadonlyArray<string>
+) {
+  const program = join(import.meta.dirname, "nodes", file)
+  const guide = Guide.make("right")
+  const problems: Array<string> = []
+  let operations = 0
+  for (const seed of seeds) {
+    const drawn = TestOptions.make({ ...strict, ...faults[fault], ...settings, rate, seed })
+    const { learn, options } =
+      search === "guided"
+        ? guide.next(drawn)
+        : { learn: () => {}, options: search === "pct" ? { ...drawn, changePoints: usualChangePoints } : drawn }
+    const record = yield* InProcessTest.run({ program, args }, workloads[workload], options)
+    const { anomalies, results, warnings } = judge(workload, options, record, { strict: true })
+    learn(search === "guided" ? Guide.reached(record.journal) : [])
+    operations += record.history.length / 2
+    // An unknown verdict blames no node: a fault may have lasted for the whole test.
+    if (results.validity === false || warnings.length > 0) {
+      problems.push(...[...anomalies, ...warnings].map(({ message, name }) => `seed ${seed}: ${name}: ${message}`))
+    }
+  }
+  return { operations, problems }
+})

@@ -1,0 +1,105 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { RunFailed, type TestReport } from "../../plan/TestReport.ts"
+import * as Outcome from "../../plan/Outcome.ts"
+
+const failed = (problem: string, node = "n0") =>
+  new RunFailed({ challenge: "1", workload: "echo", strategy: null, seed: 1, node, problem, log: [] })
+
+const judged = (valid: boolean): TestReport => ({
+  challenge: "1",
+  workload: "echo",
+  strategy: null,
+  seed: 1,
+  valid,
+  wallMillis: 5,
+  results: { validity: valid },
+  limits: [],
+  strict: false,
+  warnings: [],
+  anomalies: [],
+  version: "0.0.0",
+  commit: "0123456789abcdef0123456789abcdef01234567"
+})
+
+const times = <A>(count: number, outcome: (index: number) => A) => Array.from({ length: count }, (_, i) => outcome(i))
+
+/** A run in simulated time that lost a value, and for which a smallest run with as many faults was found. */
+const lost = (faults: number): TestReport => {
+  const smallest = { name: "lost", nodes: 2, operations: 1, faults, tried: 9, isMinimal: true, steps: [] }
+  const anomalies = [{ name: "lost", message: "The value 1 is gone.", operations: [], messages: [], faults: [] }]
+  const nodes = { kind: "guest" }
+  return { ...judged(false), anomalies, nodes, smallest, stored: "my runs/echo" } as unknown as TestReport
+}
+
+describe("the outcome of a run", () => {
+  it("refers to its smallest run with the command that was typed, in a folder of any name", () => {
+    assert.include(
+      Outcome.details(lost(1), ["node", "dist/glomers.mjs"]),
+      "\n    node dist/glomers.mjs replay 'my runs/echo/smallest'\n"
+    )
+  })
+
+  it("tells the smallest run first, and the findings of the whole run in a line each", () => {
+    const whole = lost(1)
+    const read = { index: 4, time: 0, process: 0, type: "ok", f: "read", value: [] } as const
+    const evidence = { ...whole.anomalies[0]!, count: 1, messagesLeftOut: 0, operations: [read] }
+    const smallest = { ...whole.smallest!, isMinimal: false, evidence: { ...evidence, message: "0 is gone." } }
+    const report = { ...whole, anomalies: [evidence], smallest, stored: "run" } as unknown as TestReport
+    assert.deepStrictEqual(Outcome.details(report, ["glomers"]).split("\n").slice(1, -2), [
+      "  The smallest run so far with lost has 2 nodes, 1 operation and 1 fault (9 tried, then the search was cut off):",
+      "    glomers replay run/smallest",
+      "  lost: 0 is gone.",
+      "    [4]   0.000 s    0 ok     read []",
+      "  In the whole run (for its proofs: glomers replay run):",
+      "  lost: The value 1 is gone."
+    ])
+  })
+
+  it("suggests finding the moment at which it went wrong, unless a single operation fails without faults", () => {
+    assert.include(Outcome.details(lost(1)), "When it went wrong: ")
+    assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")
+  })
+
+  it("says how to get the lines of a race if a layer failed with random orders of fibers", () => {
+    const report = lost(0)
+    const details = (kind: string, fibers: string) =>
+      Outcome.details({ ...report, nodes: { kind }, options: { fibers } } as unknown as TestReport)
+    assert.include(details("layer", "random"), 'it.simulate and fibers: "random"')
+    assert.notInclude(details("layer", "fifo"), "it.simulate")
+    assert.notInclude(details("guest", "random"), "it.simulate")
+  })
+})
+
+describe("the outcomes of several runs", () => {
+  it("are hopeless once five runs have failed the same way, regardless of node and message", () => {
+    const alike = times(5, (i) => failed(`printed a line that is not JSON: ${i}`, `n${i}`))
+    assert.isFalse(Outcome.isHopeless(alike.slice(1)))
+    assert.isTrue(Outcome.isHopeless(alike))
+  })
+
+  it("are not hopeless if runs fail in different ways, or if one run reached a verdict", () => {
+    assert.isFalse(Outcome.isHopeless([...times(9, () => failed("exited with code 1")), failed("exited with code 2")]))
+    assert.isFalse(Outcome.isHopeless([judged(false), ...times(9, () => failed("exited with code 1"))]))
+  })
+
+  it.effect.each([
+    { what: "all valid", outcomes: [judged(true), judged(true)], end: "" },
+    { what: "one invalid", outcomes: [judged(true), judged(false)], end: "Invalid" },
+    { what: "one failed", outcomes: [failed("ended"), judged(true)], end: "Invalid" },
+    {
+      what: "all failed",
+      outcomes: [failed("ended"), failed("ended", "n1")],
+      end: "CannotRun no run came to a verdict: n0 ended"
+    }
+  ])("determine the command's exit code: $what", ({ end, outcomes }) =>
+    Outcome.requireValid(outcomes).pipe(
+      Effect.as(""),
+      Effect.catchTags({
+        Invalid: ({ _tag }) => Effect.succeed<string>(_tag),
+        CannotRun: ({ _tag, text }) => Effect.succeed(`${_tag} ${text}`)
+      }),
+      Effect.map((ended) => assert.strictEqual(ended, end))
+    )
+  )
+})

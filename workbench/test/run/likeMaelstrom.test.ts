@@ -1,0 +1,110 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import * as JudgedTest from "../../run/JudgedTest.ts"
+
+const test = (name: string, settings: JudgedTest.Settings, ...args: ReadonlyArray<string>) =>
+  JudgedTest.run({ program: `${import.meta.dirname}/../fixtures/differences/${name}.mjs`, args }, settings)
+
+/** The seeds from 1 to `count` with which a program is not valid. */
+const failingSeeds = (name: string, count: number, settings: JudgedTest.Settings) =>
+  Effect.filter(
+    Array.from({ length: count }, (_, index) => String(index + 1)),
+    (seed) => Effect.map(test(name, { ...settings, seed }), ({ result }) => result.valid !== true)
+  )
+
+describe("a program in simulated time, as under Maelstrom", () => {
+  it.effect.each(["deaf-first-node", "strings-at-last-node"])(
+    "loses values only if its faulty node gets the last read: %s",
+    (name) =>
+      Effect.gen(function* () {
+        const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+        const failing = yield* failingSeeds(name, 10, { ...settings, recovery: "1 second" })
+        assert.approximately(failing.length, 5, 3)
+      })
+  )
+
+  it.effect("is caught answering lin-kv reads from a cache of 100 ms", () =>
+    Effect.gen(function* () {
+      const settings = { workload: "lin-kv", nodeCount: 3, concurrency: 12, rate: 30, timeLimit: "60 seconds" } as const
+      assert.isNotEmpty(yield* failingSeeds("cached-reads", 2, settings))
+    })
+  )
+
+  it.effect.each([
+    { name: "offsets-without-cas", workload: "kafka", nodeCount: 2, concurrency: 4, rate: 300 },
+    { name: "append-per-key", workload: "txn-list-append", nodeCount: 3, concurrency: 30, rate: 100 }
+  ] as const)("shows its race in a single run without latency: $name", ({ name, ...settings }) =>
+    Effect.gen(function* () {
+      const { result } = yield* test(name, { ...settings, timeLimit: "3 seconds" })
+      assert.isFalse(result.valid)
+    })
+  )
+
+  it.effect("is crashed between syncs in every short run", () =>
+    Effect.gen(function* () {
+      const crashes = { nemesis: ["crash"], nemesisInterval: "500 millis" } as const
+      const settings = { workload: "unique-ids", nodeCount: 1, rate: 200, timeLimit: "4 seconds", ...crashes } as const
+      assert.lengthOf(yield* failingSeeds("late-count", 3, settings), 3)
+    })
+  )
+
+  it.effect("receives messages without latency in the order in which they were sent", () =>
+    Effect.gen(function* () {
+      const { record } = yield* test("deaf-first-node", { workload: "broadcast", rate: 5000, timeLimit: "20 millis" })
+      const received = record.journal.filter(({ event, message }) => event === "recv" && message.dest === "n1")
+      const ids = received.map(({ message }) => message.id)
+      assert.isAbove(ids.length, 50)
+      assert.deepStrictEqual(
+        ids,
+        ids.toSorted((left, right) => left - right)
+      )
+    })
+  )
+
+  it.effect.each(["passes-on", "borrows-a-name"])("may send under any name that exists: %s", (name) =>
+    Effect.gen(function* () {
+      const settings = { workload: "echo", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+      const { result } = yield* test(name, { ...settings, availability: "total", strict: true })
+      assert.isTrue(result.valid)
+    })
+  )
+
+  it.effect.each(["4611686018427387905", "1.0"])("gets its evidence if its requests have the msg_id %s", (id) =>
+    Effect.gen(function* () {
+      const settings = { workload: "broadcast", nodeCount: 2, rate: 20, timeLimit: "1 second" } as const
+      const { anomalies } = yield* test("wide-ids", settings, id)
+      assert.strictEqual(anomalies[0]!.name, "lost")
+      assert.include(JSON.stringify(anomalies[0]!.messages), `"msg_id":${id}`)
+      const counted = yield* test("wide-ids", { ...settings, workload: "g-counter" }, id, "counter")
+      assert.strictEqual(counted.anomalies[0]!.name, "final-read-unacceptable")
+    })
+  )
+
+  it.effect("has the error on its stderr shown with a request that it never answered", () =>
+    Effect.gen(function* () {
+      const { anomalies } = yield* test("logs-its-error", { workload: "echo", nodeCount: 1, timeLimit: "1 second" })
+      const text = anomalies.map(({ message }) => `${message}`).join("\n")
+      assert.match(text, /\n {4}n0 wrote to stderr:\n {6}TypeError: Cannot read properties of undefined/)
+      assert.lengthOf(text.match(/stderr/g)!, 1)
+      assert.notInclude(text, "Received")
+    })
+  )
+
+  it.effect("is caught listing an offset that a client has polled and not yet committed", () =>
+    Effect.gen(function* () {
+      const operations = [
+        ...[1, 2, 3].map((message) => ({ time: 0, client: 0, f: "send", value: [["send", "0", message]] })),
+        { time: 0, client: 1, f: "assign", value: ["0"] },
+        // The poll is at n0 after 1.1 s, and its reply at n1 after 1.2 s.
+        { time: 1e9, client: 1, f: "poll", value: [["poll"]] },
+        { time: 1.15e9, client: 0, f: "assign", value: ["0"] }
+      ]
+      const settings = { workload: "kafka", nodeCount: 2, latency: "100 millis", timeLimit: "2 seconds" } as const
+      const { anomalies, warnings } = yield* test("commits-when-polled", { ...settings, operations })
+      assert.deepStrictEqual(
+        [...anomalies, ...warnings].map(({ name }) => name),
+        ["phantom-commit"]
+      )
+    })
+  )
+})

@@ -1,0 +1,78 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
+import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
+import * as JudgedTest from "../../../run/JudgedTest.ts"
+import * as Simulation from "../../../run/Simulation.ts"
+import { nodeOf } from "./programs.ts"
+
+const answer = (files: Readonly<Record<string, string>>) =>
+  Simulation.run(BrowserScript.program(files), { size: 1 }, ({ nodes: [node] }) =>
+    Effect.map(node.call(Echo.echo, { echo: "hi" }), ({ echo }) => echo)
+  )
+
+describe("a node in a browser", () => {
+  it.effect("runs a whole test with the same messages each time", () =>
+    Effect.gen(function* () {
+      const program = BrowserScript.program({ "node.mjs": nodeOf("echo") })
+      const test = JudgedTest.run(program, { workload: "echo", nodeCount: 2, timeLimit: "5 seconds" })
+      const [first, second] = yield* Effect.all([test, test])
+      assert.isTrue(first.result.valid)
+      assert.strictEqual(JSON.stringify(first.record), JSON.stringify(second.record))
+    })
+  )
+
+  it.effect("has modules that export and import as in Node", () =>
+    Effect.gen(function* () {
+      const files = {
+        "node.mjs": nodeOf(
+          "[echo, one, two(), new Three().three, four, five].join()",
+          `import five, { one, two, Three, vier as four } from "./parts.mjs"
+           import { setTimeout } from "node:timers/promises"
+           await setTimeout(10)`
+        ),
+        "parts.mjs": `
+export const one = 1
+export function two() { return 2 }
+export class Three { three = 3 }
+const four = 4
+export { four as vier }
+export default 5
+`
+      }
+      assert.strictEqual(yield* answer(files), "hi,1,2,3,4,5")
+    })
+  )
+
+  it.effect("can also read stdin in a loop, in simulated time", () =>
+    Effect.gen(function* () {
+      const source = `
+import { createInterface } from "node:readline"
+const began = Date.now()
+for await (const line of createInterface({ input: process.stdin })) {
+  const { src, dest, body: { type, msg_id } } = JSON.parse(line)
+  const wait = type === "init" ? 0 : 2000
+  setTimeout(() => {
+    const body = { type: type + "_ok", in_reply_to: msg_id, echo: Date.now() - began }
+    process.stdout.write(JSON.stringify({ src: dest, dest: src, body }) + "\\n")
+  }, wait)
+}`
+      assert.strictEqual(yield* answer({ "node.mjs": source }), 2001)
+    })
+  )
+
+  it.effect("names the lines of its own files in errors", () =>
+    Effect.gen(function* () {
+      const source = 'import process from "node:process"\n\nthrow new Error("no")\n//# sourceURL=node.mjs'
+      const error = yield* Effect.flip(answer({ "node.mjs": source }))
+      assert.match("log" in error ? error.log.join() : "", /node\.mjs:3:/)
+    })
+  )
+
+  it.effect("fails with one line if it imports a module that browsers lack", () =>
+    Effect.gen(function* () {
+      const error = yield* Effect.flip(answer({ "node.mjs": `import fs from "node:fs"` }))
+      assert.match(error.message, /^n0 ended: Error: node:fs is not in the browser: glomers test runs /)
+    })
+  )
+})

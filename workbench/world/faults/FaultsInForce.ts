@@ -1,0 +1,215 @@
+/**
+ * Derives from a history which faults were in force, when, and for which nodes.
+ *
+ * The value of a fault's entry names the effect and the nodes, such as `["paused", ["n1"]]`. So this also works for
+ * stored histories and for Maelstrom's, and new kinds of faults need no change here.
+ */
+import { Predicate, Schema } from "effect"
+import { append } from "../../data/MultiMap.ts"
+import { list } from "../../data/list.ts"
+import type { History, Operation } from "../../record/History.ts"
+import type { Faults } from "../network/Fate.ts"
+import type { Loss } from "../../record/Journal.ts"
+import type { Grudge } from "./Targets.ts"
+
+/**
+ * A fault and its duration.
+ *
+ * - `name`: its kind, without `start-`.
+ * - `description`: the fault in words, as far as it concerns certain nodes.
+ * - `nodes`: the nodes that it struck. Empty if it concerned the whole network.
+ * - `from`, `to`: in nanoseconds of the history's time. `to` is missing if the fault never ended.
+ */
+export const FaultInForce = Schema.Struct({
+  name: Schema.String,
+  description: Schema.String,
+  nodes: Schema.Array(Schema.String),
+  from: Schema.Number,
+  to: Schema.optionalKey(Schema.Number)
+})
+export interface FaultInForce extends Schema.Schema.Type<typeof FaultInForce> {}
+
+export interface Span {
+  readonly from: number
+  readonly to: number
+  readonly nodes: ReadonlySet<string>
+  /** Selects faults, given their effect on nodes, such as `isolated` or `paused`. */
+  readonly mayMatter?: (fault: FaultInForce, effect: unknown) => boolean
+}
+
+/**
+ * Returns a function that finds the faults in force during a period, in order of their beginning. `constant` are the
+ * network's faults during the whole test.
+ */
+export const make = (history: History, constant?: Faults): ((span: Span) => ReadonlyArray<FaultInForce>) => {
+  const all = periods(history, constant)
+  return ({ from, mayMatter = () => true, nodes, to }) =>
+    during(all, from, to).flatMap((period) => {
+      const fault = inWords(period, nodes)
+      return mayMatter(fault, effectOf(period)) ? fault : []
+    })
+}
+
+/**
+ * Returns a function that finds the fault due to which a message between two servers was lost. Undefined if no fault
+ * explains it. Without the network's own record of the loss, the times of the faults decide.
+ */
+export const culprits = (history: History, constant?: Faults) => {
+  const all = periods(history, constant)
+  return (src: string, dest: string, sent: number, loss?: Loss): FaultInForce | undefined => {
+    const [earliest, latest] = loss === undefined ? [sent, sent + longestWay] : [loss.nanos - 1, loss.nanos + 1]
+    const cause = during(all, earliest, latest)
+      .filter((fault) => loss === undefined || (effectOf(fault) === "isolated") === (loss.by === "cut"))
+      .toSorted((left, right) => left.from - right.from)
+      .findLast((fault) => stops(fault, src, dest, sent))
+    return cause && inWords(cause, new Set([src, dest]))
+  }
+}
+
+/** In nanoseconds. A fault that begins while a message is in flight may stop it too. */
+const longestWay = 1e9
+
+const stops = ({ from, name, struck }: Period, src: string, dest: string, sent: number): boolean => {
+  if (Predicate.isNumber(struck)) {
+    return name === "loss"
+  }
+  const [done, targets] = struck as readonly [unknown, unknown]
+  return (done === "isolated" || (done === "lost" && from === Math.round(sent))) && Predicate.isObject(targets)
+    ? Object.hasOwn(targets, dest) && (targets as Grudge)[dest]!.some((other) => other === src)
+    : done === "crashed" && nodesOf(struck).includes(dest)
+}
+
+/** The times at which each node crashed, in nanoseconds of the history's time. */
+export const crashes = (history: History): ReadonlyMap<string, ReadonlyArray<number>> => {
+  const times = new Map<string, Array<number>>()
+  for (const { from, nodes } of periods(history).filter((period) => effectOf(period) === "crashed")) {
+    nodes.forEach((node) => append(times, node, from))
+  }
+  return times
+}
+
+const inWords = ({ struck, ...fault }: Period, nodes: ReadonlySet<string>): FaultInForce => ({
+  ...fault,
+  description: describe(fault.name, struck, nodes)
+})
+
+interface Period extends Omit<FaultInForce, "description"> {
+  /** The value of the fault's entry. */
+  readonly struck: unknown
+}
+
+const effectOf = ({ struck }: Period): unknown => (Array.isArray(struck) ? struck[0] : undefined)
+
+const during = (all: ReadonlyArray<Period>, earliest: number, latest: number): ReadonlyArray<Period> =>
+  all.filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= latest && to >= earliest)
+
+const periods = (history: History, constant?: Faults): ReadonlyArray<Period> => {
+  // Of the constant faults, only loss can explain an anomaly.
+  const found: Array<Period> = constant?.loss ? [{ name: "loss", struck: constant.loss, nodes: [], from: 0 }] : []
+  const asked = new Map<string, Operation>()
+  const current = new Map<string, number>()
+  for (const entry of history) {
+    const [, direction, name] = (entry.process === "nemesis" && /^(start|stop)-(.+)$/.exec(entry.f)) || []
+    if (name === undefined) {
+      continue
+    }
+    // Each action has two entries, the request and the result. If it was interrupted, the result is missing.
+    const asking = asked.get(entry.f)
+    if (asking === undefined || isAsking(entry)) {
+      asked.set(entry.f, entry)
+      continue
+    }
+    asked.delete(entry.f)
+    const index = current.get(name)
+    if (direction === "stop" && index !== undefined) {
+      found[index] = { ...found[index]!, to: entry.time }
+      current.delete(name)
+    } else if (Array.isArray(entry.value) && entry.value[0] === "lost") {
+      // The loss of a single message is over at once.
+      found.push({ name, struck: entry.value, nodes: nodesOf(entry.value), from: entry.time, to: entry.time })
+    } else if (direction === "start" && index === undefined && isStrike(entry.value)) {
+      current.set(name, found.length)
+      found.push({ name, struck: entry.value, nodes: nodesOf(entry.value), from: asking.time })
+    }
+  }
+  return found
+}
+
+const isAsking = ({ f, value }: Operation): boolean =>
+  Predicate.isNullish(value) || (f.startsWith("start-") && Predicate.isString(value))
+
+/**
+ * Whether a fault struck anything. A partition may cut no link in a small cluster, and there may be no node left to
+ * crash.
+ */
+const isStrike = (value: unknown): boolean => Predicate.isNumber(value) || nodesOf(value).length > 0
+
+const nodesOf = (value: unknown): ReadonlyArray<string> => {
+  const targets: unknown = Array.isArray(value) ? value[1] : undefined
+  if (Array.isArray(targets)) {
+    return targets.map(String)
+  }
+  if (!Predicate.isObject(targets)) {
+    return []
+  }
+  const struck = Object.entries(targets).flatMap(([node, others]) =>
+    Array.isArray(others) ? (others.length === 0 ? [] : [node].concat(others.map(String))) : [node]
+  )
+  return [...new Set(struck)].toSorted()
+}
+
+const describe = (name: string, struck: unknown, nodes: ReadonlySet<string>): string => {
+  if (Predicate.isNumber(struck)) {
+    return `${ofNetwork[name] ?? `${name} was in force`} with probability ${struck}`
+  }
+  const [done, targets] = struck as readonly [unknown, unknown]
+  if (done === "lost") {
+    const [link] = Object.entries(targets as Grudge)
+    return `one message from ${link?.[1].join("")} to ${link?.[0]} was chosen to be lost`
+  }
+  return done === "isolated" && Predicate.isObject(targets)
+    ? cutOff(targets as Grudge, nodes)
+    : `${list(nodesOf(struck))} ${done === "crashed" ? "had" : nodesOf(struck).length === 1 ? "was" : "were"} ${String(done)}`
+}
+
+const ofNetwork: { readonly [name: string]: string } = {
+  loss: "messages between servers were lost",
+  duplicate: "messages between servers arrived twice"
+}
+
+/** Describes a partition, if possible only those links that concern `nodes`. */
+const cutOff = (grudge: Grudge, nodes: ReadonlySet<string>): string => {
+  const links = Object.entries(grudge).flatMap(([dest, sources]) => sources.map((src): Link => [dest, src]))
+  const inside = links.filter((link) => link.every((node) => nodes.has(node)))
+  const touching = links.filter((link) => link.some((node) => nodes.has(node)))
+  const shown = [inside, touching].find((some) => some.length > 0) ?? links
+  const cut = new Set(shown.map((link) => link.join(" ")))
+  const isMutual = ([dest, src]: Link) => cut.has(`${src} ${dest}`)
+  const [oneWay, mutual] = [shown.filter((link) => !isMutual(link)), shown.filter(isMutual)]
+  return [...sentences(mutual, "cut off from", true), ...sentences(oneWay, "deaf to", false)].join("; ")
+}
+
+/** A node, and another node from which it receives nothing. */
+type Link = readonly [dest: string, src: string]
+
+/** Describes links, and groups nodes that are cut off from the same nodes. Each mutual link is described once. */
+const sentences = (links: ReadonlyArray<Link>, how: string, mutual: boolean): ReadonlyArray<string> => {
+  const others = Map.groupBy(links, ([dest]) => dest)
+  const alike = Map.groupBy(others.keys(), (dest) => list(others.get(dest)!.map(([, src]) => src)))
+  const said = new Set<string>()
+  return [...alike.values()]
+    .toSorted((a, b) => a.length - b.length)
+    .flatMap((dests) => {
+      const sources = others.get(dests[0]!)!.map(([, src]) => src)
+      const left = sources.filter((src) => !mutual || dests.some((dest) => !said.has(`${src} ${dest}`)))
+      dests.forEach((dest) => left.forEach((src) => said.add(`${dest} ${src}`)))
+      return left.length === 0 ? [] : [`${list(dests)} ${dests.length === 1 ? "was" : "were"} ${how} ${list(left)}`]
+    })
+}
+
+/** The names of faults that began but never struck a node or a link, in order. */
+export const idleFaults = (history: History): ReadonlyArray<string> => {
+  const begun = history.filter(({ f, process }) => process === "nemesis" && f.startsWith("start-"))
+  const byName = Map.groupBy(begun, ({ f }) => f.slice("start-".length))
+  return [...byName].flatMap(([name, entries]) => (entries.some(({ value }) => isStrike(value)) ? [] : name))
+}

@@ -1,0 +1,147 @@
+/**
+ * The targets of faults: the number of nodes, and the links that a partition cuts.
+ *
+ * After `jepsen.nemesis` and its `combined` package, with the same names. `primaries` is missing, since no workload
+ * here has primaries.
+ */
+import type { Random } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { Network } from "../network/Network.ts"
+import * as Draw from "../time/Draw.ts"
+
+/** All targets. `majorities-ring` is only for partitions, `minority` and `all` only for nodes. */
+export const targets = ["one", "minority-third", "minority", "majority", "majorities-ring", "all"] as const
+export type Target = (typeof targets)[number]
+
+export const nodeTargets = ["one", "minority-third", "minority", "majority", "all"] as const
+
+/**
+ * How many nodes a fault strikes:
+ *
+ * - `one`: a single node.
+ * - `minority-third`: less than a third. In clusters of up to three nodes that is none.
+ * - `minority`: a random number below half, at least one.
+ * - `majority`: the smallest number above half.
+ * - `all`: every node at once.
+ */
+export type NodeTarget = (typeof nodeTargets)[number]
+
+/** Whether a target strikes any node in a cluster of this size. */
+export const strikes = (target: NodeTarget, count: number): boolean =>
+  target !== "minority-third" || minorityThird(count) > 0
+
+/** The largest number below a third. */
+const minorityThird = (count: number): number => Math.floor((count - 1) / 3)
+
+/** The smallest number above half. */
+const majority = (count: number): number => Math.floor(count / 2) + 1
+
+/** Draws how many nodes to strike in a cluster of a size. */
+export const drawSize: Record<NodeTarget, (count: number, random: Random.Random) => number> = {
+  one: () => 1,
+  "minority-third": minorityThird,
+  minority: (count, random) => 1 + Draw.integerBelow(random, Math.max(1, Math.ceil(count / 2) - 1)),
+  majority,
+  all: (count) => count
+}
+
+/** Jepsen's partitions. Maelstrom picks one of them each time. */
+export const partitionKinds = ["one", "minority-third", "majority", "majorities-ring"] as const
+
+/**
+ * - `one`: isolates a single node.
+ * - `minority-third`: isolates less than a third of the nodes. In clusters of up to three nodes that is none.
+ * - `majority`: splits the cluster into halves. If the number is odd, the smaller half has one node less.
+ * - `majorities-ring`: every node receives from a majority, and no two nodes from the same majority.
+ * - `one-way`: halves as in `majority`, but only one direction is cut. Jepsen has no such partition.
+ */
+export type PartitionKind = (typeof partitionKinds)[number] | "one-way"
+
+/** For each node, the nodes from which it receives nothing. */
+export interface Grudge {
+  readonly [dest: string]: ReadonlyArray<NodeId>
+}
+
+export const drawPartition = (kind: PartitionKind, nodes: ReadonlyArray<NodeId>, random: Random.Random): Grudge => {
+  switch (kind) {
+    case "one":
+      return split(nodes, [Draw.pick(random, nodes)])
+    case "minority-third":
+      return split(nodes, Draw.shuffle(random, nodes).slice(0, minorityThird(nodes.length)))
+    case "majority":
+      return split(nodes, half(nodes, random))
+    case "majorities-ring":
+      return nodes.length <= 5 ? ring(nodes, random) : overlappingMajorities(nodes, random)
+    case "one-way": {
+      const some = half(nodes, random)
+      const isDeaf = random.nextDoubleUnsafe() < 0.5
+      return grudgeOf(nodes, (dest, src) => some.includes(dest) === isDeaf && some.includes(src) !== isDeaf)
+    }
+  }
+}
+
+/**
+ * Cuts all links between nodes of different groups. A node without a group keeps all links, and so does a node in both
+ * groups of a link.
+ */
+export const partitionInto = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Grudge =>
+  Object.fromEntries(groups.flat().map((dest) => [dest, groups.filter((group) => !group.includes(dest)).flat()]))
+
+/** Whether this kind of partition cuts any link in a cluster of this size. */
+export const cutsLinks = (kind: PartitionKind, count: number): boolean =>
+  kind === "majorities-ring" ? majority(count) < count : kind === "minority-third" ? strikes(kind, count) : count > 1
+
+/** Cuts these links. Links that are already cut stay cut. */
+export const applyGrudge = (network: Network, grudge: Grudge): void => {
+  for (const [dest, sources] of Object.entries(grudge)) {
+    for (const src of sources) {
+      network.drop(src, dest as NodeId)
+    }
+  }
+}
+
+/** Each cut link once: `mutual` if it is cut in both directions, otherwise the first node does not reach the second. */
+export const linksOf = (grudge: Grudge) =>
+  Object.entries(grudge).flatMap(([name, sources]) => {
+    const dest = NodeId.make(name)
+    return sources.flatMap((src) => {
+      const mutual = Object.hasOwn(grudge, src) && grudge[src]!.includes(dest)
+      return mutual && src > dest ? [] : [{ mutual, nodes: [src, dest] as const }]
+    })
+  })
+
+const half = (nodes: ReadonlyArray<NodeId>, random: Random.Random) =>
+  Draw.shuffle(random, nodes).slice(0, Math.floor(nodes.length / 2))
+
+const grudgeOf = (nodes: ReadonlyArray<NodeId>, isDropped: (dest: NodeId, src: NodeId) => boolean): Grudge =>
+  Object.fromEntries(nodes.map((dest) => [dest, nodes.filter((src) => isDropped(dest, src))]))
+
+/** Isolates `component` from all other nodes, in both directions. */
+const split = (nodes: ReadonlyArray<NodeId>, component: ReadonlyArray<NodeId>) =>
+  grudgeOf(nodes, (dest, src) => component.includes(dest) !== component.includes(src))
+
+/** Arranges the nodes in a ring. Each node receives from the majority around it. */
+const ring = (nodes: ReadonlyArray<NodeId>, random: Random.Random) => {
+  const order = Draw.shuffle(random, nodes)
+  const size = majority(nodes.length)
+  const before = Math.floor(size / 2)
+  return grudgeOf(nodes, (dest, src) => {
+    const distance = order.indexOf(src) - order.indexOf(dest)
+    return (distance + before + nodes.length) % nodes.length >= size
+  })
+}
+
+/** Adds one link at a time between nodes with few links, until every node receives from a majority. */
+const overlappingMajorities = (nodes: ReadonlyArray<NodeId>, random: Random.Random) => {
+  const heard = new Map(nodes.map((node) => [node, new Set([node])]))
+  const degree = (node: NodeId) => heard.get(node)!.size
+  for (;;) {
+    const [least, ...others] = Draw.shuffle(random, nodes).toSorted((left, right) => degree(left) - degree(right))
+    const peer = others.find((node) => !heard.get(least!)!.has(node))
+    if (degree(least!) >= majority(nodes.length) || peer === undefined) {
+      return grudgeOf(nodes, (dest, src) => !heard.get(dest)!.has(src))
+    }
+    heard.get(least!)!.add(peer)
+    heard.get(peer)!.add(least!)
+  }
+}

@@ -1,0 +1,278 @@
+/**
+ * Runs programs in any language as nodes: in this process, and in simulated time.
+ *
+ * Such a guest knows nothing of Effect. It reads lines, writes lines, and asks its {@link Machine} for everything else.
+ * Time stands still while a guest computes, so a run repeats to the byte on a slow computer as on a fast one. Only
+ * reading the clock takes time: a loop that waits for the clock to advance would never end otherwise.
+ */
+import { Clock, Deferred, Duration, Effect, Random, Result } from "effect"
+import type { Message } from "../../../src/protocol/Message.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Transport } from "../../../src/services/Transport.ts"
+import type { Volume } from "../disk/SimulatedDisk.ts"
+import type { VirtualTime } from "../time/VirtualTime.ts"
+import { initFirst } from "../hosts/NodeHost.ts"
+import * as Stdout from "../hosts/process/Stdout.ts"
+import type { Account, Limits } from "./Limits.ts"
+
+export type Program = (machine: Machine) => Guest
+
+export interface Guest {
+  /** Writes whole lines to the guest's stdin. */
+  deliver(lines: string): void
+
+  /** Whether the program splits its input into lines itself, see {@link pipeTo}. */
+  readsChunks?(): boolean
+
+  /** Ends the guest at once, and frees its memory. It no longer calls its machine afterwards. */
+  kill(): void
+}
+
+/** The computer that a guest runs on, and its only access to the world. */
+export interface Machine {
+  readonly id: NodeId
+  /** The process id, which differs for each node and each start. */
+  readonly pid: number
+  readonly disk: Volume
+  wallNanos(): bigint
+  /** Never goes back, and is never 0: Go's runtime refuses to start at 0. */
+  monotonicNanos(): bigint
+  /** Between 0 and 1. */
+  random(): number
+  /** Whether frequent readings have put the guest's clock ahead of simulated time, which input then waits for. */
+  isAhead(): boolean
+  /** Wakes the guest after a delay, unless the returned function is called before. */
+  after(delayNanos: number, wake: () => void): () => void
+  /** Takes output in pieces of any size. */
+  stdout(text: string): void
+  stderr(text: string): void
+  /** Fails the node. `how` completes a sentence that begins with its name, such as "exited with code 1". */
+  end(how: string): void
+  /** The guest begins to compute. Simulated time stops until each call has a matching {@link idle}. */
+  busy(): void
+  idle(): void
+  allocated(bytes: number): void
+  /** Present if the run is watched, see `Watch`. */
+  readonly watcher?: Watcher
+}
+
+export interface Watcher {
+  /** Makes the code of a module report its variables through `globals`. It must have the same lines as its source. */
+  readonly instrument: (path: string, source: string, code: string) => string
+  readonly globals: { readonly __watch: (getters: Readonly<Record<string, () => unknown>>) => void }
+}
+
+export interface Place extends Pick<Machine, "id" | "pid" | "disk"> {
+  readonly time: VirtualTime
+  readonly limits: Limits
+  /** Whether a name is that of a node, a service or a client. */
+  readonly exists: ((name: NodeId) => boolean) | undefined
+  readonly log: (line: string) => void
+  /** Tracks stdout, to detect a line that never ends. */
+  readonly printed: Stdout.Unfinished
+}
+
+/**
+ * Lets another thread detect a guest that computes forever, and so blocks this thread. The numbers are: 1 while a guest
+ * computes, how often any guest began to, the length of its node's name, and the characters of that name.
+ */
+export const watched: { counts: Int32Array } = { counts: new Int32Array(256) }
+
+/** Runs a program as a node. Fails when the program ends, and when it prints something other than messages. */
+export const run = Effect.fnUntraced(function* (program: Program, place: Place) {
+  const transport = yield* Transport
+  const ended = yield* Deferred.make<never, string>()
+  const end = (how: string) => void Deferred.doneUnsafe(ended, Effect.fail(how))
+  const send = (line: string) =>
+    line.trim() === ""
+      ? undefined
+      : Result.match(Stdout.decodeLine(place.id, line, place.exists), {
+          onSuccess: (message) => void transport.sendUnsafe(message),
+          onFailure: end
+        })
+
+  const account = place.limits.open(end)
+  const { machine, whenCaughtUp } = yield* makeMachine(place, account, send, end)
+  const guest = program(machine)
+  const stop = Effect.sync(() => {
+    guest.kill()
+    account.close()
+  })
+  const deliver = initFirst(pipeTo(guest, machine, (lines) => whenCaughtUp(() => guest.deliver(lines))))
+  yield* transport
+    .run((message) => {
+      deliver(message)
+      return Effect.void
+    })
+    .pipe(Effect.raceFirst(Deferred.await(ended)), Effect.ensuring(stop))
+})
+
+/**
+ * A real pipe joins messages whenever its reader is late, which breaks programs that take each chunk for one message.
+ * To expose that bug, a message from a new sender waits briefly for the next message. This stops after the first
+ * joined chunk or {@link lateReads} attempts, so it hardly delays a correct program.
+ */
+const pipeTo = (guest: Guest, machine: Machine, write: (lines: string) => void): ((message: Message) => void) => {
+  let attempts = lateReads
+  let lastSender: NodeId | undefined
+  let waiting: { readonly line: string; readonly cancel: () => void } | undefined
+  const flush = (next = "") => {
+    const { line } = waiting!
+    waiting = undefined
+    write(line + next)
+  }
+  return (message) => {
+    const line = `${JSON.stringify(message)}\n`
+    if (waiting !== undefined) {
+      attempts = 0
+      waiting.cancel()
+      flush(line)
+    } else if (attempts > 0 && message.src !== (lastSender ?? message.src) && guest.readsChunks?.()) {
+      attempts -= 1
+      waiting = { line, cancel: machine.after(lateReadNanos, flush) }
+    } else {
+      write(line)
+    }
+    lastSender = message.src
+  }
+}
+
+const lateReads = 100
+const lateReadNanos = 20_000_000
+
+const makeMachine = Effect.fnUntraced(function* (
+  { disk, id, log, pid, printed, time }: Place,
+  account: Account,
+  send: (line: string) => void,
+  end: (how: string) => void
+) {
+  const clock = yield* Clock.Clock
+  const random = yield* Random.Random
+  const fork = Effect.runForkWith(yield* Effect.context<never>())
+  const toLines = splitLines(send)
+  const name = id.split("", 250).map((character) => character.charCodeAt(0))
+  const running = Int32Array.of(name.length, ...name)
+
+  /** The number of calls of `busy` without a matching `idle`. */
+  let depth = 0
+  /** The number of clock readings since the guest was last idle. */
+  let looks = 0
+  /** How far the guest's clock is ahead of simulated time. Events are held until simulated time catches up. */
+  let aheadNanos = 0
+  let isCatchingUp = false
+  const held: Array<() => void> = []
+  const whenCaughtUp = (event: () => void) => (aheadNanos > 0 ? void held.push(event) : event())
+
+  const after = (delayNanos: number, wake: () => void) => {
+    const duration = Duration.nanos(BigInt(Math.max(1, Math.ceil(delayNanos))))
+    const fiber = fork(Effect.andThen(clock.sleep(duration), Effect.sync(wake)))
+    return () => fiber.interruptUnsafe()
+  }
+  const look = () => {
+    looks += 1
+    if (looks > freeLooks) {
+      aheadNanos += lookNanos
+    }
+    if (looks > maxLooks) {
+      throw new Error(neverWaits)
+    }
+    return BigInt(aheadNanos)
+  }
+  const catchUp = () => {
+    isCatchingUp = true
+    after(aheadNanos, () => {
+      isCatchingUp = false
+      aheadNanos = 0
+      for (const event of held.splice(0)) {
+        event()
+      }
+    })
+  }
+
+  const machine: Machine = {
+    id,
+    pid,
+    disk,
+    allocated: account.allocated,
+    wallNanos: () => clock.currentTimeNanosUnsafe() + look(),
+    monotonicNanos: () => clock.monotonicTimeNanosUnsafe() + bootedNanos + look(),
+    random: () => random.nextDoubleUnsafe(),
+    isAhead: () => aheadNanos > 0,
+    after: (delayNanos, wake) => {
+      let isCancelled = false
+      const event = () => (isCancelled ? undefined : wake())
+      const cancel = after(aheadNanos + delayNanos, () => whenCaughtUp(event))
+      return () => {
+        isCancelled = true
+        cancel()
+      }
+    },
+    stdout: (text) => Result.match(printed.note(text), { onSuccess: toLines, onFailure: end }),
+    stderr: splitLines(log),
+    end: (how) => end(`${how}, expected it to run until the test is over`),
+    busy: () => {
+      time.hold()
+      depth += 1
+      if (depth === 1) {
+        account.begin()
+      }
+      // If several guests are busy, the last one to begin is running.
+      watched.counts.set(running, 2)
+      watched.counts[0] = 1
+      watched.counts[1]! += 1
+    },
+    idle: () => {
+      depth -= 1
+      if (depth === 0) {
+        looks = 0
+        account.done()
+        watched.counts[0] = 0
+        if (aheadNanos > 0 && !isCatchingUp) {
+          catchUp()
+        }
+      }
+      time.release()
+    }
+  }
+  return { machine, whenCaughtUp }
+})
+
+/**
+ * A precise clock as a program sees it: each reading is at least a microsecond after the last one, unless the clock was
+ * set back. Programs use such readings as ids, and may handle many messages at one simulated instant.
+ */
+export const ticking = (read: () => bigint): (() => bigint) => {
+  let last = 0n
+  let shown = 0n
+  return () => {
+    const now = read()
+    shown = now >= last && now < shown + 1000n ? shown + 1000n : now
+    last = now
+    return shown
+  }
+}
+
+/** Calls `take` with each complete line, without its newline, and buffers the rest. */
+export const splitLines = (take: (line: string) => void): ((text: string) => void) => {
+  let rest = ""
+  return (text) => {
+    const lines = (rest + text).split("\n")
+    rest = lines.pop()!
+    for (const line of lines) {
+      take(line)
+    }
+  }
+}
+
+/** The number of free clock readings per turn. Each further reading takes `lookNanos`. */
+const freeLooks = 1000
+const lookNanos = 1000
+
+/** A guest that reads the clock this often (for 5 s of its time) without waiting is in an endless loop. */
+const maxLooks = 5_000_000
+
+/** Completes a sentence about such a guest. */
+export const neverWaits = `has read the clock ${maxLooks / 1e6} million times without ever waiting`
+
+/** The monotonic clock at the start of the simulation. */
+const bootedNanos = 1_000_000_000n

@@ -1,0 +1,286 @@
+/**
+ * Runs modules in JavaScript and TypeScript as guests: each in a realm of its own, whose globals and built-in modules
+ * are those of {@link NodeModules.make}.
+ *
+ * Node has to be started with {@link flags}, which a worker thread can be given.
+ */
+import { Result } from "effect"
+import { AsyncLocalStorage } from "node:async_hooks"
+import { spawnSync } from "node:child_process"
+import { readFileSync, realpathSync, statSync } from "node:fs"
+import * as Module from "node:module"
+import { basename, dirname, extname } from "node:path"
+import { fileURLToPath, pathToFileURL } from "node:url"
+import * as Util from "node:util"
+import * as Vm from "node:vm"
+import { getOrInsert } from "../../data/MultiMap.ts"
+import * as EventLoop from "./EventLoop.ts"
+import type { Guest, Machine, Program, Watcher } from "./Guest.ts"
+import * as NodeModules from "./NodeModules.ts"
+
+/** The flags of Node that guests in JavaScript need. */
+export const flags = ["--experimental-vm-modules", "--experimental-import-meta-resolve"]
+
+/** Whether Node was started with those flags. */
+export const isSupported = "SourceTextModule" in Vm
+
+/** Creates a program from its main module. Each start loads its own modules. */
+export const program = (file: string, args: ReadonlyArray<string>): Program => {
+  if (!process.listeners("unhandledRejection").includes(blame)) {
+    process.on("uncaughtException", (error) => blame(error))
+    process.on("unhandledRejection", blame)
+    // Without a listener, Node warns on this process's stderr when a guest handles a rejection late.
+    process.on("rejectionHandled", () => {})
+  }
+  // Maelstrom also resolves symbolic links, so `process.argv[1]` names the main module.
+  return (machine) => start(realpathSync(file), args, machine)
+}
+
+/** The guest whose code is running, including its asynchronous continuations. */
+const current = new AsyncLocalStorage<EventLoop.EventLoop>()
+
+/** Ends the guest that threw an uncaught error, instead of this process. */
+const blame = (error: unknown, rejected?: unknown): void => {
+  const guest = current.getStore()
+  if (guest === undefined) {
+    throw error
+  }
+  guest.fail(error, rejected)
+}
+
+const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Guest => {
+  const loop: EventLoop.EventLoop = EventLoop.make(
+    machine,
+    (then) => void setImmediate(then),
+    Util.inspect,
+    (error, rejected) => modules.handle(error, rejected)
+  )
+  const run = (work: () => unknown) => current.run(loop, () => loop.run(work))
+  const modules: NodeModules.NodeModules = NodeModules.make(machine, loop, file, args)
+  const context = Vm.createContext(Object.assign(modules.globals, machine.watcher?.globals))
+  modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
+
+  // With a top-level `await`, the main module may still be running when the test ends.
+  run(() => makeLoader(file, context, modules, loop, machine.watcher).load().catch(loop.fail))
+  return {
+    deliver: (lines) => run(() => modules.writeToStdin(lines)),
+    readsChunks: modules.readsChunks,
+    kill: loop.kill
+  }
+}
+
+/** A CommonJS module. */
+interface Required {
+  exports: unknown
+  readonly id: string
+  readonly filename: string
+  /** Null for the main module, which older programs check. */
+  readonly parent: object | null
+}
+
+/** Loads ES modules and CommonJS modules, each from within the other, as Node does. */
+const makeLoader = (
+  mainFile: string,
+  context: Vm.Context,
+  { builtin }: NodeModules.NodeModules,
+  loop: EventLoop.EventLoop,
+  watcher?: Watcher
+) => {
+  const codeOf = (path: string) => watcher?.instrument(path, textOf(path), sourceOf(path)) ?? sourceOf(path)
+  const modules = new Map<string, Vm.Module>()
+  const linked = new Set<Vm.Module>()
+  const required = new Map<string, Required>()
+
+  const makeRequire = (from: string) => {
+    const { resolve } = Module.createRequire(from)
+    const require = (specifier: string): unknown => {
+      if (Module.isBuiltin(specifier)) {
+        return builtin(specifier, makeRequire)
+      }
+      const path = resolve(specifier)
+      const before = required.get(path)
+      if (before !== undefined) {
+        return before.exports
+      }
+      const parent = path === mainFile ? null : (required.get(from) ?? {})
+      const module: Required = { exports: {}, id: path, filename: path, parent }
+      required.set(path, module)
+      try {
+        evaluate(module)
+      } catch (error) {
+        required.delete(path)
+        throw error
+      }
+      return module.exports
+    }
+    return Object.assign(require, { resolve, main: required.get(mainFile), cache: {} })
+  }
+  const evaluate = (module: Required): void => {
+    const { filename } = module
+    if (filename.endsWith(".json")) {
+      module.exports = JSON.parse(sourceOf(filename))
+    } else if (isCommonJs(filename)) {
+      const options = { parsingContext: context, filename, importModuleDynamically: importFrom(filename) }
+      const run = Vm.compileFunction(codeOf(filename), commonJsParameters, options)
+      Reflect.apply(run, module.exports, [module.exports, makeRequire(filename), module, filename, dirname(filename)])
+    } else {
+      module.exports = requireModule(instantiate(find(pathToFileURL(filename).href, filename)))
+    }
+  }
+
+  /** Wraps existing exports in an ES module. */
+  const synthetic = (identifier: string, exported: unknown, exports: unknown = exported): Vm.Module => {
+    const named = Object.entries(exports ?? {}).filter(([name]) => name !== "default")
+    const module = new Vm.SyntheticModule(
+      ["default", ...named.map(([name]) => name)],
+      () => {
+        module.setExport("default", exported)
+        for (const [name, value] of named) {
+          module.setExport(name, value)
+        }
+      },
+      { context, identifier }
+    )
+    return module
+  }
+  const make = (url: string): Vm.Module => {
+    if (Module.isBuiltin(url)) {
+      return synthetic(url, builtin(url, makeRequire))
+    }
+    const path = fileURLToPath(url)
+    if (isCommonJs(path)) {
+      const exported = makeRequire(url)(path)
+      const named = path.endsWith(".json") ? {} : { ...(exported as object), "module.exports": exported }
+      return synthetic(url, exported, named)
+    }
+    return parse(path, codeOf(path), {
+      context,
+      identifier: url,
+      initializeImportMeta: (meta: ImportMeta) =>
+        Object.assign(meta, {
+          url,
+          filename: path,
+          dirname: dirname(path),
+          main: path === mainFile,
+          resolve: (specifier: string) => import.meta.resolve(specifier, url)
+        }),
+      importModuleDynamically: importFrom(path)
+    })
+  }
+  const find = (specifier: string, from: string, attributes: Module.ImportAttributes = {}): Vm.Module => {
+    const url = Module.isBuiltin(specifier) ? specifier : resolveFrom(specifier, from)
+    if (url.endsWith(".json") && attributes["type"] !== "json") {
+      const message = `Module "${url}" needs an import attribute of "type: json"`
+      throw Object.assign(new TypeError(message), { code: "ERR_IMPORT_ATTRIBUTE_MISSING" })
+    }
+    return getOrInsert(modules, url, () => make(url))
+  }
+  const link = (module: Vm.Module): void => {
+    if (module instanceof Vm.SourceTextModule && !linked.has(module)) {
+      const from = fileURLToPath(module.identifier)
+      const imported = module.moduleRequests.map(({ attributes, specifier }) => find(specifier, from, attributes))
+      module.linkRequests(imported)
+      linked.add(module)
+      imported.forEach(link)
+    }
+  }
+  const instantiate = (module: Vm.Module): Vm.Module => {
+    link(module)
+    if (module instanceof Vm.SourceTextModule && module.status === "unlinked") {
+      module.instantiate()
+    }
+    return module
+  }
+  const importFrom = (from: string) => async (specifier: string, _?: unknown, attributes?: Module.ImportAttributes) => {
+    const module = find(specifier, from, attributes)
+    // Node links synchronously since 24.8. Before that, only `require` of an ES module fails.
+    await ("instantiate" in Vm.SourceTextModule.prototype
+      ? instantiate(module)
+      : module.status === "unlinked" &&
+        module.link((name, { identifier }, extra) => find(name, fileURLToPath(identifier), extra.attributes)))
+    // Other guests may have run during the wait. Holding the loop names this guest if its module computes forever.
+    const release = loop.hold()
+    const evaluated = module.evaluate()
+    release()
+    await evaluated
+    return module
+  }
+  return { load: () => importFrom(mainFile)(pathToFileURL(mainFile).href) }
+}
+
+/** Evaluates an ES module synchronously, and returns what `require` returns for it. */
+const requireModule = (module: Vm.Module): unknown => {
+  if ((module as Vm.SourceTextModule).hasAsyncGraph()) {
+    const message = "require() cannot be used on an ESM graph with top-level await. Use import() instead."
+    throw Object.assign(new Error(message), { code: "ERR_REQUIRE_ASYNC_MODULE" })
+  }
+  module.evaluate().catch(() => {})
+  if (module.status === "errored") {
+    throw module.error
+  }
+  const exports = module.namespace as Readonly<Record<string, unknown>>
+  return exports["module.exports"] ?? ("default" in exports ? { __esModule: true, ...exports } : exports)
+}
+
+/** The URL of an import. Fails as Node does if there is no such file. */
+const resolveFrom = (specifier: string, from: string): string => {
+  const url = import.meta.resolve(specifier, pathToFileURL(from).href)
+  const path = fileURLToPath(url)
+  const found = statSync(path, { throwIfNoEntry: false })
+  if (found?.isFile() === true) {
+    return url
+  }
+  const [code, problem] =
+    found === undefined
+      ? ["ERR_MODULE_NOT_FOUND", `Cannot find module '${path}'`]
+      : ["ERR_UNSUPPORTED_DIR_IMPORT", `Directory import '${path}' is not supported resolving ES modules`]
+  throw Object.assign(new Error(`${problem} imported from ${from}`), { code })
+}
+
+/** Parses an ES module. `node:vm` does not tell where a syntax error is, so this asks Node. */
+const parse = (path: string, code: string, options: Vm.SourceTextModuleOptions): Vm.Module => {
+  try {
+    return new Vm.SourceTextModule(code, options)
+  } catch (error) {
+    if (Util.types.isNativeError(error)) {
+      const { stderr } = spawnSync(process.execPath, ["--check", path], { encoding: "utf8" })
+      const [place = "", ...lines] = stderr.split("\n    at ", 1)[0]!.split("\n")
+      error.stack = lines.length === 0 ? error.stack! : [...lines, `    at ${place}`].join("\n")
+    }
+    throw error
+  }
+}
+
+const commonJsParameters = ["exports", "require", "module", "__filename", "__dirname"]
+
+/** Sources without their types, read once per thread. */
+const sources = new Map<string, string>()
+
+const sourceOf = (path: string): string =>
+  getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? withoutTypes(path) : textOf(path)))
+
+/** `sourceUrl` names the file in syntax errors. The comment that it appends would rename the file in stack traces. */
+const withoutTypes = (path: string): string =>
+  Module.stripTypeScriptTypes(textOf(path), { sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
+
+const textOf = (path: string): string => readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
+
+/** Whether Node treats a file as CommonJS: by its extension, its package, or its lack of imports and exports. */
+const isCommonJs = (path: string): boolean => getOrInsert(formats, path, () => detectCommonJs(path))
+
+const formats = new Map<string, boolean>()
+
+const detectCommonJs = (path: string): boolean => {
+  const extension = extname(path)
+  if (/^\.([cm][jt]s|json)$/.test(extension)) {
+    return !extension.startsWith(".m")
+  }
+  // Without a manifest, Node 24 returns the path of a file or folder.
+  const manifest = Module.findPackageJSON(pathToFileURL(path))
+  const hasManifest = manifest !== undefined && basename(manifest) === "package.json"
+  const { type } = hasManifest ? (JSON.parse(sourceOf(manifest)) as { readonly type?: string }) : {}
+  if (type !== undefined) {
+    return type === "commonjs"
+  }
+  return Result.isSuccess(Result.try(() => Vm.compileFunction(sourceOf(path), commonJsParameters)))
+}

@@ -1,0 +1,240 @@
+/**
+ * `node:fs` for guests in JavaScript. Each function of {@link FileCalls} gets a synchronous, a callback and a promise
+ * form.
+ *
+ * A synchronous call cannot suspend JavaScript. It returns at once, and the guest's next actions take effect when the
+ * disk is done. Until then, no output leaves the node and no event reaches it.
+ */
+import { Predicate, Record, Result } from "effect"
+import { EventEmitter } from "node:events"
+import * as RealFs from "node:fs"
+import { createInterface } from "node:readline"
+import type { Readable } from "node:stream"
+import { buffer } from "node:stream/consumers"
+import { promisify } from "node:util"
+import type { SimulatedFile } from "../disk/SimulatedDisk.ts"
+import type { EventLoop } from "./EventLoop.ts"
+import * as FileCalls from "./FileCalls.ts"
+
+export interface Options extends Omit<FileCalls.Options, "flush"> {
+  readonly loop: EventLoop
+  readonly stdin: Readable
+  /** Gives a value the prototypes of the guest's realm. */
+  readonly adopt: <A>(value: A) => A
+}
+
+export type AnyFunction = (...args: Array<any>) => any
+
+/** Creates the module, including `promises`. */
+export const make = ({ adopt, loop, stdin, ...options }: Options): Readonly<Record<string, unknown>> => {
+  const { disk } = options.machine
+  /** The file that the current call must sync before it completes. */
+  let toFlush: { readonly file: SimulatedFile | undefined } | undefined
+  const calls = FileCalls.make({ ...options, flush: (file) => void (toFlush = { file }) })
+
+  const attempt = (work: AnyFunction, args: ReadonlyArray<unknown>) => () => {
+    toFlush = undefined
+    return Result.try(() => ({ value: adopt(work(...args)), flushed: toFlush }))
+  }
+  const blocking =
+    (work: AnyFunction, name: string) =>
+    (...args: Array<unknown>): unknown => {
+      const result = disk.immediately.operate(attempt(work, args), loop.wait)
+      const { flushed, value } = Result.getOrThrow(result ?? Result.fail(ioError(name)))
+      if (flushed && disk.immediately.sync(flushed.file, loop.wait) === undefined) {
+        throw ioError("fsync")
+      }
+      return value instanceof FileCalls.Transfer ? value.count : value
+    }
+  const wait = <A>(operation: (done: (result: A | undefined) => void) => void, syscall: string) =>
+    new Promise<A>((resolve, reject) => {
+      const done = (result: A | undefined) =>
+        loop.run(() => (result === undefined ? reject(ioError(syscall)) : resolve(result)))
+      loop.effect(() => operation(done))
+    })
+  const later =
+    (work: AnyFunction, name: string) =>
+    async (...args: Array<unknown>): Promise<any> => {
+      const perform = attempt(work, args)
+      const result = await wait<ReturnType<typeof perform>>((done) => disk.operate(perform, done), name)
+      const { flushed, value } = Result.getOrThrow(result)
+      if (flushed) {
+        await wait(disk.sync(flushed.file), "fsync")
+      }
+      return value
+    }
+
+  const synchronous = Record.map(calls, blocking)
+  const asynchronous = Record.map(calls, later)
+  const withCallbacks = Record.map(asynchronous, (work) => (...given: ReadonlyArray<unknown>) => {
+    const callback = given.at(-1) as AnyFunction
+    if (typeof callback !== "function") {
+      return RealFs.access("", callback)
+    }
+    work(...given.slice(0, -1)).then(
+      (result) => loop.run(() => callback(null, ...resultsOf(result))),
+      (error: unknown) => loop.run(() => callback(error))
+    )
+  })
+  for (const { realpath } of [synchronous, withCallbacks]) {
+    Object.assign(realpath, { native: realpath })
+  }
+  const exists = (path: RealFs.PathLike) => Result.isSuccess(Result.try(() => calls.access(path)))
+  const streamOptions = (given: unknown) => ({
+    ...((typeof given === "string" ? { encoding: given } : given) as { fd?: number; encoding?: BufferEncoding }),
+    fs: callbacks
+  })
+  const callbacks = {
+    ...withCallbacks,
+    exists: Object.assign((path: RealFs.PathLike, callback: (exists: boolean) => void) => callback(exists(path)), {
+      [promisify.custom]: async (path: RealFs.PathLike) => exists(path)
+    })
+  }
+  /** Promises of reads and writes resolve to objects with named fields. */
+  const named = Record.map(transfers, ([counted, given], name) => {
+    const call = async (...args: Array<unknown>) => {
+      const { count, data }: FileCalls.Transfer = await asynchronous[name](...args)
+      return { __proto__: null, [counted]: count, [given]: data }
+    }
+    Object.assign(callbacks[name], {
+      [promisify.custom]: async (...args: Array<unknown>) => ({ ...(await call(...args)) })
+    })
+    return call
+  })
+  /** Only with promises can the data be a stream or an iterable. */
+  const writing =
+    (write: AnyFunction) =>
+    async (file: unknown, data: unknown, options?: unknown): Promise<unknown> => {
+      const isIterable = Predicate.isObjectKeyword(data) && (Symbol.iterator in data || Symbol.asyncIterator in data)
+      return write(file, isIterable && !ArrayBuffer.isView(data) ? await buffer(data as Readable) : data, options)
+    }
+  const promised: Readonly<Record<keyof typeof calls, AnyFunction>> = {
+    ...asynchronous,
+    ...named,
+    appendFile: writing(asynchronous.appendFile),
+    writeFile: writing(asynchronous.writeFile)
+  }
+
+  /** The result of `open` in `fs/promises`. */
+  class FileHandle extends EventEmitter {
+    fd: number
+    constructor(fd: number) {
+      super()
+      this.fd = fd
+      for (const [method, call] of Object.entries(methods)) {
+        const value = (...args: Array<unknown>) =>
+          this.fd < 0 ? Promise.reject(closedError(call)) : promised[call](this.fd, ...args)
+        Object.defineProperty(this, method, { value })
+      }
+    }
+    close = async () => {
+      const { fd } = this
+      this.fd = -1
+      if (fd >= 0) {
+        await asynchronous.close(fd)
+        this.emit("close")
+      }
+    }
+    /** The functions for streams, which close this handle instead of its descriptor. */
+    private readonly files = {
+      ...callbacks,
+      close: (_fd: number, done: AnyFunction) => void this.close().then(() => done(), done)
+    }
+    createReadStream = (options?: object) =>
+      RealFs.createReadStream("", { ...options, fd: this.fd, fs: this.files } as object)
+    createWriteStream = (options?: object) =>
+      RealFs.createWriteStream("", { ...options, fd: this.fd, fs: this.files } as object)
+    readLines = (options?: object) => createInterface({ input: this.createReadStream(options), crlfDelay: Infinity });
+    [Symbol.asyncDispose] = this.close
+  }
+
+  // Node's classes would use the real disk. Packages such as graceful-fs extend them, and call them without `new`.
+  const [ReadStream, WriteStream] = [RealFs.ReadStream, RealFs.WriteStream].map((real) =>
+    withArguments(real, ([path, given]) => [path, streamOptions(given)])
+  )
+  const simulated: Readonly<Record<string, unknown>> = {
+    ...callbacks,
+    ReadStream,
+    WriteStream,
+    FileReadStream: ReadStream,
+    FileWriteStream: WriteStream,
+    // Added in Node 24.6.
+    Utf8Stream:
+      RealFs.Utf8Stream && withArguments(RealFs.Utf8Stream, ([given]) => [{ ...(given as object), fs: simulated }]),
+    ...Object.fromEntries(Object.entries(synchronous).map(([name, work]) => [`${name}Sync`, work])),
+    existsSync: exists,
+    openAsBlob: async (path: RealFs.PathLike) => new Blob([await asynchronous.readFile(path)]),
+    createReadStream: (path: RealFs.PathLike, given?: unknown) => {
+      const options = streamOptions(given)
+      if ((options.fd ?? FileCalls.descriptorOf(path)) !== 0) {
+        return RealFs.createReadStream(path, options)
+      }
+      return options.encoding ? stdin.setEncoding(options.encoding) : stdin
+    },
+    createWriteStream: (path: RealFs.PathLike, options?: unknown) =>
+      RealFs.createWriteStream(path, streamOptions(options))
+  }
+  const promises = {
+    ...Object.fromEntries(Object.entries(promised).filter(([name]) => name in RealFs.promises)),
+    async *glob(...args: Array<unknown>) {
+      yield* (await asynchronous.glob(...args)) as ReadonlyArray<string>
+    },
+    open: async (...args: Array<unknown>) => new FileHandle(await asynchronous.open(...args))
+  }
+  return { ...others(RealFs), ...simulated, promises: { ...others(RealFs.promises), ...promises } }
+}
+
+/** The field names in the results of reads and writes. */
+const transfers = {
+  read: ["bytesRead", "buffer"],
+  readv: ["bytesRead", "buffers"],
+  write: ["bytesWritten", "buffer"],
+  writev: ["bytesWritten", "buffers"]
+} as const
+
+/** Each method of a file handle, and the call that it makes with its descriptor. */
+const methods = {
+  appendFile: "writeFile",
+  chmod: "fchmod",
+  chown: "fchmod",
+  datasync: "fdatasync",
+  readFile: "readFile",
+  stat: "fstat",
+  sync: "fsync",
+  truncate: "ftruncate",
+  utimes: "futimes",
+  writeFile: "writeFile",
+  ...Record.map(transfers, (_, name) => name)
+} as const
+
+const resultsOf = (result: unknown): ReadonlyArray<unknown> =>
+  result instanceof FileCalls.Transfer ? [result.count, result.data] : result === undefined ? [] : [result]
+
+/** A class that receives changed arguments. */
+const withArguments = (real: Function, change: (args: Array<unknown>) => Array<unknown>): Function =>
+  new Proxy(real, {
+    apply: (_, self, args) => Reflect.apply(real, self, change(args)),
+    construct: (_, args, target) => Reflect.construct(real, change(args), target)
+  })
+
+/** The rest of `node:fs`: constants and classes as they are, functions as stubs that throw. */
+const others = (real: object) => mapFunctions(real, (work, name) => (/^[A-Z]/.test(name) ? work : stubOf(name)))
+
+const stubOf = (name: string) => (): never => {
+  throw new Error(`fs.${name} is not simulated: use readFile, writeFile, appendFile, open, rename or rm`)
+}
+
+/** Copies a module, and replaces each of its functions. */
+export const mapFunctions = (
+  module: object,
+  change: (work: AnyFunction, name: string) => unknown
+): Readonly<Record<string, unknown>> =>
+  Record.map(module as Readonly<Record<string, unknown>>, (value, name) =>
+    typeof value === "function" ? change(value as AnyFunction, name) : value
+  )
+
+const closedError = (syscall: string): Error => Object.assign(new Error("file closed"), { code: "EBADF", syscall })
+
+/** The error that Node throws if the system call behind a function fails. */
+const ioError = (name: string): Error =>
+  FileCalls.problem("EIO", name.endsWith("File") ? (name === "readFile" ? "read" : "write") : name)

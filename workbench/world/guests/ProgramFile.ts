@@ -1,0 +1,137 @@
+/**
+ * Loads a program from its file, for nodes that run it in simulated time: WebAssembly for WASI, a module in JavaScript
+ * or TypeScript, or a script in Ruby.
+ *
+ * A program is loaded before time begins, so this reads files with Node's own functions.
+ */
+import { Effect, Result, Schema } from "effect"
+import { createHash } from "node:crypto"
+import { readFileSync, statSync } from "node:fs"
+import { createRequire } from "node:module"
+import { dirname, resolve } from "node:path"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { failureOf, type NodeFailed } from "../hosts/NodeHost.ts"
+import { headOf, isScript, misuse, notPortable } from "../hosts/ProgramAdvice.ts"
+import type { Program } from "./Guest.ts"
+import * as JavaScript from "./JavaScript.ts"
+import * as Ruby from "./Ruby.ts"
+import * as Wasi from "./Wasi.ts"
+
+/** Nodes that run the program in a file, such as `{ program: "./node.wasm" }`. */
+export interface ProgramFile {
+  /** The path of the file, from the working directory. */
+  readonly program: string
+  readonly args?: ReadonlyArray<string>
+}
+
+/** A program cannot run in simulated time. `message` names an alternative. */
+export class NotSimulated extends Schema.TaggedError<NotSimulated>()("NotSimulated", { message: Schema.String }) {}
+
+/** Recognises WebAssembly by its first bytes, and scripts by the ending of their name or by their first line. */
+export const kindOf = (file: string): "webassembly" | "javascript" | "ruby" | "other" => {
+  const head = headOf(file)
+  if (head.startsWith("\0asm")) {
+    return "webassembly"
+  }
+  const interpreter = /^#!.*\b(node|ruby)\b/.exec(head)?.[1]
+  if (interpreter === "node" || isScript.test(file)) {
+    return "javascript"
+  }
+  return interpreter === "ruby" || file.endsWith(".rb") ? "ruby" : "other"
+}
+
+/** Loads the program. Fails like a node that cannot be started. */
+export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Program, NodeFailed> =>
+  Effect.mapError(load(program, args), ({ message }) =>
+    failureOf(NodeId.make("n0"), `could not be started: ${message}`, [])
+  )
+
+const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
+  yield* check(file)
+  const kind = kindOf(file)
+  if (kind === "javascript") {
+    const message = `${file} needs Node.js started with ${JavaScript.flags.join(" ")}, in Vitest with test.execArgv`
+    return JavaScript.isSupported ? JavaScript.program(resolve(file), args) : yield* new NotSimulated({ message })
+  }
+  const module = yield* compile(kind === "ruby" ? rubyInterpreter(file)! : file)
+  if (kind === "ruby") {
+    return Wasi.program(module, args, Ruby.main(Ruby.bundle(file)), Ruby.importsOf(module))
+  }
+  const problem = Wasi.problemOf(module)
+  return problem === undefined ? Wasi.program(module, args) : yield* new NotSimulated({ message: `${file} ${problem}` })
+})
+
+/** Compiles WebAssembly once per process, and again when the file has changed. */
+const compile = Effect.fnUntraced(function* (file: string) {
+  const { mtimeMs } = statSync(file)
+  if (compiled.get(file)?.mtimeMs !== mtimeMs) {
+    const module = yield* Effect.tryPromise({
+      try: () => WebAssembly.compile(readFileSync(file)),
+      catch: (error) => new NotSimulated({ message: `${file} is no valid WebAssembly: ${String(error)}` })
+    })
+    compiled.set(file, { mtimeMs, module })
+  }
+  return compiled.get(file)!.module
+})
+
+const compiled = new Map<string, { readonly mtimeMs: number; readonly module: WebAssembly.Module }>()
+
+/** Fails if it is clear without running a file that it cannot run in simulated time. */
+export const check = (file: string): Effect.Effect<void, NotSimulated> =>
+  Effect.suspend(() => {
+    const message = problemOf(file)
+    return message === undefined ? Effect.void : new NotSimulated({ message })
+  })
+
+const problemOf = (file: string): string | undefined => {
+  const misused = misuse(file)
+  if (misused !== undefined) {
+    return misused
+  }
+  const info = statSync(file, { throwIfNoEntry: false })
+  if (info?.isFile() !== true) {
+    return info?.isDirectory() ? `${file}: is a folder, expected the program in it` : `${file}: there is no such file`
+  }
+  const kind = kindOf(file)
+  if (kind === "other") {
+    return notPortable(file)
+  }
+  if (kind === "ruby" && rubyInterpreter(file) === undefined) {
+    return `${file} needs Ruby's interpreter in WebAssembly to run in simulated time: npm install ${rubyPackages[0]}`
+  }
+  return kind !== "javascript" && !Wasi.isSupported
+    ? `${file} needs Node.js 24.20 or later, or --experimental-wasm-jspi on 24, to suspend WebAssembly; this is ${process.version}`
+    : undefined
+}
+
+/** Packages with a Ruby interpreter for WASI. Messages recommend the first. */
+const rubyPackages = ["@ruby/3.4-wasm-wasi", "@ruby/4.0-wasm-wasi", "@ruby/3.3-wasm-wasi"]
+
+/** The interpreter that is installed for a script, or for the working directory. */
+const rubyInterpreter = (file: string): string | undefined => {
+  const places = [file, "package.json"].flatMap((from) => {
+    const { resolve: find } = createRequire(resolve(from))
+    return rubyPackages.map((name) => Result.try(() => find(`${name}/dist/ruby+stdlib.wasm`)))
+  })
+  return places.find(Result.isSuccess)?.success
+}
+
+/** A digest of the program in a file, and for a script of all files that it imports by a relative path. */
+export const digest = (file: string): string => {
+  const parts = kindOf(file) === "ruby" ? [Ruby.bundle(file)] : Array.from(partsOf(file), (part) => readFileSync(part))
+  return parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest("hex")
+}
+
+const partsOf = (file: string, found: Set<string> = new Set()): ReadonlySet<string> => {
+  found.add(resolve(file))
+  const source = kindOf(file) === "javascript" ? readFileSync(file, "utf8") : ""
+  for (const [, path] of source.matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g)) {
+    const part = ["", ".js", ".ts", ".json"]
+      .map((ending) => resolve(dirname(file), `${path}${ending}`))
+      .find((candidate) => statSync(candidate, { throwIfNoEntry: false })?.isFile())
+    if (part !== undefined && !found.has(part)) {
+      partsOf(part, found)
+    }
+  }
+  return found
+}

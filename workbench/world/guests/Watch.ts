@@ -1,0 +1,156 @@
+/**
+ * Watches guests: their logs, and for JavaScript their top-level variables and the line that sent each message.
+ *
+ * Runs repeat to the byte, so only a run that is shown has to be watched, by running it again. A watcher calls no
+ * getter of a guest and never reads its clock, either of which could change the run.
+ */
+import { truncate } from "../../../src/protocol/Text.ts"
+import type { Journal } from "../../record/Journal.ts"
+import { type Program, splitLines, type Watcher } from "./Guest.ts"
+
+export interface Watch {
+  readonly turns: Array<Turn>
+  /** The line that sent each message, by the id of the message. */
+  readonly sentFrom: Map<number, { readonly file: string; readonly line: number }>
+  /** The program's own modules, by the name of their file. */
+  readonly sources: Map<string, string>
+}
+
+export const make = (): Watch => ({ turns: [], sentFrom: new Map(), sources: new Map() })
+
+/** Everything that a node did after one event. `position` is the length of the journal when the turn began. */
+export interface Turn {
+  readonly node: string
+  readonly position: number
+  readonly timeNanos: number
+  readonly logged: Array<string>
+  /** Copies of the variables at the end of the turn. Maps have become objects. */
+  readonly variables: Record<string, unknown>
+}
+
+export interface Now {
+  readonly journal: Journal
+  readonly timeNanos: number
+}
+
+/** Wraps a program, so that it fills `watch` while it runs. */
+export const around = (program: Program, watch: Watch, now: () => Now): Program => {
+  const instrument: Watcher["instrument"] = (path, source, code) => {
+    const file = path.split(/[\\/]/).at(-1)!
+    if (isLibrary.test(path)) {
+      return code
+    }
+    watch.sources.set(file, source)
+    const getters = Array.from(source.matchAll(declaration), ([, name]) => `${name}: () => ${name}`)
+    const reporting = code.replace(/^(\s*["']use strict["'])?/, (strict) => `${strict};__watch({${getters.join()}});`)
+    return `${reporting}\n//# sourceURL=${file}`
+  }
+  return (machine) => {
+    const getters: Record<string, () => unknown> = {}
+    let turn: Turn | undefined
+    let depth = 0
+    const log = splitLines((line) => turn?.logged.push(line))
+    return program({
+      ...machine,
+      watcher: { instrument, globals: { __watch: (more) => void Object.assign(getters, more) } },
+      busy: () => {
+        if (depth++ === 0) {
+          const { journal, timeNanos } = now()
+          turn = { node: machine.id, position: journal.length, timeNanos, logged: [], variables: {} }
+          watch.turns.push(turn)
+        }
+        machine.busy()
+      },
+      idle: () => {
+        for (const [name, get] of --depth === 0 ? Object.entries(getters) : []) {
+          try {
+            turn!.variables[name] = copy(get())
+          } catch {
+            // The module has not reached this declaration yet.
+          }
+        }
+        machine.idle()
+      },
+      stderr: (text) => {
+        log(text)
+        machine.stderr(text)
+      },
+      stdout: (text) => {
+        const { journal } = now()
+        const before = journal.length
+        machine.stdout(text)
+        const place = callerIn(watch.sources)
+        journal.slice(before).forEach(({ message }) => place && watch.sentFrom.set(message.id, place))
+      }
+    })
+  }
+}
+
+/**
+ * Records the log lines of a process. They travel apart from its messages, and may be read after the reply that
+ * followed them. Lines therefore belong to the node's latest message if that has only just arrived.
+ */
+export const noteLog = (
+  watch: Watch,
+  node: string,
+  lines: ReadonlyArray<string>,
+  { journal, timeNanos }: Now
+): void => {
+  if (watch.turns.length >= maxLogTurns) {
+    return
+  }
+  const latest = journal.findLastIndex(
+    (entry) => entry.timeNanos < timeNanos - handlingNanos || (entry.event === "recv" && entry.message.dest === node)
+  )
+  const isHandling = latest >= 0 && journal[latest]!.timeNanos >= timeNanos - handlingNanos
+  const logged = lines.slice(-maxLoggedLines).map((line) => truncate(line, 200))
+  watch.turns.push({ node, position: isHandling ? latest + 1 : journal.length, timeNanos, logged, variables: {} })
+}
+
+/** The time within which a line is read after its cause, even on a busy machine. */
+const handlingNanos = 50e6
+
+/** A process may log without end. */
+const maxLogTurns = 50_000
+
+/** The number of log lines that a step shows for a node. */
+export const maxLoggedLines = 6
+
+const isLibrary = /node_modules|\bmaelstrom\.\w+$|\.json$/
+
+/** A variable at the top of a module, unless it is an import or the library's `Node`. */
+const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)([\w$]+)\b(?!.*(?:new Node\b|require\())/gm
+
+/** The innermost line of the program on the stack, outside its own function for sending if it has one. */
+const callerIn = (sources: Watch["sources"]) => {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 30
+  const { stack = "" } = new Error()
+  Error.stackTraceLimit = stackTraceLimit
+  const frames = Array.from(stack.matchAll(/^.*?([^\\/\s(@]+):(\d+):\d+\)?$/gm)).filter(([, file]) =>
+    sources.has(file!)
+  )
+  const frame = frames.find(([text]) => !/\b(send|call|rpc|reply|Promise)[ @]/.test(text)) ?? frames[0]
+  return frame && { file: frame[1]!, line: Number(frame[2]) }
+}
+
+/** Copies the data in a value of any realm. Functions and effects become undefined. */
+const copy = (value: unknown, depth = 0): unknown => {
+  if (typeof value !== "object" || value === null) {
+    return typeof value === "function" ? undefined : value
+  }
+  if (depth > 4 || "pipe" in value) {
+    return undefined
+  }
+  const kind = Object.prototype.toString.call(value)
+  if (Array.isArray(value) || kind === "[object Set]") {
+    const items = Array.from(value as Iterable<unknown>, (item) => copy(item, depth + 1))
+    return Array.isArray(value) ? items : new Set(items)
+  }
+  const entries: ReadonlyArray<readonly [unknown, unknown]> =
+    kind === "[object Map]"
+      ? [...(value as Map<unknown, unknown>)]
+      : Object.entries(Object.getOwnPropertyDescriptors(value)).map(([name, field]) => [name, field.value])
+  const data = entries.map(([name, field]) => [name, copy(field, depth + 1)]).filter(([, field]) => field !== undefined)
+  return data.length === 0 && entries.length > 0 ? undefined : Object.fromEntries(data)
+}

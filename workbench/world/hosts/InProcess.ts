@@ -1,0 +1,196 @@
+/** Hosts nodes in this process, on simulated time. */
+import {
+  Cause,
+  Console,
+  Context,
+  Deferred,
+  Duration,
+  Effect,
+  Exit,
+  Fiber,
+  FileSystem,
+  Layer,
+  Logger,
+  References
+} from "effect"
+import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { Message } from "../../../src/protocol/Message.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as NodeProgram from "../../../src/services/NodeProgram.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import { Storage, StorageOfNode } from "../../../src/services/Storage.ts"
+import { Transport } from "../../../src/services/Transport.ts"
+import * as SimulatedDisk from "../disk/SimulatedDisk.ts"
+import type { Network } from "../network/Network.ts"
+import type { Sources } from "../time/Seeds.ts"
+import { MachineClock, type VirtualTime } from "../time/VirtualTime.ts"
+import * as Guest from "../guests/Guest.ts"
+import * as Limits from "../guests/Limits.ts"
+import { failureOf, keepLast, type NodeFailed, type NodeHost } from "./NodeHost.ts"
+import * as Stdout from "./process/Stdout.ts"
+
+/** The code of a node: a layer, or a program in any language. */
+export type Behaviour = NodeLayer | Guest.Program
+
+/** A program that uses the network freely, and needs no `init`. Its finalizers do not run in a crash. */
+export interface Application {
+  readonly main: (id: NodeId) => Effect.Effect<unknown, unknown, Transport>
+}
+
+export interface Options {
+  readonly behaviour: Behaviour | Application
+  readonly network: Network
+  readonly time: VirtualTime
+  /** Each start of a node has its own random source, and so does its disk. */
+  readonly random: Sources
+  /** How far a node's wall clock is ahead of the simulation at first, in milliseconds. */
+  readonly skewMillis?: ((node: string) => number) | undefined
+  /** The longest time that a node takes to start, while its messages wait. Each start draws its own. */
+  readonly startupMillis?: number | undefined
+}
+
+/**
+ * Each node has its own transport, clock, disk, random source and logger, so its code runs as it would in a process. It
+ * fails if it ends, or sends a message to an unknown destination.
+ *
+ * After a pause, the node's expired timers run first, and then the messages that arrived in the meantime, as in an
+ * event loop after a delay. A crash affects the whole machine: data that was not synced may be lost. A restart also
+ * repairs the disk.
+ */
+export const make = ({ behaviour, network, random, skewMillis, startupMillis = 0, time }: Options): NodeHost => {
+  const limits = Limits.make(time)
+  let pid = 1000
+  return {
+    start: Effect.fnUntraced(function* (id) {
+      const log: Array<string> = []
+      const failed = yield* Deferred.make<never, NodeFailed>()
+      const machine = new MachineClock(skewMillis?.(id) ?? 0)
+      const disk = SimulatedDisk.make(time, random(`${id}/0/disk`))
+      const held: Record<"timers" | "arrivals", Array<() => void>> = { timers: [], arrivals: [] }
+      // Only programs print; layers do not.
+      let printed: Stdout.Unfinished | undefined
+      let paused = false
+      let starts = 0
+      let stop: Effect.Effect<void> = Effect.void
+      let ask: Effect.Effect<void> = Effect.void
+
+      const fail = (text: string) => Deferred.doneUnsafe(failed, Effect.fail(failureOf(id, text, log)))
+      const whenRunning = (kind: keyof typeof held, event: () => void) =>
+        paused ? void held[kind].push(event) : event()
+      const logger = Logger.map(Logger.formatLogFmt, (line) => void log.push(line.replace(fiberNumber, "")))
+
+      const start = Effect.sync(() => {
+        let alive = true
+        let isAsked = false
+        const isApplication = "main" in behaviour
+        const gateOf = (kind: keyof typeof held) => (event: () => void) =>
+          alive || !isApplication ? whenRunning(kind, event) : undefined
+        const gate = gateOf("arrivals")
+        const send = (message: Message) => {
+          const invalid = alive ? network.send(message) : undefined
+          if (invalid !== undefined) {
+            fail(invalid.text)
+          }
+          return true
+        }
+        const own = random(`${id}/${++starts}`)
+        disk.setFault(undefined)
+        const fileSystem = Layer.succeed(FileSystem.FileSystem, disk.mount(gate))
+        const early: Array<Message> = []
+        network.attach(id, (message) => void early.push(message))
+        const transport = Transport.of({
+          run: (onMessage) =>
+            Effect.contextWith((services) => {
+              const fork = Effect.runForkWith(services)
+              const receive = (message: Message) => {
+                const left = alive ? onMessage(message) : Effect.void
+                return left === Effect.void ? undefined : fork(left)
+              }
+              const arrive = (message: Message) => whenRunning("arrivals", () => receive(message))
+              network.attach(id, arrive)
+              early.forEach(arrive)
+              return Effect.never
+            }),
+          send: (message) => Effect.sync(() => void send(message)),
+          sendUnsafe: send
+        })
+        const context = time.context({ random: own, machine, gate: gateOf("timers") }).pipe(
+          Context.add(Logger.CurrentLoggers, new Set([logger])),
+          Context.add(References.MinimumLogLevel, "Debug"),
+          Context.add(Console.Console, printingTo(log)),
+          Context.add(Policy.ShutdownGrace, Duration.zero),
+          Context.add(StorageOfNode, () => Layer.provide(Storage.layer("disk"), fileSystem)),
+          Context.add(Transport, transport)
+        )
+        const programOf = (): Effect.Effect<unknown, unknown, Transport> => {
+          if (isApplication) {
+            return behaviour.main(id)
+          }
+          if (typeof behaviour !== "function") {
+            return NodeProgram.run(behaviour)
+          }
+          printed = new Stdout.Unfinished()
+          pid += 1
+          const place = { id, pid, time, limits, printed, exists: network.has }
+          return Guest.run(behaviour, { ...place, disk: disk.attach(gate), log: keepLast(log) })
+        }
+        const startup = Duration.millis(random(`${id}/${starts}/startup`).nextDoubleUnsafe() * startupMillis)
+        const fiber = Effect.runForkWith(context)(Effect.delay(programOf(), startup))
+        fiber.addObserver((exit) => {
+          if (isAsked && alive) {
+            network.attach(id, () => undefined)
+          } else if (alive && Exit.isFailure(exit)) {
+            const error = Cause.squash(exit.cause)
+            const isOfGuest = typeof behaviour === "function" && typeof error === "string"
+            fail(isOfGuest ? error : `ended: ${Cause.pretty(exit.cause).split("\n")[0]}`)
+          }
+        })
+        ask = Effect.sync(() => {
+          isAsked = true
+          fiber.interruptUnsafe()
+        })
+        stop = Effect.suspend(() => {
+          alive = false
+          paused = false
+          held.timers.length = 0
+          held.arrivals.length = 0
+          network.attach(id, () => undefined)
+          disk.crash()
+          return isApplication ? Effect.void : Fiber.interrupt(fiber)
+        })
+      })
+
+      yield* Effect.acquireRelease(start, () => Effect.suspend(() => stop))
+      return {
+        id,
+        crash: Effect.suspend(() => stop),
+        stop: Effect.suspend(() => ask),
+        restart: start,
+        pause: Effect.sync(() => {
+          paused = true
+        }),
+        resume: Effect.sync(() => {
+          paused = false
+          for (const event of [...held.timers.splice(0), ...held.arrivals.splice(0)]) {
+            event()
+          }
+        }),
+        disk,
+        setClock: (setting) => Effect.sync(() => machine.set(time.nowNanos(), setting)),
+        failure: Deferred.await(failed),
+        log: Effect.sync(() => [...log]),
+        complaint: Effect.sync(() => printed?.complaint())
+      }
+    })
+  }
+}
+
+/** A console that prints to a log. A browser cannot create one, and uses its own console. */
+const printingTo = (log: Array<string>): Console.Console => {
+  const stdout = { write: (text: string) => log.push(text.trimEnd()) } as unknown as NodeJS.WritableStream
+  const host = globalThis.process?.getBuiltinModule?.("node:console")
+  return host === undefined ? globalThis.console : new host.Console({ stdout, ignoreErrors: false })
+}
+
+/** Fibers are numbered across the whole process, so their numbers would differ when a test is repeated. */
+const fiberNumber = / fiber=#\d+/

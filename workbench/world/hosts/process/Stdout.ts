@@ -1,0 +1,129 @@
+/** Decodes what a node prints on its stdout: one message per line, and nothing else. */
+import { Cause, Exit, Predicate, Result, Schema } from "effect"
+import { excerpt, explain } from "../../../../src/protocol/Text.ts"
+import { AnyBody, type Message } from "../../../../src/protocol/Message.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { maxDepth, isDeep, parse } from "../../../data/ExactNumber.ts"
+import * as Integer from "../../../data/Integer.ts"
+import { isClient } from "../../../record/isClient.ts"
+
+/**
+ * Decodes a line as a message. Fails with the problem, as the end of a sentence about the node.
+ *
+ * Like Maelstrom, it accepts only `src`, `dest`, `body` and an optional integer `id` in the envelope, and any object as
+ * the body: nodes may use any format between themselves, and clients and services check what they receive. It is
+ * stricter than Maelstrom in two ways: `body` must not be missing or null, and nothing may follow the message on its
+ * line, where Maelstrom reads only the first message.
+ *
+ * `src` may be any name that `exists`, so a node can pass on the message of a client. Only a reply of a client to the
+ * node itself is refused: its author forgot to swap `src` and `dest`.
+ */
+export const decodeLine = (
+  id: NodeId,
+  line: string,
+  exists?: (name: NodeId) => boolean
+): Result.Result<Message, string> => {
+  if (isDeep(line)) {
+    return Result.fail(`printed a line on stdout that is nested more than ${maxDepth} levels deep: ${excerpt(line)}`)
+  }
+  const json = Result.try(() => parse(line))
+  if (Result.isFailure(json)) {
+    return Result.fail(
+      line.trim() === ""
+        ? "printed an empty line on stdout, where each line has to be a message"
+        : `printed ${problemWith(line)}: ${excerpt(line)}`
+    )
+  }
+  const message = decodeEnvelope(json.success)
+  if (Exit.isFailure(message)) {
+    const problem = upperCaseKeys(json.success) ?? missingKeys(json.success) ?? explain(Cause.squash(message.cause))
+    return Result.fail(`printed JSON on stdout that is not a message: ${problem}: ${excerpt(line)}`)
+  }
+  // The network numbers messages itself.
+  const { body, dest, src } = message.value
+  const isUnswapped = isClient(src) && dest === id && body.in_reply_to !== undefined
+  return src === id || (exists?.(src) === true && !isUnswapped)
+    ? Result.succeed({ src, dest, body })
+    : Result.fail(`sent a message in another's name: expected "src":"${id}", got "src":"${src}": ${excerpt(line)}`)
+}
+
+/** Names keys such as `Src`, which Go and C# write by default. */
+const upperCaseKeys = (json: unknown): string | undefined => {
+  const found = Object.keys(Object(json)).filter((key) => !(key in fields) && key.toLowerCase() in fields)
+  return found.length === 0 ? undefined : `expected ${found.join(", ").toLowerCase()}, got ${found.join(", ")}`
+}
+
+/** Names the missing parts of an envelope. Other keys are then often those of a body without an envelope. */
+const missingKeys = (json: unknown): string | undefined => {
+  const missing = ["src", "dest", "body"].filter((key) => !Object.hasOwn(Object(json) as object, key))
+  return missing.length === 0 || !Predicate.isObject(json)
+    ? undefined
+    : `${new Intl.ListFormat("en-GB").format(missing)} ${missing.length === 1 ? "is" : "are"} missing`
+}
+
+/** Describes a line that is not JSON. */
+const problemWith = (line: string): string => {
+  if (/^.?\0.\0/.test(line)) {
+    return "text in UTF-16 on stdout, expected UTF-8"
+  }
+  if (line.includes("\0") && isJson(line.replaceAll("\0", ""))) {
+    return "a NUL character on stdout, where only messages and newlines may be"
+  }
+  if (holdsSeveral(line)) {
+    return "several messages in one line on stdout, where a newline has to end each"
+  }
+  return /^\s*\{(?:.*[,{[])?\s*$/.test(line)
+    ? "only the beginning of a message in a line on stdout, where each message has to be on one line"
+    : "a line on stdout that is not JSON (what is meant for people belongs on stderr)"
+}
+
+const holdsSeveral = (line: string): boolean => {
+  const end = line.search(/\}\s*\{/) + 1
+  return end > 0 && isJson(line.slice(0, end))
+}
+
+const isJson = (text: string): boolean => Result.isSuccess(Result.try(() => parse(text)))
+
+/** Tracks the output of a node, and the part of it that is not a complete line yet. */
+export class Unfinished {
+  #printed = false
+  #begin = ""
+  #length = 0
+
+  /** Adds the next piece of text, and returns it. Fails like {@link decodeLine} if the line is too long. */
+  note(text: string): Result.Result<string, string> {
+    const end = text.lastIndexOf("\n") + 1
+    this.#printed ||= text.length > 0
+    this.#begin = end > 0 ? text.slice(end, end + shownBeginning) : (this.#begin + text).slice(0, shownBeginning)
+    this.#length = (end > 0 ? 0 : this.#length) + text.length - end
+    return this.#length > longest
+      ? Result.fail(`printed more than ${longest} characters on stdout without a newline: ${excerpt(this.#begin)}…`)
+      : Result.succeed(text)
+  }
+
+  /** A problem with the output so far, as the end of a sentence about the node. */
+  complaint(): string | undefined {
+    if (!this.#printed) {
+      return "has printed nothing on stdout: output that is buffered has to be flushed after each message"
+    }
+    const begin = `${this.#begin}${this.#length > this.#begin.length ? "…" : ""}`
+    return this.#length === 0
+      ? undefined
+      : `has printed ${this.#length} characters on stdout without a newline, which must end each message: ${begin}`
+  }
+}
+
+/** The maximum length of a line, 64 Mi characters, well below the maximum length of a string. */
+const longest = 64 * 2 ** 20
+
+/** The number of characters that are shown of an unfinished line. */
+const shownBeginning = 200
+
+const fields = {
+  id: Schema.optionalKey(Integer.Json),
+  src: NodeId,
+  dest: NodeId,
+  body: AnyBody
+}
+
+const decodeEnvelope = Schema.decodeUnknownExit(Schema.Struct(fields), { onExcessProperty: "error" })

@@ -1,0 +1,28 @@
+/** The log of the key-value stores: their reads and successful writes in order, and which write replaced which. */
+import type { Body, Message } from "../../../src/protocol/Message.ts"
+import { canonical } from "../../data/JsonValue.ts"
+
+/**
+ * `request` and `reply` are ids of messages. `last` is the index of the previous write to the key: a write replaced its
+ * value, and a read returned that value unless the read was stale.
+ */
+export interface Access {
+  readonly request: number
+  readonly reply: number
+  readonly last: number | undefined
+}
+
+export const makeLog = () => {
+  const accesses: Array<Access> = []
+  const lastWrites = new Map<string, number>()
+  const record = ({ body, dest, id = -1 }: Message, answer: Body, reply: number): void => {
+    if (body.type === "read" || answer.type === "write_ok" || answer.type === "cas_ok") {
+      const key = `${dest} ${canonical(body["key"] ?? null)}`
+      const index = accesses.push({ request: id, reply, last: lastWrites.get(key) }) - 1
+      if (body.type !== "read") {
+        lastWrites.set(key, index)
+      }
+    }
+  }
+  return { accesses, record }
+}
