@@ -16,7 +16,7 @@ const slow = "workbench/test/**/*.slow.test.ts"
  */
 const processes = [
   "workbench/test/cli/**/!(surface|maelstromPage).test.ts",
-  "workbench/test/pages/report/**/*.test.ts",
+  "workbench/test/pages/files/Drawings.test.ts",
   "workbench/test/nats/**/*.test.ts",
   "workbench/test/world/{guests,hosts/process}/**/*.test.ts",
   "workbench/test/stored-runs/{Maelstrom*,SweepRecord}.test.ts"

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
-import * as Frame from "../../workbench/pages/shared/Frame.ts"
+import * as Frame from "../../workbench/pages/files/Frame.ts"
 
 const root = join(import.meta.dirname, "../..")
 const source = (path: string) => readFileSync(join(root, path), "utf8")
@@ -26,10 +26,10 @@ const page = async (folder: string, header: string, styles: ReadonlyArray<string
     .replace("/* script */", () => output[0].code.replaceAll("</script", String.raw`<\/script`))
 }
 
-const styles = ["node_modules/uplot/dist/uPlot.min.css", "workbench/pages/report/style.css"]
+const styles = ["node_modules/uplot/dist/uPlot.min.css", "workbench/pages/apps/report/style.css"]
 
 /** The report page, without the data of a run. */
-export const reportHtml = (): Promise<string> => page("workbench/pages/report", Frame.header("#", []), styles)
+export const reportHtml = (): Promise<string> => page("workbench/pages/apps/report", Frame.header("#", []), styles)
 
 /** Adds the pages to the files of the program. */
 export const reportPage: Plugin = {
@@ -40,9 +40,9 @@ export const reportPage: Plugin = {
       { href: "/", name: "Runs" },
       { href: "/sweeps", name: "Sweeps" }
     ]
-    const runs = await page("workbench/pages/runs", Frame.header("/", parts), [
+    const runs = await page("workbench/pages/apps/runs", Frame.header("/", parts), [
       ...styles,
-      "workbench/pages/runs/runs.css"
+      "workbench/pages/apps/runs/runs.css"
     ])
     this.emitFile({ type: "asset", fileName: "report.html", source: report })
     this.emitFile({ type: "asset", fileName: "runs.html", source: runs })

@@ -12,13 +12,13 @@ import { gfmHeadingId } from "marked-gfm-heading-id"
 import { build } from "rolldown"
 import { official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
-import * as NodeRun from "../../workbench/pages/workshop/NodeRun.ts"
+import * as NodeRun from "../../workbench/pages/apps/workshop/NodeRun.ts"
 import { reportHtml } from "./report.ts"
 import { planOf } from "../../workbench/plan/ScenarioPlan.ts"
 import { entryOf, fromCommand, type Scenario, toLink } from "../../workbench/plan/Scenario.ts"
 import * as Nemesis from "../../workbench/world/faults/Nemesis.ts"
-import * as Frame from "../../workbench/pages/shared/Frame.ts"
-import * as Reference from "../../workbench/pages/workshop/Reference.ts"
+import * as Frame from "../../workbench/pages/files/Frame.ts"
+import * as WorkshopReference from "../../workbench/pages/files/WorkshopReference.ts"
 
 const root = join(import.meta.dirname, "../..")
 /** The output folder, which is replaced: the first argument, or `site`. */
@@ -128,7 +128,7 @@ const toTry = (page: string, code: string, written: ReadonlyArray<Written>): str
     links(
       "Change it in the workshop",
       written.map(({ challenge, flags: { interventions }, program }) => {
-        // As the workshop itself writes its links, see `State.toHash`.
+        // As the workshop itself writes its links, see `Saved.toHash`.
         const code = deflateRawSync(program).toString("base64url")
         const parameters = new URLSearchParams({ ...(interventions !== undefined && { interventions }), code })
         return [`challenge ${challenge}`, `${to("workshop.html")}#${challenge}&${parameters.toString()}`]
@@ -160,9 +160,9 @@ const fill = (template: string, parts: { readonly [name: string]: string }): str
 
 /** The programs of the workshop by name. Challenges begin with one, and show another as a way to solve them. */
 const programs = Object.fromEntries(
-  readdirSync(join(root, "workbench/pages/workshop/nodes")).map((file) => [
+  readdirSync(join(root, "workbench/pages/apps/workshop/nodes")).map((file) => [
     file.replace(".mjs", ""),
-    source("workbench/pages/workshop/nodes", file)
+    source("workbench/pages/apps/workshop/nodes", file)
   ])
 )
 
@@ -195,29 +195,32 @@ const stories = async () => {
 const landing = async () =>
   write(
     "index.html",
-    fill(source("workbench/pages/landing/page.html"), {
-      "/* style */": [sharedStyle(), source("workbench/pages/landing/landing.css")].join("\n"),
+    fill(source("workbench/pages/apps/landing/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/apps/landing/landing.css")].join("\n"),
       "<!-- header -->": header("index.html"),
       "<!-- route -->": Frame.route(),
       "/* stories */": JSON.stringify(await stories()),
-      "/* script */": await bundle("pages/landing/main.tsx", "esm")
+      "/* script */": await bundle("pages/apps/landing/main.tsx", "esm")
     })
   )
 
 const workshop = async () =>
   write(
     "workshop.html",
-    fill(source("workbench/pages/workshop/page.html"), {
-      "/* style */": [sharedStyle(), source("workbench/pages/workshop/workshop.css")].join("\n"),
+    fill(source("workbench/pages/apps/workshop/page.html"), {
+      "/* style */": [sharedStyle(), source("workbench/pages/apps/workshop/workshop.css")].join("\n"),
       "<!-- header -->": header("workshop.html"),
       "<!-- route -->": Frame.route(),
       "/* programs */": JSON.stringify({ library, programs }),
       "/* choices */": JSON.stringify({ challenges: challenges.map(entryOf), faults: Nemesis.kinds }),
       "/* reference */": JSON.stringify(
-        Reference.html(source("workbench/pages/workshop/api.html"), source("workbench/pages/workshop/lessons.html"))
+        WorkshopReference.html(
+          source("workbench/pages/apps/workshop/api.html"),
+          source("workbench/pages/apps/workshop/lessons.html")
+        )
       ),
-      "/* worker */": await bundle("pages/workshop/worker.ts", "iife"),
-      "/* script */": await bundle("pages/workshop/main.tsx", "esm")
+      "/* worker */": await bundle("pages/apps/workshop/worker.ts", "iife"),
+      "/* script */": await bundle("pages/apps/workshop/main.tsx", "esm")
     })
   )
 
@@ -245,7 +248,10 @@ const highlighted = (code: string): string => {
     typescriptLanguage.parser.parse(code),
     classHighlighter,
     (text, classes) => {
-      html += classes === "" ? Reference.escaped(text) : `<span class="${classes}">${Reference.escaped(text)}</span>`
+      html +=
+        classes === ""
+          ? WorkshopReference.escaped(text)
+          : `<span class="${classes}">${WorkshopReference.escaped(text)}</span>`
     },
     () => {
       html += "\n"
@@ -260,7 +266,7 @@ const flagWithValue = new RegExp(`${flag.source}(?: [^-\\s'"#]\\S{0,29}(?!\\S))?
 
 /** Code in which the matches of a pattern are not broken. */
 const unbroken = (text: string, pattern: RegExp): string =>
-  Reference.escaped(text).replaceAll(pattern, '<span class="word">$&</span>')
+  WorkshopReference.escaped(text).replaceAll(pattern, '<span class="word">$&</span>')
 
 /** Commands or output, with an element for each line: a line that is too long continues below, with an indent. */
 const lines = (text: string): string =>
@@ -269,8 +275,8 @@ const lines = (text: string): string =>
 /** The run of a program as a strip; none if there are no messages to tell of. */
 const figure = async ({ challenge, flags: { bin: _bin, ...flags }, program }: Written): Promise<string> => {
   const files = { "node.mjs": program, "maelstrom.mjs": library }
-  const { data: run, outcome } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
-  const data = JSON.stringify({ headline: outcome.headline, strip: run.strip }).replaceAll("<", String.raw`\u003c`)
+  const { data: run, conclusion } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
+  const data = JSON.stringify({ headline: conclusion.headline, strip: run.strip }).replaceAll("<", String.raw`\u003c`)
   return run.strip === undefined
     ? ""
     : `<figure class="run night"><script type="application/json">${data}</script></figure>`
@@ -335,9 +341,9 @@ const document = async (page: string, player: string) => {
   const text = await markdown(page).parse(source(page))
   write(
     html,
-    fill(source("workbench/pages/guide/page.html"), {
+    fill(source("workbench/pages/apps/guide/page.html"), {
       "<!-- title -->": titleOf(page),
-      "/* style */": [sharedStyle(html), source("workbench/pages/guide/guide.css")].join("\n"),
+      "/* style */": [sharedStyle(html), source("workbench/pages/apps/guide/guide.css")].join("\n"),
       "<!-- header -->": header(html),
       "<!-- contents -->": contents,
       // What scrolls sideways on a narrow screen has to be reached with keys.
@@ -351,7 +357,7 @@ const document = async (page: string, player: string) => {
 }
 
 const documentation = async () => {
-  const player = await bundle("pages/guide/main.tsx", "esm")
+  const player = await bundle("pages/apps/guide/main.tsx", "esm")
   await Promise.all(pages.map((page) => document(page, player)))
   for (const file of files.filter((name) => !isPage(name))) {
     cpSync(join(root, file), join(out, file))
@@ -360,7 +366,7 @@ const documentation = async () => {
 
 rmSync(out, { recursive: true, force: true })
 write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
-cpSync(join(root, "workbench/pages/landing/preview.png"), join(out, "preview.png"))
+cpSync(join(root, "workbench/pages/apps/landing/preview.png"), join(out, "preview.png"))
 await landing()
 await workshop()
 await report()

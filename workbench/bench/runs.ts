@@ -7,7 +7,7 @@ import { Command } from "effect/cli"
 import { ChildProcess } from "effect/process"
 import { fileURLToPath } from "node:url"
 import { challenges } from "../../src/challenges/registry.ts"
-import { open } from "../test/pages/report/Browser.ts"
+import { open } from "../test/pages/Browser.ts"
 
 /** Parts of a report that are for use, not for show. */
 const tools = "header, footer, button, section:has(.command), section:has(.diagram), section:has(.plane)"

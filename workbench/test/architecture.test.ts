@@ -90,7 +90,7 @@ describe("the sources", () => {
   })
 
   it("of pages import neither the command line nor Node's modules", () => {
-    const isEntry = /^pages\/\w+\/(main|worker)\.tsx?$/
+    const isEntry = /^pages\/apps\/\w+\/(main|worker)\.tsx?$/
     const loaded = new Set(files.filter(({ file }) => isEntry.test(file)).map(({ file }) => file))
     assert.isAtLeast(loaded.size, 6)
     // Iterating a set also visits the entries that are added meanwhile.
@@ -137,7 +137,7 @@ describe("the sources", () => {
     const shared = /^workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
     const own = /^(workloads|checkers\/(findings|kafka)|challenges|protocol|cli\/commands\/init\/templates)\//
     // `lin-kv` is also the name of a service.
-    const services = /^(services\/Kv|world\/stores\/Services|nats\/NatsStores|pages\/workshop\/tasks)\.ts$/
+    const services = /^(services\/Kv|world\/stores\/Services|nats\/NatsStores|pages\/apps\/workshop\/tasks)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))
     // A name without a hyphen may also name a call or an operation, but two such names are a list of workloads.
     const naming = others.filter((file) => named(file).some((name) => name.includes("-")) || named(file).length > 1)
@@ -186,7 +186,7 @@ describe("the sources", () => {
   it("of pages quote no operation of a workload, except for the workshop's tasks and its advice", () => {
     const shared = new Set(["read", "write", "cas", "send", "crash"])
     const words = Object.values(workloads).flatMap(({ functions }) => functions.filter((word) => !shared.has(word)))
-    const pages = files.filter(({ file }) => /^pages\/(?!workshop\/(tasks|advice)\.ts)/.test(file))
+    const pages = files.filter(({ file }) => /^pages\/(?!apps\/workshop\/(tasks|advice)\.ts)/.test(file))
     const quoting = pages.flatMap(({ file, text }) =>
       words.filter((word) => text.includes(`"${word}"`)).map((word) => `${file}: ${word}`)
     )

@@ -1,8 +1,8 @@
 /** Carries out a plan: runs the test, judges it, and stores the results. */
 import { Array, Clock, Console, Effect, Order, Path, SubscriptionRef } from "effect"
-import * as Drawings from "../../pages/report/Drawings.ts"
-import * as PageFile from "../../pages/report/PageFile.ts"
-import * as ReportPage from "../../pages/report/ReportPage.ts"
+import * as Drawings from "../../pages/files/Drawings.ts"
+import * as PageFile from "../../pages/files/PageFile.ts"
+import * as ReportPage from "../../pages/data/ReportPage.ts"
 import { CannotRun } from "../../plan/CannotRun.ts"
 import { execute, reportOf, watched } from "../../plan/execute.ts"
 import { findSmallest, type Smallest } from "../../search/findSmallest.ts"

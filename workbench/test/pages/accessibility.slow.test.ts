@@ -5,7 +5,7 @@ import { Effect, FileSystem, Layer } from "effect"
 import { ChildProcess } from "effect/process"
 import { join } from "node:path"
 import { inject } from "vitest"
-import { browserPath, open } from "./report/Browser.ts"
+import { browserPath, open } from "./Browser.ts"
 import { Site } from "./Site.ts"
 
 /** The violations that axe finds in the page of an address, for readers of light and of dark pages, and on a phone. */

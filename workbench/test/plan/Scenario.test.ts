@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Scenario from "../../plan/Scenario.ts"
 import { quoted } from "../../plan/Text.ts"
 import { fromLink } from "./fromLink.ts"
-import { playgroundLinks } from "../pages/workshop/playgroundLinks.ts"
+import { playgroundLinks } from "../pages/apps/workshop/playgroundLinks.ts"
 
 describe("a scenario", () => {
   it.each([

@@ -1,7 +1,7 @@
 /** `glomers grade`: tests programs with the same seeds, and prints a row for each with its first failure. */
 import { Console, Effect, FileSystem, Option, Path } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"
-import * as PageData from "../../../pages/report/PageData.ts"
+import * as PageData from "../../../pages/data/PageData.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
 import * as Outcome from "../../../plan/Outcome.ts"
 import { limitNames } from "../../../plan/ReportTable.ts"

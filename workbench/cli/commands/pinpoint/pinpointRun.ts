@@ -1,6 +1,6 @@
 /** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
 import { Clock, Console, Effect, FileSystem, Number, Option, Path, SubscriptionRef } from "effect"
-import { fileName } from "../../../pages/report/PageData.ts"
+import { fileName } from "../../../pages/data/PageData.ts"
 import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { maxFutures } from "../../../search/pinpoint.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"

@@ -7,7 +7,7 @@
 import { Effect, FileSystem, Option, Path, Result, Stream } from "effect"
 import * as Zip from "effect/encoding/Zip"
 import { HttpRouter, HttpServerRequest, HttpServerResponse, HttpStaticServer } from "effect/http"
-import * as PageData from "../../../pages/report/PageData.ts"
+import * as PageData from "../../../pages/data/PageData.ts"
 import { Refusal, Store } from "./Store.ts"
 import * as StoredReport from "./StoredRuns.ts"
 

@@ -1,8 +1,8 @@
 /** The API of the pages for sweeps: the list, and the details of a sweep with the distributions of its figures. */
 import { Array, Cache, Duration, Effect, Exit, Option } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
-import { faultNames } from "../../../pages/report/ReportPage.ts"
-import type { Sweep, SweepDetails } from "../../../pages/runs/Api.ts"
+import { faultNames } from "../../../pages/data/ReportPage.ts"
+import type { Sweep, SweepDetails } from "../../../pages/data/ServerApi.ts"
 import { strategyOf } from "../../../plan/TestPlan.ts"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"

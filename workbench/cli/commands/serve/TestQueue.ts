@@ -4,7 +4,7 @@
 import { Cause, Duration, Effect, Exit, FiberMap, Record, Schema, Semaphore, Stream, SubscriptionRef } from "effect"
 import * as Sse from "effect/encoding/Sse"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import type { LiveTest } from "../../../pages/runs/Api.ts"
+import type { LiveTest } from "../../../pages/data/ServerApi.ts"
 import { subject, type TestPlan } from "../../../plan/TestPlan.ts"
 import { planOf, RunFailed, type TestReport, verdict } from "../../../plan/TestReport.ts"
 import { quoted } from "../../../plan/Text.ts"

@@ -5,10 +5,10 @@ import { spawnSync } from "node:child_process"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
-import { bodyLength } from "../../../pages/report/PageData.ts"
-import type { Answer } from "../../../pages/workshop/Answer.ts"
+import { bodyLength } from "../../../pages/data/PageData.ts"
+import type { Answer } from "../../../pages/apps/workshop/Answer.ts"
 import * as Markdown from "../../docs/Markdown.ts"
-import { browserPath, open } from "../../pages/report/Browser.ts"
+import { browserPath, open } from "../../pages/Browser.ts"
 import { Bundle } from "../Bundle.ts"
 import { temporaryDirectory } from "../Printed.ts"
 import { buildGo, buildRust, go, rust } from "../Toolchains.ts"
@@ -180,7 +180,7 @@ const worker = async (): Promise<string> => {
     load: (id) => (/^\0(node:|echarts\/)/.test(id) ? "export {}" : null)
   }
   const { output } = await build({
-    input: join(root, "workbench/pages/workshop/worker.ts"),
+    input: join(root, "workbench/pages/apps/workshop/worker.ts"),
     platform: "browser",
     write: false,
     tsconfig: join(root, "workbench/pages/tsconfig.json"),

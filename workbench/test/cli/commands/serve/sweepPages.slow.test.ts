@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { browserPath, open } from "../../../pages/report/Browser.ts"
+import { browserPath, open } from "../../../pages/Browser.ts"
 import { Bundle } from "../../Bundle.ts"
 import { temporaryDirectory } from "../../Printed.ts"
 import * as Process from "../../Process.ts"

@@ -1,0 +1,100 @@
+/** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
+import type { Evidence } from "../../../explain/Evidence.ts"
+import { seconds } from "../../../checkers/findings/Description.ts"
+import { fate } from "../../../checkers/findings/fates.ts"
+import * as Finding from "../../../checkers/findings/Finding.ts"
+import { Copy } from "../../views/Copy.tsx"
+import { Dependencies } from "./Dependencies.tsx"
+import { Linearization } from "./Linearization.tsx"
+import { Log } from "./Log.tsx"
+import type { Summary } from "../../data/PageData.ts"
+import { sequenceDiagram, shivizLog } from "../../data/ProofText.ts"
+import { lookAt, scrollToDiagram } from "../../views/Viewport.ts"
+
+export const Problems = ({ end, summary }: { readonly summary: Summary; readonly end: number }) => {
+  const { anomalies, isValid, warnings } = summary
+  const card = (evidence: Evidence) => <Problem end={end} evidence={evidence} />
+  return (
+    <>
+      {anomalies.map(card)}
+      {warnings.length > 0 && (
+        <details class="warnings" open={!isValid && anomalies.length === 0}>
+          <summary>
+            Warnings: Maelstrom accepts these, <code>--strict</code> fails on them ({warnings.length})
+          </summary>
+          {warnings.map(card)}
+        </details>
+      )}
+    </>
+  )
+}
+
+const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end: number }) => {
+  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name, picture } = evidence
+  const lostTo = causes.map((each) => `the ${each.fault} of ${period(each)}: ${each.count}`)
+  const show = () => {
+    lookAt(evidence, end)
+    scrollToDiagram()
+  }
+  return (
+    <article class="card problem">
+      <h2>
+        {name} {count > 1 && <span class="count">×{count}</span>}
+      </h2>
+      <p>{message}</p>
+      {picture?.kind === "dependencies" && <Dependencies picture={picture} operations={evidence.operations} />}
+      {picture?.kind === "linearization" && <Linearization picture={picture} />}
+      {picture?.kind === "log" && <Log picture={picture} />}
+      {messages.length > 0 && (
+        <>
+          <h3>{life === undefined ? "The messages about it" : `The life of ${JSON.stringify(life.value)}`}</h3>
+          <ol class="life">
+            {messages.map(({ lostTo, message: { body, dest, id, src }, received, sent }) => (
+              <li key={id} class={received === undefined ? "lost" : ""}>
+                <time>{seconds(sent)}</time>
+                <span class="way">{`${src} → ${dest}`}</span>
+                <span class="fate">
+                  {received === undefined
+                    ? `✕ did not arrive${lostTo === undefined ? "" : `: ${lostTo}`}`
+                    : `${((received - sent) / 1e6).toFixed(0)} ms`}
+                </span>
+                <code>{JSON.stringify(body)}</code>
+              </li>
+            ))}
+          </ol>
+          {messagesLeftOut > 0 && <p class="muted">{messagesLeftOut} more messages are left out.</p>}
+        </>
+      )}
+      {life !== undefined && <p class="last-word">{fate(evidence)}</p>}
+      {count > 1 && causes.length > 0 && <p>First lost to {lostTo.join("; to ")}.</p>}
+      {faults.length > 0 && (
+        <details>
+          <summary>Faults in force ({faults.length})</summary>
+          <ul>
+            {faults.map((fault) => (
+              <li>{`${period(fault)}: ${fault.description}`}</li>
+            ))}
+          </ul>
+        </details>
+      )}
+      {Finding.questions(evidence).map((hint, index) => (
+        <details key={hint} class="hint">
+          <summary>{index === 0 ? "A hint" : "A further hint"}</summary>
+          <p>{hint}</p>
+        </details>
+      ))}
+      {messages.length > 0 && (
+        <div class="buttons">
+          <button class="small" onClick={show}>
+            Show in the diagram
+          </button>
+          <Copy name="Copy as Mermaid" text={() => sequenceDiagram(evidence)} />
+          <Copy name="Copy as ShiViz" text={() => shivizLog(evidence)} />
+        </div>
+      )}
+    </article>
+  )
+}
+
+const period = ({ from, to }: { readonly from: number; readonly to?: number }): string =>
+  `${seconds(from)} to ${to === undefined ? "the end" : seconds(to)}`

@@ -1,0 +1,194 @@
+/** The page of one run, from its verdict to its raw data. */
+import { useSignal } from "@preact/signals"
+import { useEffect, useMemo } from "preact/hooks"
+import * as Finding from "../../../checkers/findings/Finding.ts"
+import { counted } from "../../../plan/Text.ts"
+import { ClusterView } from "../../views/ClusterView.tsx"
+import * as Conclusion from "../../data/Conclusion.ts"
+import * as Player from "../../views/Player.tsx"
+import { StepsView } from "../../views/StepsView.tsx"
+import { Charts, Others, Turn } from "../../views/Charts.tsx"
+import { Copy } from "../../views/Copy.tsx"
+import { Diagram } from "./Diagram.tsx"
+import * as KeyFigures from "../../data/KeyFigures.ts"
+import type { PageData } from "../../data/PageData.ts"
+import { Problems } from "./Problems.tsx"
+import type { Scene } from "./Scene.ts"
+
+type Props = { readonly data: PageData }
+
+export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
+  const { again, clocks, files, pinpoint, plane, whole } = data.summary
+  const problem = Finding.first(data.summary)
+  const hints = problem === undefined ? [] : Finding.questions(problem)
+  // Charts wait until the top of the page has been painted, which happens between a frame's callbacks and the timer.
+  const isPainted = useSignal(false)
+  useEffect(() => void requestAnimationFrame(() => setTimeout(() => (isPainted.value = true))), [])
+  return (
+    <>
+      <Proof data={data} />
+      <div class="wide">
+        {whole !== undefined && (
+          <p>
+            This is the smallest run that was found to fail like <a href={whole}>the whole run</a>.
+          </p>
+        )}
+        {data.shrunk !== undefined && <h2 class="of-whole">In the whole run</h2>}
+        <dl class="figures">
+          {KeyFigures.make(data).map(({ meaning, of, value }) => (
+            <div key={meaning}>
+              <dt>{meaning}</dt>
+              <dd>
+                {value} {of !== undefined && <small>{of}</small>}
+              </dd>
+            </div>
+          ))}
+        </dl>
+        <div class="then">
+          {hints.length > 0 && (
+            <section>
+              <h2>Look here first</h2>
+              {hints.map((hint, index) => (
+                <p class={index === 0 ? "" : "quiet"}>{hint}</p>
+              ))}
+            </section>
+          )}
+          <Knowledge data={data} />
+          {again !== undefined && <Again {...data.summary} again={again} />}
+        </div>
+        {clocks !== undefined && <p class="muted">{clocks}</p>}
+        {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
+        <Problems summary={data.summary} end={scene.end} />
+        {data.messages.id.length > 0 && <Diagram data={data} scene={scene} />}
+        {isPainted.value && <Charts data={data} end={scene.end} />}
+        {plane !== undefined && <Others {...plane} />}
+        <footer class="muted">
+          {files.length > 0 && "Beside this page: "}
+          {files.map((file) => (
+            <a href={file}>{file}</a>
+          ))}
+          {data.shortened > 0 && <p>Of {data.shortened} messages the page shows only the beginning.</p>}
+        </footer>
+      </div>
+    </>
+  )
+}
+
+/** The verdict in a few words, and the strip that proves it. */
+const Proof = ({ data }: Props) => {
+  const conclusion = useMemo(() => Conclusion.make(data), [data])
+  const { headline, isValid, moment } = conclusion
+  const { settings, smallest, verdict } = data.summary
+  const isWhole = useSignal(false)
+  const { lead, strip } = (isWhole.value ? undefined : data.shrunk) ?? { lead: conclusion.lead, strip: data.strip }
+  return (
+    <section class="proof night" aria-label="What happened">
+      <div class="wide">
+        <ul class="settings">
+          <li class={isValid ? "good" : "bad"}>
+            <span aria-hidden="true">{isValid ? "✓" : "✕"}</span> <b>{verdict}</b>
+          </li>
+          {settings.map(({ name, text }) => (
+            <li key={name}>
+              {name} <b>{text}</b>
+            </li>
+          ))}
+        </ul>
+        <h1>
+          <Player.Headline said={headline} />
+        </h1>
+        {data.shrunk !== undefined && (
+          <p class="which">
+            The whole run has {counted(data.nodeCount, "node")}.{" "}
+            {!isWhole.value && `The smallest run that fails in the same way has ${smallest!.inWords}.`}
+            <button class="small" onClick={() => (isWhole.value = !isWhole.value)}>
+              Show the {isWhole.value ? "smallest" : "whole"} run
+            </button>
+          </p>
+        )}
+        <p class="lead">{lead}</p>
+        {strip === undefined ? (
+          <div class="cluster">
+            <ClusterView nodes={data.parties.slice(0, data.nodeCount)} moment={moment} />
+          </div>
+        ) : (
+          <StepsView strip={strip} />
+        )}
+      </div>
+    </section>
+  )
+}
+
+/** A command for a terminal, with a button that copies it. */
+const Command = ({ text }: { readonly text: string }) => (
+  <div class="command">
+    <code class="scrolls" tabIndex={0}>
+      {text}
+    </code>
+    <Copy name="Copy" text={() => text} />
+  </div>
+)
+
+/** The command that repeats the run. The steps and the command of the smallest run, if any, come first. */
+const Again = ({ again, smallest }: PageData["summary"] & { readonly again: string }) =>
+  smallest === undefined ? (
+    <section>
+      <h2>Run it again</h2>
+      <p>The command repeats the run.</p>
+      <Command text={again} />
+    </section>
+  ) : (
+    <section>
+      <h2>It fails with less</h2>
+      <p>
+        {smallest.inWords} are enough: <a href={smallest.page}>its report</a>
+      </p>
+      <ol class="script">
+        {smallest.steps.map((step) => (
+          <li key={step}>{step}</li>
+        ))}
+      </ol>
+      <Command text={smallest.again} />
+      <details>
+        <summary>The whole run again</summary>
+        <Command text={again} />
+      </details>
+    </section>
+  )
+
+/** The maximum number of missing values that are listed, and of nodes that are listed if no value is missing. */
+const maxListed = 40
+const maxComplete = 9
+
+/** How many values each node had in the end, and which values it lacked. */
+const Knowledge = ({ data }: Props) => {
+  const { all, missing, nodes } = KeyFigures.spread(data)
+  const lacking = nodes.filter(({ lacks }) => lacks.length > 0)
+  return all === 0 || (missing === 0 && nodes.length > maxComplete) ? null : (
+    <section>
+      <h2>In the end</h2>
+      <ul class="knowledge">
+        {nodes.map(({ lacks, node }) => (
+          <li key={node}>
+            <b>{node}</b>
+            <span class="share">
+              <i style={{ width: `${(1 - lacks.length / all) * 100}%` }} />
+            </span>
+            <span>{`${all - lacks.length} of ${all}`}</span>
+          </li>
+        ))}
+      </ul>
+      {missing > 0 && (
+        <details>
+          <summary>What is missing</summary>
+          {lacking.map(({ lacks, node }) => (
+            <p key={node} class="missing">
+              <b>{node}</b> lacks {lacks.slice(0, maxListed).join(", ")}
+              {lacks.length > maxListed && ` and ${lacks.length - maxListed} more`}
+            </p>
+          ))}
+        </details>
+      )}
+    </section>
+  )
+}

@@ -1,0 +1,221 @@
+/** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
+import { Duration, Effect, Schema } from "effect"
+import { type Judged, officialTests, type Program, type Test, type Watched } from "./Answer.ts"
+import { tasks } from "./tasks.ts"
+import * as ReportPage from "../../data/ReportPage.ts"
+import * as RunData from "../../data/RunData.ts"
+import { spreads } from "../../data/Example.ts"
+import * as Conclusion from "../../data/Conclusion.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
+import { execute, Programs, reportOf, watched } from "../../../plan/execute.ts"
+import { findSmallest } from "../../../search/findSmallest.ts"
+import { type Scenario, toCommand, withProgram } from "../../../plan/Scenario.ts"
+import { planOf, scenarioOf } from "../../../plan/ScenarioPlan.ts"
+import { counted } from "../../../plan/Text.ts"
+import type { TestPlan } from "../../../plan/TestPlan.ts"
+import * as TestReport from "../../../plan/TestReport.ts"
+import { failureOf, tryFuture } from "../../../search/tryFuture.ts"
+import * as TurningPoint from "../../../search/TurningPoint.ts"
+import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
+import * as Wasi from "../../../world/guests/Wasi.ts"
+import * as SimulatedTest from "../../../run/SimulatedTest.ts"
+import { figures } from "../../../run/RunResults.ts"
+import { notStarted, type Progress, type TestRecord } from "../../../run/TestProgram.ts"
+import { workloads } from "../../../workloads/Workloads.ts"
+
+/**
+ * Stops programs that send several times as many messages as any limit allows. The first messages are free, so that an
+ * endless exchange reaches the engine's own limit, and is judged and explained as on the command line.
+ */
+const calm = ({ messages, seconds }: Progress) =>
+  messages <= 60_000 + 10_000 * seconds
+    ? Effect.void
+    : cannotRun(
+        `Your nodes sent ${messages} messages in less than ${(Math.floor(seconds * 10) + 1) / 10} s. Does a node pass on ` +
+          "a message that it has had already? Does every node pass on each message to all others? Are old values sent " +
+          "again one by one, and not in one message?"
+      )
+
+/** Stops runs that need too much memory in a page: reads return everything written so far, so they keep growing. */
+const small = ({ messages, operations, seconds }: Progress) =>
+  messages <= 400_000 && operations <= 21_000
+    ? Effect.void
+    : cannotRun(
+        `after ${seconds.toFixed(1)} s of its time there were ${operations} operations and ${messages} messages, too ` +
+          "many for a page: lower the rate, the time limit or the number of nodes, or run it on the command line"
+      )
+
+/** Compiles a file that a visitor has chosen, which may be anything. */
+const compile = Effect.fnUntraced(function* (wasm: ArrayBuffer) {
+  if (!Wasi.isSupported) {
+    return yield* cannotRun("This browser cannot suspend WebAssembly. Chrome and Edge can.")
+  }
+  const module = yield* Effect.tryPromise({
+    try: () => WebAssembly.compile(wasm),
+    catch: () =>
+      cannotRun(
+        "This file is not WebAssembly. Go builds it with GOOS=wasip1 GOARCH=wasm go build -o node.wasm ., Rust with " +
+          "cargo build --release --target wasm32-wasip1."
+      )
+  })
+  const problem = Wasi.problemOf(module)
+  return problem === undefined ? module : yield* cannotRun(`This program ${problem}.`)
+})
+
+/** Plans a test, and lets `use` run it with its program. `isSearch`: the test is part of a search for failures. */
+const planned = Effect.fnUntraced(function* <A, Eff extends Effect.Effect<unknown, unknown>>(
+  { program, scenario }: Test,
+  use: (plan: TestPlan) => Generator<Eff, A, never>,
+  isSearch = false
+) {
+  const guest =
+    program && (program.wasm ? Wasi.program(yield* compile(program.wasm)) : BrowserScript.program(program.files))
+  const bin = program?.wasm ? "./node.wasm" : "./node.mjs"
+  const plan = yield* planOf(scenario, guest && { kind: "guest", bin, args: [], digest: "" }, isSearch)
+  return yield* Effect.gen(() => use(plan)).pipe(
+    Effect.provideService(Programs, (plan, setting) =>
+      SimulatedTest.run(guest!, workloads[plan.workload], plan.options, setting)
+    )
+  )
+})
+
+/** Runs and judges a scenario. With the flag `shrink`, it returns the smallest run that fails in the same way. */
+export const run = (scenario: Scenario, program?: Program, onProgress?: (progress: Progress | "judging") => void) =>
+  planned({ scenario, program }, function* (plan) {
+    let last = notStarted
+    const first = yield* execute(plan, {
+      guard: Effect.fnUntraced(function* (now) {
+        yield* program === undefined ? Effect.void : calm(now)
+        yield* small(now)
+        last = now
+        onProgress?.(now)
+      })
+    })
+    const onTried = (smallest: NonNullable<Progress["smallest"]>) =>
+      Effect.sync(() => onProgress?.({ ...last, smallest }))
+    const isShrunk = scenario.flags["shrink"] === "true"
+    const found = isShrunk ? yield* findSmallest(plan, reportOf(plan, first), first, { onTried }) : undefined
+    onProgress?.("judging")
+    const shown = { ...plan, options: found?.options ?? plan.options }
+    return judgedOf(found ? yield* scenarioOf(shown) : scenario, shown, found?.record ?? first)
+  })
+
+/** Finds and watches the smallest run that fails as a test does. Undefined if no operations show the failure. */
+export const smallest = (test: Test) =>
+  planned(test, function* (plan) {
+    const first = yield* execute(plan)
+    const found = yield* findSmallest(plan, reportOf(plan, first), first)
+    if (found === undefined) {
+      return undefined
+    }
+    const shrunk = { ...plan, options: found.options, limits: null }
+    const record = yield* watched(shrunk, found.record)
+    // The smallest run may have further problems, which the verdict did not name.
+    const report = reportOf(shrunk, record)
+    const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
+    const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
+    const { nodes, operations } = found.said
+    const intro = `The smallest failing run has ${counted(nodes, "node")} and ${counted(operations, "operation")}.`
+    return { ...judgedOf(yield* scenarioOf(shrunk), shrunk, record, told), intro } satisfies Watched
+  })
+
+/** Judges a run, including the limit that the workshop adds to a challenge that has none. */
+const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
+  const report = reportOf(plan, record)
+  const limit = plan.nodes.kind === "guest" ? tasks[plan.challenge ?? ""]?.mostMessages : undefined
+  if (limit === undefined) {
+    return report
+  }
+  const measured = figures(plan.workload, report.results).serverMessagesPerOperation ?? Number.POSITIVE_INFINITY
+  const ok = measured < limit
+  const limits = [{ id: "serverMessagesPerOperation", limit, measured, ok } as const]
+  return { ...report, valid: report.valid && ok, limits }
+}
+
+const judgedOf = (
+  scenario: Scenario,
+  plan: TestPlan,
+  record: TestRecord,
+  report = judge(plan, record),
+  pinpoint?: TurningPoint.TurningPoint
+): Judged => {
+  const setting = { ...record, ...plan.options }
+  const again = toCommand(plan.nodes.kind === "guest" ? withProgram(scenario, plan.nodes.bin) : scenario)
+  const surroundings = { ...ReportPage.example(report, record), again, files: [], ...(pinpoint && { pinpoint }) }
+  const data = RunData.make(ReportPage.summary(report, surroundings), setting)
+  const logged = Object.values(record.logs).flat().join("\n")
+  return {
+    scenario,
+    data,
+    conclusion: Conclusion.make(data),
+    knowledge: spreads({ ...setting, workload: workloads[plan.workload] }).map(
+      ({ had }) => new Map(had.map(([node, since]) => [node, since / 1000]))
+    ),
+    log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
+    errors: [...new Set(logged.match(/\w*Error: .*(\n +at .*)*/g))],
+    mainMicros: Duration.toMillis(plan.options.timeLimit) * 1000
+  }
+}
+
+/** Runs the official tests of a challenge, and returns the first run that fails. */
+export const confirm = Effect.fn("NodeRun.confirm")(function* (
+  challenge: string,
+  program: Program | undefined,
+  onPassed: (tests: number) => void = () => {},
+  tests = officialTests
+) {
+  for (let seed = 0; seed < tests; seed++) {
+    const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
+    const test = function* (plan: TestPlan) {
+      // Official tests are exempt from the limit of a run's size.
+      const record = yield* execute(plan, { guard: calm })
+      const report = judge(plan, record)
+      // As in a search, messages may have random priorities in place of latencies.
+      const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
+      return report.valid ? undefined : judgedOf({ challenge, flags }, plan, record, report)
+    }
+    const failed = yield* planned({ scenario, program }, test, seed > 0)
+    if (failed !== undefined) {
+      return failed
+    }
+    onPassed(seed + 1)
+  }
+  return undefined
+})
+
+/** Searches for the moment at which a run went wrong. If there is one, `run` has a strip that opens at that moment. */
+export const pinpoint = (test: Test, onFound: (soFar: TurningPoint.TurningPoint) => void) =>
+  planned(test, function* (plan) {
+    const record = yield* execute(plan)
+    const report = reportOf(plan, record)
+    const problem = TestReport.mainProblem(report)
+    const failure = problem && failureOf(plan, record.history, problem)
+    if (failure === undefined) {
+      return {}
+    }
+    const point = yield* TurningPoint.find(
+      failure,
+      { ...record, ...plan.options },
+      (future) => Effect.map(tryFuture(plan, failure, future), ({ fails }) => fails),
+      { concurrency: 1, onFound: (point) => Effect.sync(() => onFound(point)) }
+    )
+    const run =
+      point.verdict === "stretch" && judgedOf(test.scenario, plan, yield* watched(plan, record), report, point)
+    return { point, ...(run && { run: { ...run, intro: "These steps are from the whole run." } }) }
+  })
+
+const decode = Schema.decodeEffect(TestReport.Line)
+
+/** The scenario of a stored run from its `results.json`; fails with `CannotRun` if a browser cannot run it. */
+export const ofStored = Effect.fn("NodeRun.ofStored")(function* (text: string) {
+  const report = yield* Effect.mapError(decode(text), () => cannotRun("this is no results.json of a run"))
+  const plan = TestReport.planOf(report)
+  if (plan === undefined || plan.challenge === null || plan.nodes.kind !== "layer") {
+    return yield* cannotRun("its nodes are programs, which a browser does not start")
+  }
+  if (plan.options.schedule !== undefined) {
+    const text = "it has an order that was explored; the results.json in its folder smallest has latencies instead"
+    return yield* cannotRun(text)
+  }
+  return yield* scenarioOf(plan)
+})

@@ -1,0 +1,295 @@
+/**
+ * The state of the workshop: the program in the editor, its test, and the run on the stage.
+ *
+ * Every run starts here: the visitor's program, one of our strategies or a stored run, with links cut and nodes crashed
+ * by a click. The address holds the whole test, so Back undoes a change, and a link repeats a run.
+ */
+import { batch, signal } from "@preact/signals"
+import { type Flags, type Scenario, toLink } from "../../../plan/Scenario.ts"
+import * as Finding from "../../../checkers/findings/Finding.ts"
+import { notStarted, type Progress } from "../../../run/TestProgram.ts"
+import type { Conclusion } from "../../data/Conclusion.ts"
+import { isCalm } from "../../views/Player.tsx"
+import { errorOf, mistakeIn, slipIn } from "./advice.ts"
+import type { Answer, Judged, Test, Watched } from "./Answer.ts"
+import * as Editor from "./Editor.ts"
+import * as Runner from "./Runner.ts"
+import * as Saved from "./Saved.ts"
+import { tasks } from "./tasks.ts"
+
+export const place = signal(Saved.readPlace())
+
+/** The content of the stage. `from`: the time at which the replay of a run begins, in microseconds. */
+export type View =
+  | { readonly kind: "idle" }
+  | { readonly kind: "replay"; readonly run: Judged; readonly from: number }
+  | { readonly kind: "judged"; readonly run: Judged }
+  | { readonly kind: "failed"; readonly text: string; readonly log: ReadonlyArray<string> }
+
+export const view = signal<View>({ kind: "idle" })
+
+/** The progress of the current run; undefined while nothing runs. */
+export const progress = signal<Progress | "judging" | undefined>(undefined)
+
+/** The result so far of a search in the background: of the official tests after a pass, or for a failure's moment. */
+export const search = signal<Extract<Answer, { readonly isOver: boolean }> | undefined>(undefined)
+
+/** The run whose steps explain the failure: the smallest run, or the whole run once its moment is found. */
+export const watched = signal<Watched | "searching" | undefined>(undefined)
+
+/** The number of hints that the visitor has asked for. A new run may fail for another reason, so it has none. */
+export const hints = signal(0)
+
+export const runner = Runner.make()
+const background = Runner.make({ isIdle: true })
+
+/** The last test that was run, and the text of the editor at that time. */
+let last: Test | undefined
+export let tested = ""
+
+/** A program in WebAssembly that was dropped on the page, in place of the editor's. */
+export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffer } | undefined>(undefined)
+
+/** Whether the editor shows a way to solve the challenge, and not the visitor's program. */
+export const isWay = signal(false)
+
+/** The visitor's edits of suggested solutions, by challenge. */
+const ways = new Map<string, string>()
+
+/** Saves the editor's text. A program from a link is saved in the address, so it never replaces the visitor's own. */
+const keep = (): void => {
+  const now = place.peek()
+  const text = editor.text()
+  if (isWay.peek()) {
+    ways.set(now.id, text)
+  } else if (now.code !== undefined) {
+    void share()
+  } else if (text !== Saved.codeOf(now.id)) {
+    Saved.keepCode(now.id, text)
+  }
+}
+
+export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
+
+// Another tab has changed the program. Without this, the next keystroke here would overwrite that work.
+addEventListener("storage", () => {
+  const { code, id } = place.peek()
+  if (code === undefined && !isWay.peek() && ownCode(id) !== editor.text()) {
+    editor.write(ownCode(id))
+  }
+})
+
+/** Puts the program into the address, with the picture of its verdict if it has one. */
+export const share = async (): Promise<void> => {
+  const { seen: _seen, ...now } = place.peek()
+  const before = place.peek()
+  const text = editor.text()
+  const code = await Saved.pack(text)
+  const ending = endingOf(text)
+  const shared = { ...now, code, ...(ending !== undefined && { seen: await Saved.pack(JSON.stringify(ending)) }) }
+  if (place.peek() === before && editor.text() === text) {
+    // Sharing does not turn the visitor's own program into a program from a link.
+    place.value = before.code === undefined ? before : shared
+    history.replaceState(undefined, "", Saved.toHash(shared))
+  }
+}
+
+type Ending = Pick<Conclusion, "headline" | "moment">
+
+/** How the program that came with the link ended for its author. */
+export const ending = signal<Ending | undefined>(undefined)
+
+const endingOf = (text: string): Ending | undefined => {
+  const now = view.peek()
+  const isOfText = last?.program !== undefined && "files" in last.program && tested === text
+  return isOfText && "run" in now
+    ? { headline: now.run.conclusion.headline, moment: now.run.conclusion.moment }
+    : undefined
+}
+
+/** Shows the program that came with the link, or else the visitor's own. */
+export const showProgram = async (): Promise<void> => {
+  const now = place.peek()
+  const text = now.code === undefined ? ownCode(now.id) : await Saved.unpack(now.code)
+  // The end of a link may have been cut off.
+  const seen =
+    now.seen &&
+    (await Saved.unpack(now.seen)
+      .then<Ending>(JSON.parse)
+      .catch(() => {}))
+  if (place.peek() === now) {
+    isWay.value = false
+    ending.value = seen || undefined
+    editor.show(now.code === undefined ? now.id : "link", text)
+  }
+}
+
+const ownCode = (id: string): string => (Object.hasOwn(tasks, id) ? Saved.codeOf(id) : "")
+
+/** Shows a way to solve the challenge, for visitors who ask for it. Their own program is kept. */
+export const showWay = (): void => {
+  const { id } = place.peek()
+  const own = editor.text()
+  isWay.value = true
+  editor.show("way", ways.get(id) ?? Saved.wayOf(id), own)
+}
+
+/** Runs the program. A changed program gets the whole test: the few operations that broke the old one prove nothing. */
+export const runProgram = (): void => {
+  const isNew = last !== undefined && tested !== editor.text()
+  void (isNew && "operations" in place.peek().flags ? change({}) : run())
+}
+
+/** Whether the current test is that of the challenge. Any other test may be easier. */
+export const isOfficial = (): boolean => Object.keys(place.peek().flags).every((name) => name === "interventions")
+
+/** Runs the current scenario. A running replay continues `from` the moment that the visitor has changed. */
+export const run = (from?: number): void => {
+  const now = place.peek()
+  const isReplay = from !== undefined && view.peek().kind === "replay"
+  const program =
+    now.flags["strategy"] === undefined ? (dropped.peek() ?? { files: Saved.filesOf(editor.text()) }) : undefined
+  stop()
+  last = { scenario: Saved.scenarioOf(now), program }
+  tested = editor.text()
+  batch(() => {
+    progress.value = notStarted
+    view.value = isReplay ? view.peek() : { kind: "idle" }
+  })
+  editor.mark(undefined)
+  runner.run(last, (answer) => batch(() => receive(answer, isReplay ? from : undefined)))
+  reveal(".watch")
+}
+
+export const stop = (): void => {
+  runner.stop()
+  background.stop()
+  progress.value = undefined
+  search.value = undefined
+  watched.value = undefined
+  hints.value = 0
+}
+
+/** Searches for the smallest run while the visitor reads the verdict. */
+const shrink = (): void => {
+  watched.value = "searching"
+  background.run({ ...last!, search: "smallest" }, (answer) => {
+    if (answer.kind === "watched" || answer.kind === "failed") {
+      watched.value = answer.kind === "watched" ? answer.run : undefined
+    }
+  })
+}
+
+/** Repeats the official test until it fails, and takes the pass back if it does. */
+const confirm = (id: string): void => {
+  search.value = { kind: "passed", tests: 0, isOver: false }
+  background.run({ ...last!, search: "failure" }, (answer) =>
+    batch(() => {
+      if (answer.kind === "passed") {
+        search.value = answer
+      } else if (answer.kind === "judged" || answer.kind === "failed") {
+        Saved.setPassed(id, false)
+        receive(answer)
+      }
+    })
+  )
+}
+
+/** Searches for the moment at which the last test went wrong. */
+export const pinpoint = (): void => {
+  search.value = { kind: "moment", isOver: false }
+  background.run({ ...last!, search: "moment" }, (answer) => {
+    if (answer.kind === "moment" || answer.kind === "failed") {
+      search.value = answer.kind === "moment" ? answer : { kind: "moment", isOver: true }
+      watched.value = (answer.kind === "moment" && answer.run?.data.strip && answer.run) || watched.peek()
+    }
+  })
+}
+
+/** Goes to the scenario of a run that the command line has stored. */
+export const openStored = (results: string): void => runner.run({ stored: results }, (answer) => receive(answer))
+
+/** Handles an answer of the worker. Without `from`, a run is not replayed. */
+const receive = (answer: Answer, from?: number): void => {
+  const { flags, id } = place.peek()
+  const isScript = flags["strategy"] === undefined && dropped.peek() === undefined
+  progress.value = answer.kind === "progress" ? answer.progress : answer.kind === "judging" ? answer.kind : undefined
+  if (answer.kind === "opened") {
+    location.hash = toLink(answer.scenario)
+  } else if (answer.kind === "judged") {
+    const { run } = answer
+    last = { ...last!, scenario: run.scenario }
+    if ("shrink" in flags && !("shrink" in run.scenario.flags)) {
+      const { strategy } = flags
+      const shrunk = { ...run.scenario, flags: { ...(strategy !== undefined && { strategy }), ...run.scenario.flags } }
+      place.value = { ...place.peek(), ...Saved.placeOf(shrunk) }
+      history.replaceState(undefined, "", Saved.toHash(place.peek()))
+    }
+    view.value = from === undefined ? { kind: "judged", run } : { kind: "replay", run, from }
+    if (run.conclusion.isValid && isOfficial()) {
+      Saved.setPassed(id, true, isScript ? tested : undefined)
+      if (last?.program !== undefined) {
+        confirm(id)
+      }
+    } else if (!run.conclusion.isValid) {
+      editor.mark(isScript ? errorOf(run, tested) : undefined)
+      void (Finding.first(run.data.summary) && shrink())
+    }
+  } else if (answer.kind === "failed") {
+    const { log, node, problem } = answer
+    const slip = isScript ? slipIn(problem, editor.text()) : undefined
+    const mistake = slip ?? (isScript ? mistakeIn([problem, ...log].join("\n"), editor.text()) : undefined)
+    editor.mark(mistake)
+    const said =
+      slip?.message ?? problem.replace(/^ended: /, "").replace(/, expected it to run until the test is over$/, "")
+    const places = [node && `on ${node}`, mistake?.line && `${node ? "" : "in "}line ${mistake.line}`]
+    const where = places.filter(Boolean).join(", ")
+    view.value = {
+      kind: "failed",
+      text: where === "" ? said : `${where[0]!.toUpperCase()}${where.slice(1)}: ${said}`,
+      log
+    }
+  }
+}
+
+/** Runs another test of the same challenge. */
+export const change = (flags: Flags, from?: number): void => {
+  place.value = { ...place.peek(), flags }
+  history.pushState(undefined, "", Saved.toHash(place.value))
+  run(from)
+}
+
+/** Scrolls to a part of the page, on screens where the parts are stacked. */
+export const reveal = (selector: string): void =>
+  document.querySelector(selector)!.scrollIntoView({ behavior: isCalm ? "auto" : "smooth" })
+
+/** Handles a new address, from a link or from Back. */
+const arrive = (isAsked = false): void => {
+  const before = place.peek()
+  const next = Saved.readPlace()
+  const isSame = next.id === before.id && next.code === before.code
+  stop()
+  batch(() => {
+    place.value = next
+    view.value = { kind: "idle" }
+  })
+  if (!isSame) {
+    void showProgram()
+    document.querySelector("h1")!.focus({ preventScroll: true })
+    for (const part of document.querySelectorAll("html, .write, .watch")) {
+      part.scrollTop = 0
+    }
+  }
+  // A program that came with a link runs only when the visitor says so.
+  if (isAsked || next.flags["strategy"] !== undefined || (isSame && next.code === undefined)) {
+    run()
+  }
+}
+
+addEventListener("hashchange", () => arrive())
+
+/** Runs a scenario, which may belong to another challenge. */
+export const open = (scenario: Scenario): void => {
+  history.pushState(undefined, "", Saved.toHash({ ...place.peek(), ...Saved.placeOf(scenario) }))
+  arrive(true)
+}

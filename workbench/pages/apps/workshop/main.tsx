@@ -1,0 +1,198 @@
+/** The entry of the workshop: the task and the editor on the left, and the stage with the result on the right. */
+import { effect, useSignal } from "@preact/signals"
+import { render } from "preact"
+import { useEffect, useRef } from "preact/hooks"
+import { ScenarioForm } from "../../views/ScenarioForm.tsx"
+import { inWords } from "../../data/Numbers.ts"
+import { dropped, editor, open, openStored, place, run, runner, runProgram, share, showProgram } from "./Session.ts"
+import { nodesOf, Stage } from "./Stage.tsx"
+import * as Saved from "./Saved.ts"
+import { tasks } from "./tasks.ts"
+
+/** The lesson and the reference of each challenge, as HTML. */
+const reference = Saved.read("reference") as { readonly [challenge: string]: string }
+
+const App = () => {
+  const { flags, id } = place.value
+  const task = tasks[id]
+  const nodes = nodesOf(place.value)
+  const strategy = Saved.entryOf(id)!.strategies.find(({ name }) => name === flags["strategy"])
+  return (
+    <>
+      <section class="write" aria-label="The program">
+        <h1 tabIndex={-1}>
+          <small>Challenge {id}</small>
+          {task?.title ?? Saved.entryOf(id)!.title}
+        </h1>
+        {task !== undefined && <p class="task">{task.text}</p>}
+        <div class="tools">
+          <div dangerouslySetInnerHTML={{ __html: reference[id] ?? "" }} />
+          <details name="tools">
+            <summary>
+              How it is tested<span>, and what runs: {strategy?.name ?? "your program"}</span>
+            </summary>
+            <ScenarioForm
+              key={Saved.toHash(place.value)}
+              choices={Saved.choices}
+              scenario={Saved.scenarioOf(place.value)}
+              program={task && "your program"}
+              onSubmit={open}
+            />
+          </details>
+        </div>
+        {strategy !== undefined && (
+          <p class="note">
+            Our strategy <b>{strategy.name}</b> runs on the nodes: {strategy.summary}{" "}
+            {task !== undefined && <a href={`#${id}`}>Back to your program</a>}
+          </p>
+        )}
+        <Program isHidden={strategy !== undefined} />
+        <div class="acts">
+          <button class="main" id="run" onClick={runProgram}>
+            Run on {nodes.length === 1 ? "one node" : `${inWords(nodes.length).toLowerCase()} nodes`}
+          </button>
+          <span class="quiet keys">Ctrl + Enter</span>
+          <More />
+        </div>
+      </section>
+      <section class="watch night" aria-label="What happened">
+        <Stage key={id} />
+      </section>
+    </>
+  )
+}
+
+/** The editor, or a note about the file that replaces it. */
+const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
+  const host = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    host.current!.append(editor.dom)
+    void showProgram()
+  }, [])
+  const file = dropped.value
+  return (
+    <>
+      {place.value.code !== undefined && (
+        <p class="note">
+          This program came with the link. It runs only when you say so.{" "}
+          <a href={`#${place.value.id}`}>Back to your own</a>
+        </p>
+      )}
+      {file !== undefined && (
+        <p class="note">
+          The file <b>{file.name}</b> is used instead of the editor.{" "}
+          <button class="small" onClick={() => (dropped.value = undefined)}>
+            Back to the editor
+          </button>
+        </p>
+      )}
+      <div class="editor" id="code" ref={host} hidden={isHidden || file !== undefined} />
+    </>
+  )
+}
+
+/** Opens a script in the editor, and runs any other file: a program in WebAssembly, or the results of a stored run. */
+const openFile = async (file: File): Promise<void> => {
+  if (file.name.endsWith(".json")) {
+    openStored(await file.text())
+    return
+  }
+  const bytes = await file.arrayBuffer()
+  if (file.name.endsWith(".wasm") || new Uint8Array(bytes).includes(0)) {
+    dropped.value = { name: file.name, wasm: bytes }
+    run()
+  } else {
+    dropped.value = undefined
+    editor.write(new TextDecoder().decode(bytes))
+  }
+}
+
+const onChosen = ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
+  void (input.files![0] && openFile(input.files![0]))
+  // Otherwise the browser would ignore the same file the next time.
+  input.value = ""
+}
+
+const download = (): void => {
+  const href = URL.createObjectURL(new Blob([Saved.wholeOf(editor.text())], { type: "text/javascript" }))
+  Object.assign(document.createElement("a"), { href, download: "node.mjs" }).click()
+}
+
+/** Saves, shares, resets or replaces the program. */
+const More = () => {
+  const copied = useSignal("")
+  const makeLink = async () => {
+    await share()
+    copied.value = "The address of this page now has your program."
+    await navigator.clipboard?.writeText(location.href)
+  }
+  return (
+    <details class="more">
+      <summary>Save, share, begin again</summary>
+      <div>
+        <p>
+          <button class="small" onClick={download}>
+            Save as node.mjs
+          </button>{" "}
+          and test it in a terminal
+        </p>
+        <p>
+          <button class="small" onClick={() => void makeLink()}>
+            Make a link
+          </button>{" "}
+          <span role="status">{copied}</span>
+        </p>
+        <p>
+          <button class="small" onClick={() => editor.write(Saved.startOf(place.value.id))}>
+            Begin again
+          </button>{" "}
+          with the first program
+        </p>
+        <p>
+          <label class="button small">
+            Open a file
+            <input type="file" class="only-read" accept=".js,.mjs,.wasm,.json" onChange={onChosen} />
+          </label>{" "}
+          with JavaScript, a <code>.wasm</code> built from Go or Rust for WASI, or the <code>results.json</code> of a
+          stored run. You can also drop it on this page.
+        </p>
+      </div>
+    </details>
+  )
+}
+
+/** Marks the passed challenges and the open challenge in the navigation. */
+effect(() => {
+  for (const station of document.querySelectorAll<HTMLElement>(".route [data-id]")) {
+    const id = station.dataset["id"]!
+    station.classList.toggle("is-done", Saved.passed.value.has(id))
+    const link = station.querySelector("a")!
+    if (id === place.value.id) {
+      link.setAttribute("aria-current", "page")
+      // The line is wider than a phone.
+      const line = document.querySelector(".progress")!
+      line.scrollLeft += link.getBoundingClientRect().left - line.clientWidth / 2
+    } else {
+      link.removeAttribute("aria-current")
+    }
+  }
+})
+
+addEventListener("dragover", (event) => event.preventDefault())
+addEventListener("drop", (event) => {
+  const file = event.dataTransfer?.files[0]
+  if (file !== undefined) {
+    event.preventDefault()
+    void openFile(file)
+  }
+})
+
+const main = document.querySelector("main")!
+main.replaceChildren()
+render(<App />, main)
+// A program that came with a link runs only when the visitor says so. Our own strategies run at once.
+if (place.value.flags["strategy"] !== undefined) {
+  run()
+}
+// The worker is most of the page's code, so it is loaded once the page can be used.
+setTimeout(() => void runner.prepare(), 200)

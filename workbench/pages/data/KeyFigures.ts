@@ -1,0 +1,57 @@
+/** The figures of a run in plain words: "27.7 s until the slowest value was in every answer". */
+import { duration } from "./Numbers.ts"
+import type { PageData } from "./PageData.ts"
+
+export interface KeyFigure {
+  readonly value: string
+  /** The whole of which the value is a part, or its limit. */
+  readonly of?: string
+  readonly meaning: string
+}
+
+export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
+  const { messages, nodeCount, operations, summary } = data
+  const { all, missing } = spread(data)
+  const lost = messages.took.filter((took) => took < 0).length
+  // The crash of a log's client is an operation without a request.
+  const requests = operations.outcome.filter((_, index) => operations.f[index] !== "crash")
+  const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
+  const isPerfect = ok.length === requests.length
+  return [
+    all > 0 && missing === 0 && { value: String(all), meaning: "values, and every node has them all" },
+    missing > 0 && part(missing, all, "values are missing on at least one node"),
+    // A single node sends no messages to other nodes.
+    ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
+    lost > 0 && part(lost, messages.took.length, "messages did not arrive"),
+    isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
+    !isPerfect && part(ok.length, requests.length, "requests succeeded"),
+    unanswered !== undefined && { value: String(unanswered.length), meaning: "requests were never answered" }
+  ].filter((figure) => figure !== false)
+}
+
+const part = (count: number, of: number, meaning: string): KeyFigure => ({
+  value: String(count),
+  of: `of ${of}`,
+  meaning
+})
+
+/** The number of values in the final reads, the number that some node lacks, and the values that each node lacks. */
+export const spread = ({ finalReads }: PageData) => {
+  const all = new Set(finalReads.flatMap(({ values }) => values))
+  const nodes = finalReads.map(({ node, values }) => {
+    const known = new Set(values)
+    return { node, lacks: [...all].filter((value) => !known.has(value)).toSorted((a, b) => Number(a) - Number(b)) }
+  })
+  return { all: all.size, missing: new Set(nodes.flatMap(({ lacks }) => lacks)).size, nodes }
+}
+
+const meanings: { readonly [name: string]: string } = {
+  "msgs/op": "messages between nodes for each request",
+  "median ms": "until half of the values were in every answer",
+  "max ms": "until the slowest value was in every answer"
+}
+
+const measured = ({ limit, name, unit, value }: PageData["summary"]["figures"][number]): KeyFigure => {
+  const inWords = (figure: number) => (unit === "ms" ? duration(figure) : String(Number(figure.toFixed(2))))
+  return { value: inWords(value), ...(limit !== undefined && { of: `< ${inWords(limit)}` }), meaning: meanings[name]! }
+}

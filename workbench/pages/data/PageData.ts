@@ -1,0 +1,146 @@
+/** The data of a report page, and its stored form. Browsers load this module, so it imports only types. */
+import type { Evidence } from "../../explain/Evidence.ts"
+import type { Figure } from "../../plan/ReportTable.ts"
+import type { TurningPoint } from "../../search/TurningPoint.ts"
+import type { FaultInForce } from "../../world/faults/FaultsInForce.ts"
+import type { Strip } from "./Strip.ts"
+
+/** The name of the page in a run's folder. */
+export const fileName = "report.html"
+
+/** Everything that the page shows. Times are in microseconds, except those of faults and of the summary. */
+export interface PageData {
+  readonly summary: Summary
+  /** All senders and receivers of messages: nodes first, then services, then clients. */
+  readonly parties: ReadonlyArray<string>
+  readonly nodeCount: number
+  /**
+   * In the order of sending. `src` and `dest` are indexes of `parties`, and `took` is -1 for a lost message.
+   *
+   * `body` is JSON, or empty once the page is full. A long body keeps {@link bodyLength} characters, and one more to
+   * mark the cut. An ellipsis would be the only character beyond Latin-1, and would double the memory of all bodies.
+   */
+  readonly messages: Columns<{ id: number; src: number; dest: number; sent: number; took: number; body: string }>
+  /** The number of bodies that were cut or left out. */
+  readonly shortened: number
+  /** In the order of invocation. `took` is -1 for an operation that never ended. */
+  readonly operations: Columns<{
+    node: number
+    client: number
+    began: number
+    took: number
+    outcome: string
+    f: string
+  }>
+  /** The number of values in each read of a whole set, and the values in each node's final read. */
+  readonly reads: ReadonlyArray<{ readonly at: number; readonly size: number }>
+  readonly finalReads: ReadonlyArray<{ readonly node: string; readonly values: ReadonlyArray<string | number> }>
+  readonly logs: ReadonlyArray<{ readonly node: string; readonly at: number; readonly text: string }>
+  readonly faults: ReadonlyArray<FaultInForce>
+  readonly cuts: ReadonlyArray<Cut>
+  /** The steps that show the first problem, or else the example. */
+  readonly strip?: Strip
+  /** The proof of the smallest run, which the page shows first. */
+  readonly shrunk?: { readonly lead: string; readonly strip: Strip }
+}
+
+/** A run may have some hundred thousand messages. As compressed columns, they take a few bytes each. */
+type Columns<Row> = { readonly [Key in keyof Row]: ReadonlyArray<Row[Key]> }
+
+/** Links that the nemesis or an intervention cut. `to` is absent if they stayed cut. */
+export interface Cut {
+  readonly from: number
+  readonly to?: number
+  readonly links: ReadonlyArray<readonly [dest: string, src: string]>
+}
+
+/** The run in words and figures. */
+export interface Summary {
+  readonly title: string
+  /** What was run and how, such as the challenge, the program and the faults. */
+  readonly settings: ReadonlyArray<{ readonly name: string; readonly text: string }>
+  readonly verdict: string
+  readonly isValid: boolean
+  /** The error of a test that failed without a verdict from a checker. */
+  readonly error?: string
+  /** The command that repeats the run; absent for runs whose flags are not stored, such as those of Maelstrom. */
+  readonly again?: string
+  readonly figures: ReadonlyArray<Figure>
+  /** Explains whose clock the times are from, if there is more than one. */
+  readonly clocks?: string
+  readonly anomalies: ReadonlyArray<Evidence>
+  readonly warnings: ReadonlyArray<Evidence>
+  /** A summary of the nodes' messages, if the run exceeded its limit. */
+  readonly traffic?: Evidence
+  /** Messages that show what happened, if there is no problem. */
+  readonly example?: Evidence
+  /** The files beside the page. */
+  readonly files: ReadonlyArray<string>
+  readonly plane?: Plane
+  readonly smallest?: Smallest
+  /** The page of the run that this one was shrunk from. */
+  readonly whole?: string
+  /** The result of `glomers pinpoint`. */
+  readonly pinpoint?: TurningPoint
+}
+
+/** The smallest run that fails in the same way: its size, its steps, its page, and the command that repeats it. */
+export interface Smallest {
+  readonly inWords: string
+  readonly steps: ReadonlyArray<string>
+  readonly page: string
+  readonly again: string
+  /** Whether its page is about the same problem as the page of the whole run. */
+  readonly isAlike: boolean
+}
+
+/** This run, its limits, and published results under the same flags. */
+export interface Plane {
+  readonly own: Point
+  readonly limits: Omit<Point, "name">
+  readonly published: ReadonlyArray<Point>
+}
+
+/** Messages between servers per operation, and the median latency in milliseconds. */
+type Point = { readonly name: string; readonly messages: number; readonly latency: number }
+
+/** Writes the data as JSON, then one line for each message body. Bodies are most of the data, and already JSON. */
+export const writePage = (data: PageData): string =>
+  [JSON.stringify({ ...data, messages: { ...data.messages, body: [] } }), ...data.messages.body].join("\n")
+
+export const readPage = (text: string): PageData => {
+  const [first, ...body] = text.split("\n")
+  const data = JSON.parse(first!) as PageData
+  return { ...data, messages: { ...data.messages, body } }
+}
+
+/** The compressed data in the HTML of a page. */
+export const packedIn = (html: string): string => /<script id="run"[^>]*>([^<]*)/.exec(html)?.[1] ?? ""
+
+/** The maximum number of characters that a page shows of a message's body or of a log line. */
+export const bodyLength = 400
+
+/** The text of an error, from a body that may be cut off. */
+export const errorText = (body: string): string | undefined => {
+  const [, text] = /"text":("(?:[^"\\]|\\.)*")/.exec(body) ?? []
+  return text === undefined ? undefined : (JSON.parse(text) as string)
+}
+
+/** A body shortened to fit beside an arrow: its type and its fields, without ids. */
+export const shortText = (body: string): string => {
+  const type = /"type":"([^"]*)"/.exec(body)?.[1] ?? ""
+  const rest = body.replaceAll(/,?"(type|msg_id|in_reply_to)":("[^"]*"|\d+)/g, "").replace("{,", "{")
+  return `${type} ${rest === "{}" ? "" : rest.length > 40 ? `${rest.slice(0, 39)}…` : rest}`
+}
+
+/** A search for messages as a regular expression: `=7` finds a value, anything else a text. */
+export const patternOf = (search: string): RegExp | undefined => {
+  const text = search.trim()
+  const escaped = text.replace(/^=/, "").replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
+  return escaped === ""
+    ? undefined
+    : text.startsWith("=")
+      ? // Message ids are not values.
+        new RegExp(String.raw`(?<!"(?:msg_id|in_reply_to)")[:,[]"?${escaped}"?[\],}]`)
+      : new RegExp(escaped, "i")
+}

@@ -1,0 +1,98 @@
+/** Summarises the report of a run for its page. */
+import { publishedResults } from "../../plan/PublishedResults.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
+import type { Faults } from "../../world/network/Fate.ts"
+import * as ReportTable from "../../plan/ReportTable.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import * as RunResults from "../../run/RunResults.ts"
+import type { TestRecord } from "../../run/TestProgram.ts"
+import { workloads } from "../../workloads/Workloads.ts"
+import * as Example from "./Example.ts"
+import * as PageData from "./PageData.ts"
+
+/** `surroundings` are the facts that the report lacks, such as the command that repeats the run. */
+export const summary = (
+  report: TestReport.TestReport,
+  surroundings: Pick<PageData.Summary, "again" | "files" | "example" | "pinpoint">
+): PageData.Summary => {
+  const { challenge, nodes, options, seed, smallest, strategy, traffic, workload } = report
+  const { again } = surroundings
+  const plane = planeOf(report)
+  return {
+    title: ReportTable.title(report),
+    settings: [
+      challenge === null ? { name: "Workload", text: workload } : { name: "Challenge", text: challenge },
+      { name: "Program", text: nodes !== undefined && "bin" in nodes ? nodes.bin : (strategy ?? "") },
+      { name: "Faults", text: options === undefined ? "" : faultNames(options).join(", ") },
+      { name: "Seed", text: String(seed ?? "") }
+    ].filter(({ text }) => text !== ""),
+    verdict: TestReport.verdict(report),
+    isValid: report.valid,
+    figures: ReportTable.figures(report),
+    ...(nodes?.kind === "cluster" && { clocks: ofObserver }),
+    anomalies: report.anomalies,
+    warnings: report.warnings,
+    ...(traffic && { traffic }),
+    ...(plane && { plane }),
+    ...(smallest && again !== undefined && { smallest: smallestOf(smallest, again) }),
+    ...(again?.endsWith(`/${TestReport.smallestFolder}`) && { whole: `../${PageData.fileName}` }),
+    ...surroundings
+  }
+}
+
+/** The messages that show what happened in a run without problems: see `Example`. */
+export const example = (
+  report: TestReport.TestReport,
+  record: Pick<TestRecord, "history" | "journal" | "originNanos">
+): Pick<PageData.Summary, "example"> => {
+  const setting = report.options && { ...record, ...report.options, workload: workloads[report.workload] }
+  const made = setting && Finding.first(report) === undefined ? Example.make(setting) : undefined
+  return made === undefined ? {} : { example: made }
+}
+
+/** The faults that a test injects: by the nemesis, by the network, and at chosen times. */
+export const faultNames = ({ faults, interventions = [], nemesis }: InjectedFaults): ReadonlyArray<string> => [
+  ...nemesis,
+  ...Object.entries(faults ?? {}).flatMap(([name, probability]) =>
+    probability === 0 ? [] : [`${name} ${Number((probability * 100).toPrecision(3))} %`]
+  ),
+  ...(interventions.length === 0 ? [] : ["by hand"])
+]
+
+/** The options of a test that inject faults. Old runs lack some of them. */
+interface InjectedFaults {
+  readonly nemesis: ReadonlyArray<string>
+  readonly faults?: Faults
+  readonly interventions?: ReadonlyArray<unknown>
+}
+
+const ofObserver =
+  "All times are by the clock of the tester. A message between nodes has the time at which the tester saw it pass the " +
+  "NATS server, as sent and as received."
+
+const smallestOf = (run: TestReport.SmallestRun, again: string): PageData.Smallest => ({
+  inWords: [TestReport.sizeInWords(run), TestReport.failureRate(run)].filter(Boolean).join("; "),
+  steps: run.steps,
+  isAlike: run.evidence !== undefined,
+  page: `${TestReport.smallestFolder}/${PageData.fileName}`,
+  again: `${again}/${TestReport.smallestFolder}`
+})
+
+/** Only a run with limits is compared, because it has the official flags under which others were measured. */
+const planeOf = (report: TestReport.TestReport): PageData.Plane | undefined => {
+  const limits = RunResults.limitsOf(report.limits)
+  const { serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(report.workload, report.results)
+  if (limits === undefined || serverMessagesPerOperation === undefined || stableLatencyMillis === undefined) {
+    return undefined
+  }
+  const messages = Number(serverMessagesPerOperation.toFixed(2))
+  return {
+    own: { name: report.strategy ?? "this run", messages, latency: stableLatencyMillis.median },
+    limits: { messages: limits.serverMessagesPerOperation, latency: limits.medianLatencyMillis },
+    published: (publishedResults[report.challenge ?? ""] ?? []).map((result) => ({
+      name: `${result.design} (${result.author})`,
+      messages: result.messagesPerOperation,
+      latency: result.medianMillis
+    }))
+  }
+}

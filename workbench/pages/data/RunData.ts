@@ -1,0 +1,138 @@
+/** Derives the data of a report page from the record of a run. */
+import { Predicate, type Types } from "effect"
+import { truncate } from "../../../src/protocol/Text.ts"
+import { prefixOf } from "../../data/GrowingList.ts"
+import { pair } from "../../record/Transfers.ts"
+import * as Finding from "../../checkers/findings/Finding.ts"
+import { allNodes, calls, type ClientBinding, type History, nodeIndex, nodeName } from "../../record/History.ts"
+import * as FaultsInForce from "../../world/faults/FaultsInForce.ts"
+import { type Journal, SentMessage } from "../../record/Journal.ts"
+import { isClient } from "../../record/isClient.ts"
+import type { Watch } from "../../world/guests/Watch.ts"
+import { epochMillis } from "../../world/time/VirtualTime.ts"
+import { makeStrip } from "./makeStrip.ts"
+import { bodyLength, type Cut, type PageData, type Summary } from "./PageData.ts"
+
+export interface RecordedRun extends ClientBinding {
+  readonly history: History
+  readonly journal: Journal
+  readonly originNanos: number
+  /** The log lines of each node, if the nodes used the clock of the run. */
+  readonly logs?: { readonly [node: string]: ReadonlyArray<string> }
+  /** The script of its clients, if they had one. */
+  readonly operations?: ReadonlyArray<unknown> | undefined
+  readonly watch?: Watch
+}
+
+/** The maximum total length of bodies, and of log lines. Porcupine's users complain of pages of 1.5 GB. */
+const maxBodies = 12_000_000
+const maxLines = 2_000_000
+
+export const make = (summary: Summary, run: RecordedRun): PageData => {
+  const transfers = pair(run.journal, run.originNanos)
+  const nodes = allNodes(run)
+  const seen = [...new Set(transfers.flatMap(({ message }) => [message.src, message.dest]))]
+  const parties = [...new Set<string>([...nodes, ...seen.filter((name) => !isClient(name)), ...seen])]
+  const placeOf = new Map(parties.map((name, index) => [name, index]))
+  let room = maxBodies
+  let shortened = 0
+  const bodies = transfers.map(({ message }) => {
+    const text = message instanceof SentMessage ? message.start(bodyLength + 1) : JSON.stringify(message.body)
+    const kept = room > 0 ? text.slice(0, bodyLength + 1) : ""
+    shortened += kept.length > bodyLength || kept.length < text.length ? 1 : 0
+    room -= kept.length
+    return kept
+  })
+  const reads = setReads(run.history)
+  const finals = new Map(reads.flatMap(({ read }) => (read.final ? [[nodeName(read, run), read.value]] : [])))
+  const faults = { faults: faultsOf(run), cuts: cutsOf(run.history) }
+  const problem = Finding.first(summary)
+  const evidence = problem ?? summary.example
+  const strip = evidence && makeStrip({ ...run, ...faults, nodes }, evidence, problem !== undefined, summary.pinpoint)
+  return {
+    summary,
+    parties,
+    nodeCount: nodes.length,
+    messages: {
+      id: transfers.map(({ message }) => message.id),
+      src: transfers.map(({ message }) => placeOf.get(message.src)!),
+      dest: transfers.map(({ message }) => placeOf.get(message.dest)!),
+      sent: transfers.map(({ sent }) => micros(sent)),
+      took: transfers.map(({ received, sent }) => (received === undefined ? -1 : micros(received - sent))),
+      body: bodies
+    },
+    shortened,
+    operations: operationsOf(run),
+    reads: reads.map(({ read, size }) => ({ at: micros(read.time), size })),
+    finalReads: Array.from(finals, ([node, values]) => ({
+      node,
+      values: values as ReadonlyArray<string | number>
+    })).toSorted((left, right) => left.node.localeCompare(right.node, "en", { numeric: true })),
+    logs: logsOf(run),
+    ...faults,
+    ...(strip && { strip })
+  }
+}
+
+export const operationsOf = (run: ClientBinding & { readonly history: History }): PageData["operations"] => {
+  const all = calls(run.history)
+  return {
+    node: all.map(({ invocation }) => nodeIndex(invocation, run)),
+    client: all.map(({ invocation }) => invocation.process % run.concurrency),
+    began: all.map(({ invocation }) => micros(invocation.time)),
+    took: all.map(({ completion, invocation }) => (completion ? micros(completion.time - invocation.time) : -1)),
+    outcome: all.map(({ completion }) => (!completion || completion.type === "invoke" ? "info" : completion.type)),
+    f: all.map(({ invocation }) => invocation.f)
+  }
+}
+
+export const faultsOf = (run: ClientBinding & { readonly history: History }): PageData["faults"] =>
+  FaultsInForce.make(run.history)({ from: -Infinity, to: Infinity, nodes: new Set(allNodes(run)) })
+
+const cutsOf = (history: History): ReadonlyArray<Cut> => {
+  const cuts: Array<Types.Mutable<Cut>> = []
+  const current = new Map<string, number>()
+  for (const { f, time, value } of history.filter(({ process }) => process === "nemesis")) {
+    const name = f.replace(/^\w+-/, "")
+    if (f.startsWith("start-") && Array.isArray(value) && value[0] === "isolated") {
+      const grudge = value[1] as { readonly [dest: string]: ReadonlyArray<string> }
+      const links = Object.entries(grudge).flatMap(([dest, sources]) => sources.map((src) => [dest, src] as const))
+      current.set(name, cuts.length)
+      cuts.push({ from: time / 1000, links })
+    } else if (f.startsWith("stop-") && value !== null && current.has(name)) {
+      cuts[current.get(name)!]!.to = time / 1000
+      current.delete(name)
+    }
+  }
+  return cuts
+}
+
+const micros = (nanos: number): number => Math.round(nanos / 1000)
+
+/** Successful reads of a whole set: reads without arguments that returned a list of plain values. */
+const setReads = (history: History) =>
+  calls(history).flatMap(({ completion: read, invocation }) => {
+    if (Array.isArray(invocation.value) || read?.type !== "ok" || read.f !== "read") {
+      return []
+    }
+    const list = prefixOf(read) ?? (Array.isArray(read.value) && read.value.every(isPlain) ? read.value : undefined)
+    return list === undefined ? [] : [{ read, size: list.length }]
+  })
+
+const isPlain = (value: unknown): boolean => Predicate.isNumber(value) || Predicate.isString(value)
+
+/** The log lines that begin with a time, as those of our own nodes do, in order. */
+const logsOf = ({ logs = {}, originNanos }: RecordedRun): PageData["logs"] => {
+  let room = maxLines
+  return Object.entries(logs)
+    .flatMap(([node, lines]) =>
+      lines.map((line) => {
+        const [, time = "", text = ""] = /^timestamp=(\S+) (.*)/s.exec(line) ?? []
+        const nanos = (Date.parse(time) - epochMillis) * 1e6 - originNanos
+        return { node, at: micros(nanos), text: truncate(text, bodyLength) }
+      })
+    )
+    .filter(({ at }) => !Number.isNaN(at))
+    .toSorted((left, right) => left.at - right.at)
+    .filter(({ text }) => (room -= text.length) > 0)
+}

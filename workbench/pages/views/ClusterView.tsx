@@ -1,0 +1,152 @@
+/** The cluster as a picture: nodes are lamps, links are lines, and messages are moving lights. */
+import type { TargetedKeyboardEvent } from "preact"
+import { arrowKeys, classes } from "./StepsView.tsx"
+import type { Flight, Moment } from "../data/Moment.ts"
+
+interface Props {
+  readonly nodes: ReadonlyArray<string>
+  readonly moment: Moment
+  /** Turns links and nodes into buttons. `names` has the two ends of a link, or one node. */
+  readonly onPress?: ((names: ReadonlyArray<string>, isBroken: boolean) => void) | undefined
+}
+
+const radius = 46
+const tick = "M-7 0-2 6 7-5"
+const cross = "M-6-6 6 6M-6 6 6-6"
+
+export const ClusterView = ({ moment, nodes, onPress }: Props) => {
+  const { badges = {}, counts = {}, cut = [], down = [], flights = [], levels = {} } = moment
+  const { height, isLarge, links, placeOf, width } = layoutOf(nodes)
+
+  /** Only the first link is a stop for Tab, because a large cluster would have sixty. */
+  const button = (label: string, names: ReadonlyArray<string>, isBroken: boolean) =>
+    onPress && {
+      role: "button" as const,
+      // SVG attributes are case-sensitive, so `tabIndex` would be ignored.
+      tabindex: names === links[0] ? 0 : -1,
+      "aria-label": label,
+      onClick: () => onPress(names, isBroken)
+    }
+
+  const link = (names: readonly [string, string]) => {
+    const [from, to] = [placeOf(names[0]), placeOf(names[1])]
+    const isCut = cut.some((ends) => names.every((name) => ends.includes(name)))
+    const states = classes({ choice: onPress !== undefined, "is-cut": isCut })
+    return (
+      <g key={names.join()} class={states} {...button(`Cut the link between ${names.join(" and ")}`, names, isCut)}>
+        <line class="grip" x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+        <line class="link" x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+        <g transform={`translate(${(from.x + to.x) / 2} ${(from.y + to.y) / 2})`}>
+          <circle class="gap" />
+          <path class="cross" d="M-9-9 9 9M-9 9 9-9" />
+        </g>
+      </g>
+    )
+  }
+
+  const lamp = (name: string) => {
+    const { toClient, x, y } = placeOf(name)
+    const [level = 0, count, badge, isDown] = [levels[name], counts[name], badges[name], down.includes(name)]
+    // Text is dark on a bright lamp.
+    const states = { "is-lit": level >= 0.999, "is-bright": level > 0.5, "has-count": count !== undefined }
+    return (
+      <g key={name} transform={`translate(${x} ${y})`} class={classes({ lamp: true, "is-down": isDown, ...states })}>
+        {!isLarge && (
+          <g class="client">
+            <path class="wire" d={`M0 0V${toClient}`} />
+            <path d="M-13-11H13V6H-13ZM-19 10H19" transform={`translate(0 ${toClient})`} />
+          </g>
+        )}
+        <circle class="halo" r={radius} />
+        <circle class="glass" r={radius} />
+        <circle class="level" r={radius} style={{ clipPath: `inset(${(1 - level) * 100}% 0 0)` }} />
+        <circle class="ring" r={radius} />
+        <text class="name" y={8}>
+          {name}
+        </text>
+        <text class="count" y={25}>
+          {count}
+        </text>
+        {onPress && <circle class="choice" r={radius} {...button(`Crash ${name}`, [name], isDown)} />}
+        {badge !== undefined && (
+          <g class={`badge ${badge}`} transform={`translate(${radius * 0.8} ${-radius * 0.8})`}>
+            <circle r={17} />
+            <path d={badge === "has" ? tick : cross} />
+          </g>
+        )}
+      </g>
+    )
+  }
+
+  /** A message travels from the edge of one lamp to the edge of the other. Clients and stores are beside its node. */
+  const endOf = (name: string, other: string) => {
+    const isNode = nodes.includes(name)
+    const { toClient, x, y } = placeOf(isNode ? name : other)
+    return isNode ? { x, y, edge: radius } : { x, y: y + toClient, edge: 12 }
+  }
+
+  const message = ({ carries, dest, isLost, part, src }: Flight, index: number) => {
+    const [from, to] = [endOf(src, dest), endOf(dest, src)]
+    const length = Math.max(Math.hypot(to.x - from.x, to.y - from.y), 1)
+    const isGone = isLost && part >= 0.5
+    const along = (from.edge + (isGone ? 0.5 : part) * (length - from.edge - to.edge)) / length
+    return (
+      <g
+        key={`${src} ${dest} ${index}`}
+        class={classes({ message: true, "is-gone": isGone, "is-bare": carries === undefined })}
+        transform={`translate(${from.x + (to.x - from.x) * along} ${from.y + (to.y - from.y) * along})`}
+        opacity={isGone ? 1 - (part - 0.5) * 1.2 : 1}
+      >
+        <circle r={carries === undefined ? 8 : 17} />
+        {isGone ? <path d={cross} /> : <text y={7}>{carries}</text>}
+      </g>
+    )
+  }
+
+  return (
+    <svg
+      viewBox={`0 0 ${width} ${height}`}
+      class={classes({ stage: true, "is-large": isLarge })}
+      {...(onPress === undefined
+        ? { "aria-hidden": "true" }
+        : { role: "group", "aria-label": "The cluster: arrow keys lead to its links and nodes", onKeyDown })}
+    >
+      {links.map(link)}
+      {nodes.map(lamp)}
+      {flights.map(message)}
+    </svg>
+  )
+}
+
+/** Arrow keys move the focus between links and nodes. Enter and Space press the focused one. */
+const onKeyDown = (event: TargetedKeyboardEvent<SVGSVGElement>) => {
+  const choices = [...event.currentTarget.querySelectorAll<SVGElement>(".choice")]
+  const at = choices.findIndex((each) => each === event.target)
+  const by = arrowKeys[event.key]
+  if (at >= 0 && by !== undefined) {
+    event.preventDefault()
+    choices.at((at + by) % choices.length)!.focus()
+  } else if (event.key === "Enter" || event.key === " ") {
+    event.preventDefault()
+    choices[at]?.dispatchEvent(new MouseEvent("click"))
+  }
+}
+
+/** Maelstrom's grid, with room for a client above or below every node. */
+const layoutOf = (nodes: ReadonlyArray<string>) => {
+  const side = Math.max(Math.ceil(Math.sqrt(nodes.length)), 1)
+  const isLarge = side > 3
+  const [gapX, gapY, room] = isLarge ? [130, 118, 70] : [215, 190, 112]
+  const links = nodes.flatMap((name, index) =>
+    [(index + 1) % side === 0 ? undefined : nodes[index + 1], nodes[index + side]]
+      .filter((other) => other !== undefined)
+      .map((other) => [name, other] as const)
+  )
+  const placeOf = (name: string) => {
+    const index = Math.max(nodes.indexOf(name), 0)
+    const row = Math.floor(index / side)
+    return { x: 84 + (index % side) * gapX, y: room + row * gapY, toClient: row === 0 ? -88 : 88 }
+  }
+  const rows = Math.ceil(nodes.length / side)
+  return { placeOf, links, isLarge, width: 168 + (side - 1) * gapX, height: 2 * room + (rows - 1) * gapY }
+}

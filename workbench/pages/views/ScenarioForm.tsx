@@ -1,0 +1,170 @@
+/** The form of a test: the challenge, the nodes, fields for common flags, and a line for all other flags. */
+import { useSignal } from "@preact/signals"
+import { fromArguments, type Scenario, split, toArguments, withProgram } from "../../plan/Scenario.ts"
+import { quoted } from "../../plan/Text.ts"
+import { CommandLine } from "./Copy.tsx"
+import type { Choices } from "../data/ServerApi.ts"
+
+const numbers = [
+  ["node-count", "Nodes", "5"],
+  ["rate", "Requests per second", "5"],
+  ["time-limit", "Seconds", "60"],
+  ["latency", "Latency, ms", "0"],
+  ["nemesis-interval", "Seconds between faults", "10"],
+  ["seed", "Seed", "0"]
+] as const
+
+const topologies = ["grid", "line", "tree2", "tree3", "tree4", "total"]
+
+/** Flags with a field of their own. */
+const own = new Set([...numbers.map(([name]) => name), "strategy", "strict", "topology", "nemesis", "operations"])
+
+interface Props {
+  readonly choices: Choices
+  readonly scenario: Scenario
+  /** A program that runs unless a strategy is chosen. */
+  readonly program?: string | undefined
+  readonly onSubmit: (scenario: Scenario) => void
+}
+
+export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) => {
+  const entries = Object.entries(scenario.flags)
+  const challenge = useSignal(scenario.challenge)
+  const flags = useSignal<Scenario["flags"]>(Object.fromEntries(entries.filter(([name]) => own.has(name))))
+  const rest = { challenge: "", flags: Object.fromEntries(entries.filter(([name]) => !own.has(name))) }
+  const others = useSignal(quoted(toArguments(rest)))
+
+  const entry = choices.challenges.find(({ id }) => id === challenge.value)
+  const strategies = entry?.strategies ?? []
+  const strategy = strategies.find(({ name }) => name === flags.value["strategy"]) ?? strategies[0]
+  const isOurs = program === undefined || flags.value["strategy"] !== undefined
+  const struck = new Set((flags.value["nemesis"] ?? entry?.flags["nemesis"] ?? "").split(","))
+  const current: Scenario = {
+    challenge: challenge.value,
+    flags: { ...flags.value, ...fromArguments(split(others.value)).flags }
+  }
+  const words = toArguments(isOurs ? current : withProgram(current, "./node.mjs"))
+  /** Sets a flag, or removes it if the value is the challenge's default. */
+  const set = (name: string, value: string, usual = entry?.flags[name] ?? "") => {
+    const { [name]: _before, ...others } = flags.value
+    flags.value = value === usual ? others : { ...others, [name]: value }
+  }
+
+  return (
+    <form
+      class="test"
+      aria-label="The test"
+      onSubmit={(event) => {
+        event.preventDefault()
+        onSubmit(current)
+      }}
+    >
+      <label>
+        Challenge
+        <select
+          value={challenge.value}
+          onChange={({ currentTarget }) => {
+            challenge.value = currentTarget.value
+            set("strategy", "")
+          }}
+        >
+          {choices.challenges.map(({ id, title }) => (
+            <option value={id}>{`${id} ${title}`}</option>
+          ))}
+        </select>
+      </label>
+      <label>
+        Strategy
+        <select
+          disabled={strategies.length === 0}
+          value={isOurs ? strategy?.name : ""}
+          onChange={({ currentTarget: { value } }) =>
+            set("strategy", value, program === undefined ? strategies[0]!.name : "")
+          }
+        >
+          {program !== undefined && <option value="">{program}</option>}
+          {strategies.map(({ name }) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
+      {numbers.map(([name, label, usual]) => (
+        <label key={name} class="number">
+          {label}
+          <input
+            type="number"
+            min="0"
+            step="any"
+            placeholder={strategies.length === 0 ? "" : (entry?.flags[name] ?? usual)}
+            value={flags.value[name] ?? ""}
+            onInput={({ currentTarget }) => set(name, currentTarget.value)}
+          />
+        </label>
+      ))}
+      <label>
+        Neighbours
+        <select
+          value={flags.value["topology"] ?? "grid"}
+          onChange={({ currentTarget }) => set("topology", currentTarget.value, "grid")}
+        >
+          {topologies.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
+      <fieldset>
+        <legend>Faults</legend>
+        {choices.faults.map((fault) => (
+          <label key={fault}>
+            <input
+              type="checkbox"
+              checked={struck.has(fault)}
+              onChange={({ currentTarget: { checked } }) => {
+                const all = choices.faults.filter((other) => (other === fault ? checked : struck.has(other)))
+                set("nemesis", all.join(","))
+              }}
+            />{" "}
+            {fault}
+          </label>
+        ))}
+      </fieldset>
+      <label class="row">
+        <span>
+          <input
+            type="checkbox"
+            checked={flags.value["strict"] === "true"}
+            onChange={({ currentTarget }) => set("strict", currentTarget.checked ? "true" : "")}
+          />{" "}
+          Strict: bugs that Maelstrom overlooks count
+        </span>
+      </label>
+      {flags.value["operations"] !== undefined && (
+        <label class="row">
+          Operations: time in nanoseconds, client, and what it asks for; none for random ones
+          <textarea
+            rows={6}
+            value={flags.value["operations"]}
+            onInput={({ currentTarget }) => set("operations", currentTarget.value)}
+            spellcheck={false}
+          />
+        </label>
+      )}
+      <label class="row">
+        Other flags
+        <input
+          type="text"
+          placeholder="--loss 0.1, as on the command line"
+          value={others.value}
+          onInput={({ currentTarget }) => (others.value = currentTarget.value)}
+        />
+      </label>
+      {isOurs && strategy !== undefined && <p class="row quiet">{`${strategy.name}: ${strategy.summary}`}</p>}
+      <p class="row command">
+        <CommandLine text={`glomers test ${quoted(words)}`} />
+      </p>
+      <button type="submit" class="small main">
+        Run it
+      </button>
+    </form>
+  )
+}

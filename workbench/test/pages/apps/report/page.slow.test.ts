@@ -1,0 +1,186 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { ChildProcess } from "effect/process"
+import { join } from "node:path"
+import type { Page } from "playwright-core"
+import { inject } from "vitest"
+import { browserPath, open } from "../../Browser.ts"
+
+/** Runs a test with the built program, and opens its page from the disk. */
+const openReport = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const out = yield* fileSystem.makeTempDirectoryScoped()
+  const run = yield* ChildProcess.make("node", [inject("executable"), "test", ...args, "--out", out], {
+    stdout: "ignore"
+  })
+  yield* run.exitCode
+  return yield* open(`file://${join(out, "latest", "report.html")}`)
+})
+
+const textOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
+
+describe.skipIf(browserPath === undefined)("the report page", () => {
+  it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
+    Effect.gen(function* () {
+      const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
+      assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
+      // The proof of the smallest run comes first, and the headline stays when the reader asks for the whole run.
+      assert.match(
+        yield* textOf(page, ".proof .which"),
+        /has 5 nodes\. The smallest .* \d nodes, 1 operation and 1 fault\./
+      )
+      assert.strictEqual(yield* textOf(page, ".proof .lead"), "Only the number 0 was lost.")
+      yield* Effect.promise(() => page.getByRole("button", { name: "Show the whole run" }).click())
+      assert.match(yield* textOf(page, ".proof .lead"), /^The number 0 is one of \d+ /)
+      assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
+      assert.match(yield* textOf(page, ".proof .is-open"), /n0 sends tell \[0\] to n3\. The message is lost\./)
+      assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
+      const life = yield* textOf(page, ".life")
+      assert.match(life, /c10 → n0\s+0 ms\s+\{"message":0/)
+      assert.match(life, /n0 → n3\s+✕ did not arrive: n0 was cut off from n3/)
+      assert.include(yield* textOf(page, ".last-word"), "n2, n3 and n4 never had 0.")
+
+      // Messages are copied even without the Clipboard API, which a page from another machine lacks.
+      yield* Effect.promise(() =>
+        page.evaluate(`
+          Object.defineProperty(navigator, "clipboard", { value: undefined })
+          addEventListener("copy", ({ clipboardData }) => (globalThis.copied = clipboardData.getData("text/plain")))
+        `)
+      )
+      yield* Effect.promise(() => page.getByText("Copy as Mermaid").first().click())
+      yield* Effect.promise(() => page.getByText("Copied").first().waitFor())
+      assert.match(yield* Effect.promise(() => page.evaluate<string>("globalThis.copied")), /^sequenceDiagram/)
+
+      // The keyboard alone moves through the messages, each with its reply.
+      yield* Effect.promise(() => page.locator(".diagram canvas").press("."))
+      assert.match(yield* textOf(page, ".picked"), /c10 → n0.*"message":0/s)
+      yield* Effect.promise(() => page.locator(".diagram canvas").press("."))
+      assert.match(yield* textOf(page, ".picked"), /n0 → n3.*"values":\[0\]/s)
+
+      // The message that was lost is found by its value, and read by pointing at it.
+      yield* Effect.promise(() => page.locator("input[type=search]").fill("=0"))
+      assert.match(yield* textOf(page, "[role=status]"), /^\d+ of \d+ messages$/)
+      const canvas = page.locator(".diagram canvas")
+      const picture = Effect.promise(() => canvas.screenshot())
+      const before = yield* picture
+      yield* Effect.promise(() => canvas.press("+"))
+      assert.notDeepEqual(yield* picture, before)
+
+      // A search moves the picture to its first message, marks them all below it, and goes to the next one.
+      const window = Effect.promise(() => page.locator(".scrubber .window").getAttribute("style"))
+      /** Waits until the picture shows another period. */
+      const changed = (before: string | null) =>
+        Effect.promise(() => page.locator(`.scrubber .window:not([style="${before}"])`).waitFor({ state: "attached" }))
+      const there = yield* window
+      yield* Effect.promise(() => page.locator("input[type=search]").fill("=90"))
+      yield* changed(there)
+      assert.match((yield* Effect.promise(() => page.locator(".scrubber .found").getAttribute("d")))!, /^M\d+ 0v24/)
+      yield* Effect.promise(() => page.getByRole("button", { name: "Next message" }).click())
+      assert.match(yield* textOf(page, ".picked"), /\b90\b/)
+
+      // The wheel scrolls the page, and zooms with Ctrl.
+      const top = Effect.promise(() => page.evaluate<number>("scrollY"))
+      const [unscrolled, unzoomed] = [yield* top, yield* window]
+      yield* Effect.promise(() => canvas.hover())
+      yield* Effect.promise(() => page.mouse.wheel(0, 40))
+      yield* Effect.promise(() => page.waitForFunction(`scrollY !== ${unscrolled}`))
+      assert.strictEqual(yield* window, unzoomed)
+      yield* Effect.promise(() => page.keyboard.down("Control"))
+      yield* Effect.promise(() => page.mouse.wheel(0, 40))
+      yield* Effect.promise(() => page.keyboard.up("Control"))
+      yield* changed(unzoomed)
+
+      // Every lost message ends in a cross, selected or not, so no information depends on colour alone.
+      yield* Effect.promise(() =>
+        page.evaluate(`
+          globalThis.crosses = 0
+          const { lineTo, moveTo } = Path2D.prototype
+          let from = 0
+          Path2D.prototype.moveTo = function (x, y) {
+            from = y
+            moveTo.call(this, x, y)
+          }
+          Path2D.prototype.lineTo = function (x, y) {
+            globalThis.crosses += Math.abs(Math.abs(y - from) - 6) < 0.001 ? 0.5 : 0
+            lineTo.call(this, x, y)
+          }
+        `)
+      )
+      yield* Effect.promise(() => canvas.press("0"))
+      yield* Effect.promise(() => page.waitForFunction("globalThis.crosses > 100"))
+
+      // Legends name the lines, and the time only while the pointer is in a chart.
+      assert.match(yield* textOf(page, ".u-legend"), /^\s*ok\s*failed or unknown/)
+
+      // The smallest run that loses a value is a page away.
+      assert.match(yield* textOf(page, ".script"), /cut n0 n3\s+\d\.\d+ s {2}n0 is asked: broadcast 0/)
+      yield* Effect.promise(() => page.getByText("its report").click())
+      assert.match(yield* textOf(page, "[role=status]"), /^\d\d messages$/)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("shows in the smallest run of a program its variables, and the line that sent the lost message", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped()
+      yield* fileSystem.copyFile("workbench/pages/apps/workshop/nodes/flood.mjs", join(folder, "node.mjs"))
+      yield* fileSystem.copyFile(
+        "workbench/cli/commands/init/templates/js/maelstrom.mjs",
+        join(folder, "maelstrom.mjs")
+      )
+      const flags = ["--simulated", "--node-count", "2", "--time-limit", "1", "--interventions", "0 cut n0 n1"]
+      const { complaints, page } = yield* openReport(["3b", "--bin", join(folder, "node.mjs"), ...flags])
+      assert.match(yield* textOf(page, ".is-open"), /is lost.*seen = +\{\}.*node\.mjs, line 26\): node\.send\(/s)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("draws the transactions that depend on each other, and follows a request to its reply", () =>
+    Effect.gen(function* () {
+      const flags = "--strategy no-replication --consistency-models serializable --time-limit 1 --latency 10"
+      const { complaints, page } = yield* openReport(["6c", ...flags.split(" ")])
+      const ring = page.locator(".picture svg").first()
+      const label = yield* Effect.promise(() => ring.getAttribute("aria-label"))
+      assert.match(label!, /T1 before T2: rw, key \d+: \S+ → \d+\. T2 before T1: rw, key/)
+
+      const canvas = page.locator(".diagram canvas")
+      const { height, width } = (yield* Effect.promise(() => canvas.boundingBox()))!
+      const find = Effect.gen(function* () {
+        for (let x = 100; x < width; x += 4) {
+          yield* Effect.promise(() => canvas.hover({ position: { x, y: height / 2 } }))
+          if ((yield* Effect.promise(() => page.locator(".tip").count())) > 0) {
+            return yield* Effect.promise(() => canvas.click({ position: { x, y: height / 2 } }))
+          }
+        }
+      })
+      yield* find
+      assert.match(yield* textOf(page, ".chosen"), /"type":"txn",.*"type":"txn_ok"/s)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
+  it.live("holds every message of a run of 27,000", () =>
+    Effect.gen(function* () {
+      const { complaints, page } = yield* openReport(["3d"])
+      assert.match(yield* textOf(page, "[role=status]"), /^2\d{4} messages$/)
+
+      // To stay smooth, the diagram draws only some of the messages that overlap.
+      yield* Effect.promise(() =>
+        page.evaluate(`
+          globalThis.lines = 0
+          const { lineTo } = Path2D.prototype
+          Path2D.prototype.lineTo = function (...point) {
+            globalThis.lines++
+            lineTo.apply(this, point)
+          }
+        `)
+      )
+      yield* Effect.promise(() => page.locator(".diagram canvas").press("0"))
+      yield* Effect.promise(() => page.waitForFunction("globalThis.lines > 1000"))
+      assert.isBelow(yield* Effect.promise(() => page.evaluate<number>("globalThis.lines")), 6000)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+})

@@ -1,0 +1,297 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
+import { adviceOn, slipIn } from "../../../../pages/apps/workshop/advice.ts"
+
+const library = readFileSync(
+  join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs"),
+  "utf8"
+)
+
+/** A short strict test of a node with these handlers. */
+const test = (challenge: string, handlers: string, faults = {}) => {
+  const code = `import { Node } from "./maelstrom.mjs"\n\nconst node = new Node()\n${handlers}\nnode.run()\n`
+  const files = { "node.mjs": code, "maelstrom.mjs": library }
+  const flags = { strict: "true", "time-limit": "1", ...faults }
+  return { code, run: NodeRun.run({ challenge, flags }, { files }) }
+}
+
+const broadcast = (send: string) => `
+const seen = []
+node.on("topology", () => ({}))
+node.on("read", () => ({ messages: seen }))
+node.on("broadcast", (src, { message }) => {
+  seen.push(message)
+  for (const to of node.ids) ${send}
+})`
+
+const counter = (add: string) => `
+node.on("read", () => ({ value: 0 }))
+node.on("add", async (src, { delta }) => {
+  ${add}
+})`
+
+const log = `
+const logs = {}
+const commits = {}
+node.on("send", (src, { key, msg }) => ({ offset: (logs[key] ??= []).push(msg) - 1 }))
+node.on("poll", (src, { offsets }) => {
+  const msgs = {}
+  for (const key in offsets) msgs[key] = (logs[key] ?? []).map((msg, offset) => [offset, msg]).slice(offsets[key])
+  return { msgs }
+})
+node.on("commit_offsets", (src, { offsets }) => { Object.assign(commits, offsets) })
+node.on("list_committed_offsets", () => ({ offsets: commits }))`
+
+describe("the advice after a run that failed", () => {
+  it.effect.each([
+    {
+      mistake: "a function without return",
+      challenge: "1",
+      program: 'node.on("echo", (src, { echo }) => { echo })',
+      advice: /^The function for “echo” returns no object\. Is “return” missing\?/
+    },
+    {
+      mistake: "the sender mistaken for the body",
+      challenge: "1",
+      program: 'node.on("echo", (body) => ({ echo: body.echo }))',
+      advice: /^The answer to “echo” is empty: .* gets the sender first/
+    },
+    {
+      mistake: "the sender mistaken for the body in a named function",
+      challenge: "1",
+      program: 'node.on("echo", async function answer(body) { return { echo: body.echo } })',
+      advice: /^The answer to “echo” is empty: .* gets the sender first/
+    },
+    {
+      mistake: "a field that does not exist",
+      challenge: "1",
+      program: 'node.on("echo", (src, { text }) => {\n  return { echo: text }\n})',
+      advice: /^The answer to “echo” is empty: what it returns is undefined/
+    },
+    {
+      mistake: "a text instead of an object",
+      challenge: "1",
+      program: 'node.on("echo", (src, { echo }) => echo)',
+      advice: /^The function for “echo” returns a text or a list\./
+    },
+    {
+      mistake: "a function that never returns",
+      challenge: "1",
+      program: 'node.on("echo", () => new Promise(() => {}))',
+      advice: /^The answers come too late, or never\./
+    },
+    {
+      mistake: "a set in an answer",
+      challenge: "3a",
+      program: broadcast("{}").replace("messages: seen", "messages: new Set(seen)"),
+      advice: /JSON has no sets\. \[\.\.\.set\] makes a list/
+    },
+    {
+      mistake: "whole bodies kept as numbers",
+      challenge: "3a",
+      program: broadcast("{}").replace("{ message }", "message"),
+      advice: /^The list has something that no client sent/
+    },
+    {
+      mistake: "a misspelt field whose value is kept",
+      challenge: "3a",
+      program: broadcast("{}").replace("{ message }", "{ mesage: message }"),
+      advice: /^The list has null in it: .* undefined/
+    },
+    {
+      mistake: "texts in place of numbers",
+      challenge: "3a",
+      program: broadcast("{}").replace("push(message)", "push(String(message))"),
+      advice: /^Where does a number become a text\?/
+    },
+    {
+      mistake: "a number that a node adds twice",
+      challenge: "3b",
+      program: `${broadcast('node.send(to, { type: "news", message })')}
+node.on("news", (src, { message }) => { seen.push(message) })`,
+      advice: /Does the node add a value that it has already\?/
+    },
+    {
+      mistake: "an error that ends a function before it has told all nodes",
+      challenge: "3b",
+      program: `${broadcast('await node.call(to, { type: "news", message }, 100)').replace("(src, { message }) =>", "async $&")}
+node.on("news", () => new Promise(() => {}))`,
+      advice: /^Requests fail with “no reply from n0 within 100 ms”: node\.call throws this error/
+    },
+    {
+      mistake: "a message without a type",
+      challenge: "3b",
+      program: broadcast("node.send(to, { message })"),
+      advice: /^Your nodes send {"message":\d+}, which has no type\./
+    },
+    {
+      mistake: "a message for which there is no handler",
+      challenge: "3b",
+      program: broadcast('node.send(to, { type: "news", message })'),
+      advice: /^Your program has no handler for “news”/
+    },
+    {
+      mistake: "names of nodes that are read too early",
+      challenge: "3b",
+      program: `const others = node.ids.filter((id) => id !== node.id)${broadcast("{}").replace("node.ids", "others")}`,
+      advice: /^Line 4 runs before the node has its name and knows the others\./
+    },
+    {
+      mistake: "an error of a store that the program does not expect",
+      challenge: "4",
+      program: counter('await node.call("seq-kv", { type: "read", key: "sum" })'),
+      advice: /^Requests fail with “key does not exist”: node\.call throws this error\./
+    },
+    {
+      mistake: "a request that a store does not know",
+      challenge: "4",
+      program: counter('await node.call("seq-kv", { type: "set", key: "sum", value: delta })'),
+      advice: /^Requests fail with “seq-kv knows no set, only read, write, cas”\.$/
+    },
+    {
+      mistake: "an addition that counts twice",
+      challenge: "4",
+      program: `let total = 0
+node.on("read", () => ({ value: total }))
+node.on("add", (src, { delta }) => {
+  total += delta
+  for (const to of node.ids) node.send(to, { type: "more", delta })
+})
+node.on("more", (src, { delta }) => { total += delta })`,
+      advice: /^An addition counts more than once\./
+    },
+    {
+      mistake: "commits that a single node does not keep",
+      challenge: "5a",
+      program: log.replace("Object.assign(commits, offsets)", ""),
+      advice: /^A client commits how far it has read\. Does the node that is asked later know/
+    },
+    {
+      mistake: "one list for all logs",
+      challenge: "5a",
+      program: log.replaceAll("logs[key]", "logs.all"),
+      advice: /^A client polls one log\./
+    },
+    {
+      mistake: "steps of a transaction that are missing in its answer",
+      challenge: "6a",
+      program: `const all = {}
+node.on("txn", (src, { txn }) => {
+  const reads = []
+  for (const [f, key, value] of txn) {
+    if (f === "r") reads.push([f, key, all[key] ?? null])
+    else all[key] = value
+  }
+  return { txn: reads }
+})`,
+      advice: /^The answer has \d of \d steps\./
+    }
+  ])("explains $mistake", ({ advice, challenge, program }) =>
+    Effect.gen(function* () {
+      const { code, run } = test(challenge, program)
+      assert.match(adviceOn(challenge, yield* run, code), advice)
+    })
+  )
+
+  it.effect.each([
+    {
+      challenge: "2",
+      program: 'let next = 0\nnode.on("generate", () => ({ id: `${node.id} ${next++}` }))',
+      advice: /^A crashed node answers nobody/
+    },
+    { challenge: "5a", program: log, advice: /^A node that crashes loses what it has in memory/ }
+  ])("is about a crash that the visitor has caused: challenge $challenge", ({ advice, challenge, program }) =>
+    Effect.gen(function* () {
+      const { code, run } = test(challenge, program, { interventions: "0.3 crash n0, 0.5 restart n0" })
+      assert.match(adviceOn(challenge, yield* run, code), advice)
+    })
+  )
+
+  it.effect("names the error of the handler that failed in the proof, even if the proof is too long for messages", () =>
+    Effect.gen(function* () {
+      const program = `
+node.on("topology", () => ({}))
+node.on("broadcast", () => inBroadcast)
+node.on("read", () => inRead)`
+      const { code, run } = test("3a", program, { rate: "50" })
+      const judged = yield* run
+      const [first] = judged.data.summary.anomalies
+      const own = first!.operations[0]!.f === "read" ? "inRead" : "inBroadcast"
+      assert.isEmpty(first!.messages)
+      for (const errors of [judged.errors, judged.errors.toReversed()]) {
+        assert.include(adviceOn("3a", { ...judged, errors }, code), own)
+      }
+    })
+  )
+
+  it.effect("does not mistake a long answer for another node's request", () =>
+    Effect.gen(function* () {
+      const program = broadcast(`if (to !== node.id) node.call(to, { values: seen, type: "all" })`)
+      const { code, run } = test(
+        "3b",
+        `${program}\nnode.on("all", (src, { values }) => ({ values: [...values, ..."x".repeat(500)] }))`
+      )
+      assert.notMatch(adviceOn("3b", yield* run, code), /no handler|no type/)
+    })
+  )
+
+  it.effect("reports no missing handler if a program registers handlers through a variable", () =>
+    Effect.gen(function* () {
+      const program = broadcast('node.send(to, { type: "news", message })')
+      const { code, run } = test("3b", `${program}\nfor (const type of ["news"]) node.on(type, () => ({}))`)
+      assert.notMatch(adviceOn("3b", yield* run, code), /no handler/)
+    })
+  )
+
+  it.effect.each([
+    {
+      mistake: "a message that is not an object",
+      program: broadcast("node.send(to, message)"),
+      advice: /^node\.send takes the name of a node and an object with a type/
+    },
+    {
+      mistake: "a message in place of the name of a node",
+      program: broadcast('node.send({ type: "news", message }, to)'),
+      advice: /^node\.send takes the name of a node and an object with a type/
+    },
+    {
+      mistake: "a function that awaits and is not async",
+      program: `async function ask() {
+  await node.call("n0", {})
+}
+node.on("read", () => {
+  const first = await ask()
+})`,
+      advice: /^await needs an async function/,
+      line: 8
+    },
+    {
+      mistake: "types of TypeScript",
+      program: `node.on("read", (src: string) => ({ messages: [] }))`,
+      advice: /^Types such as “: string” belong to TypeScript/,
+      line: 4
+    },
+    {
+      mistake: "a list as the answer to a request of the setup",
+      program: `let neighbours
+node.on("topology", (src, { topology }) => neighbours = topology[node.id])`,
+      advice: /^The function for “topology” returns a text or a list\..* braces/
+    },
+    {
+      mistake: "a request of the setup that has no handler",
+      program: 'node.on("read", () => ({ messages: [] }))',
+      advice: /^Your program has no handler for “topology”/
+    }
+  ])("explains why a program was stopped: $mistake", ({ advice, line, program }) =>
+    Effect.gen(function* () {
+      const { code, run } = test("3b", program)
+      const { text } = yield* Effect.flip(run)
+      const slip = slipIn(text, code)
+      assert.match(slip?.message ?? text, advice)
+      assert.strictEqual(slip?.line, line)
+    })
+  )
+})

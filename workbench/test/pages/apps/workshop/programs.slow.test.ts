@@ -1,0 +1,97 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { copyFileSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+import { adviceOn } from "../../../../pages/apps/workshop/advice.ts"
+import { officialTests } from "../../../../pages/apps/workshop/Answer.ts"
+import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
+import { tasks } from "../../../../pages/apps/workshop/tasks.ts"
+import { Bundle } from "../../../cli/Bundle.ts"
+import { temporaryDirectory } from "../../../cli/Printed.ts"
+import * as Process from "../../../cli/Process.ts"
+
+const folder = join(import.meta.dirname, "../../../fixtures/workshop")
+const library = join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs")
+
+/** Programs as beginners write them, whose names begin with their challenge, and the page's verdict on each. */
+const programs: { readonly [name: string]: RegExp | "valid" } = {
+  "1-return": "valid",
+  "2-random": /^What makes an id different/,
+  "2-time": /those that the same node gave out before\?$/,
+  "3a-array": "valid",
+  "3b-everyone": "valid",
+  "3b-neighbours": /^Some nodes never received the value\./,
+  "3c-1b": /^The network may lose any message\./,
+  "3c-twice": /^The network may lose any message\./,
+  "3c-until-answered": "valid",
+  "3d-rows": "valid",
+  "3d-star": "valid",
+  "3e-batch": "valid",
+  "4-1": /^Requests fail with “current value \d+ is not \d+”/,
+  "4-3": "valid",
+  "4-own-key": /^The store answered with an old value\./,
+  "4-plus": /^The network may lose any message\./,
+  "4-plus-again": /^An addition counts more than once\./,
+  "5a-highest": "valid",
+  "5b-1": /^Where does a node look for the records of a log/,
+  "5b-3": /even if another client has committed a lower one\?$/,
+  "5b-even-odd": /^Clients continue after the last offset that they got\./,
+  // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
+  "5c-store": /^A message between the nodes can carry many requests\./,
+  "6a-switch": "valid",
+  "6b-1": /^The network may lose any message\./,
+  "6b-2": /^The network may lose any message\./,
+  "6b-3": /^Two updates have the same version\./,
+  "6b-4": /^The updates arrived, and still the nodes return different values\./,
+  "6b-clock": /^The network may lose any message\./,
+  "6c-5": /^A transaction wrote a key twice, and a client read the first value\./,
+  "6c-everything": "valid"
+}
+
+const read = (name: string) => {
+  const [id = ""] = name.split("-")
+  const code = readFileSync(join(folder, `${name}.mjs`), "utf8")
+  return { id, code, program: { files: { "node.mjs": code, "maelstrom.mjs": readFileSync(library, "utf8") } } }
+}
+
+/** The failure that the page finds: in its short test, or else in the official ones. */
+const failureOf = Effect.fnUntraced(function* (name: string, tests: number) {
+  const { code, id, program } = read(name)
+  const { seed = 0, timeLimit } = tasks[id]!
+  const flags = { strict: "true", seed: String(seed), ...(timeLimit && { "time-limit": String(timeLimit) }) }
+  const short = yield* NodeRun.run({ challenge: id, flags }, program)
+  const failed = short.conclusion.isValid ? yield* NodeRun.confirm(id, program, () => {}, tests) : short
+  return failed && adviceOn(id, failed, code)
+})
+
+describe("the verdict of the workshop", () => {
+  it.effect.each(Object.entries(programs))("on %s is the official one, with its cause", ([name, said]) =>
+    Effect.gen(function* () {
+      const found = yield* failureOf(name, said === "valid" ? 0 : officialTests)
+      if (said === "valid") {
+        assert.isUndefined(found)
+      } else {
+        assert.match(found ?? "valid", said)
+      }
+    })
+  )
+
+  // Minutes for each program: `PROGRAMS=all npx vitest run workbench/test/pages/apps/workshop/programs.slow.test.ts`.
+  for (const name of process.env["PROGRAMS"] === "all" ? Object.keys(programs) : []) {
+    it.live(`on ${name} matches the command line's verdict over all seeds`, () =>
+      Effect.gen(function* () {
+        const { id } = read(name)
+        const out = yield* temporaryDirectory
+        copyFileSync(library, join(out, "maelstrom.mjs"))
+        copyFileSync(join(folder, `${name}.mjs`), join(out, "node.mjs"))
+        const found = yield* failureOf(name, officialTests)
+        const test = (...flags: ReadonlyArray<string>) =>
+          Process.run(["test", id, "--bin", join(out, "node.mjs"), "--simulated", "--strict", "--out", out, ...flags])
+        const first = yield* test("--no-shrink")
+        const all = first.code === 0 ? yield* test("--seeds", `1..${officialTests - 1}`) : first
+        assert.strictEqual(all.code, found === undefined ? 0 : 1, all.stderr)
+      }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
+    )
+  }
+})

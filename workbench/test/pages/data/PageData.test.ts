@@ -1,0 +1,52 @@
+import { assert, describe, it } from "@effect/vitest"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as PageData from "../../../pages/data/PageData.ts"
+import * as RunData from "../../../pages/data/RunData.ts"
+
+describe("the text of a page", () => {
+  it("reads back the data of a page, including bodies with line breaks", () => {
+    const [src, dest] = [NodeId.make("c0"), NodeId.make("n0")]
+    const summary = { title: "t", settings: [], verdict: "valid", isValid: true, again: "" }
+    const data = RunData.make(
+      { ...summary, figures: [], files: [], anomalies: [], warnings: [] },
+      {
+        history: [],
+        journal: ["one\ntwo", "three"].map((echo, id) => ({
+          timeNanos: id,
+          event: "send",
+          message: { id, src, dest, body: { type: "echo", echo } },
+          size: 30
+        })),
+        originNanos: 0,
+        nodeCount: 1,
+        concurrency: 1
+      }
+    )
+    assert.strictEqual(data.messages.body.length, 2)
+    assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
+  })
+
+  it("uses only Latin-1 for a truncated body, because other characters would double the page's memory", () => {
+    const [src, dest] = [NodeId.make("c0"), NodeId.make("n0")]
+    const summary = { title: "t", settings: [], verdict: "valid", isValid: true, again: "" }
+    const message = { id: 0, src, dest, body: { type: "echo", echo: "a".repeat(1000) } }
+    const data = RunData.make(
+      { ...summary, figures: [], files: [], anomalies: [], warnings: [] },
+      {
+        history: [],
+        journal: [{ timeNanos: 0, event: "send", message, size: 1030 }],
+        originNanos: 0,
+        nodeCount: 1,
+        concurrency: 1
+      }
+    )
+    assert.strictEqual(data.shortened, 1)
+    assert.match(PageData.writePage(data), /^[\n -\xff]*$/)
+  })
+
+  it("reads back a page without messages", () => {
+    const messages = { id: [], src: [], dest: [], sent: [], took: [], body: [] }
+    const data = { messages } as unknown as PageData.PageData
+    assert.deepStrictEqual(PageData.readPage(PageData.writePage(data)), data)
+  })
+})
