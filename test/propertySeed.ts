@@ -1,6 +1,18 @@
-/** Seeds all property tests, so that a commit gets the same inputs in every run. `PROPERTY_SEED` gives other inputs. */
-import { Arbitrary } from "effect"
+/** Seeds all chance in tests, so that a commit gets the same inputs in every run. `PROPERTY_SEED` gives other inputs. */
+import { Arbitrary, Effect, Random } from "effect"
+import { beforeEach } from "vitest"
 
 const seed = process.env["PROPERTY_SEED"] ?? "1"
 
 Arbitrary.configureGlobal({ check: { seed }, sample: { seed } })
+
+// Effect's default `Random` draws from `Math.random`. The workbench's tests seed their own simulations.
+beforeEach(({ task }) => {
+  if (!task.file.filepath.startsWith(import.meta.dirname)) {
+    return undefined
+  }
+  const unseeded = Math.random
+  const seeded = Effect.runSync(Random.withSeed(Effect.service(Random.Random), seed))
+  Math.random = () => seeded.nextDoubleUnsafe()
+  return () => void (Math.random = unseeded)
+})

@@ -1,5 +1,6 @@
 /** JSON: schemas of the values that a message may contain, and a parser that does not round long integers. */
 import { Schema } from "effect"
+import { maxJsonDepth, maxValueDepth } from "./Limits.ts"
 
 /**
  * A JSON value with at most `levels` nested arrays and objects.
@@ -62,17 +63,17 @@ const itemsOf = (value: object): ReadonlyArray<unknown> => {
  * A value that a client asks a node to store or return. `JSON.stringify` overflows the stack at some thousand levels,
  * so a value with more than 1,000 is rejected on arrival.
  */
-export const Value = nested(1_000)
+export const Value = nested(maxValueDepth)
 
 /** Any JSON value. It may be deeper than `Value` because nodes and services wrap client values. */
-export const Json = nested(2_000)
+export const Json = nested(maxJsonDepth)
 
 /**
  * A list of JSON values, for replies with thousands of them. Unlike `Schema.Array(Json)` it does not copy the list, and
  * checks it in half the time.
  */
 export const LongList = Schema.Any.check(
-  Schema.makeFilter((value) => Array.isArray(value) && areJson(value, 2_000), {
+  Schema.makeFilter((value) => Array.isArray(value) && areJson(value, maxJsonDepth), {
     expected: "array of JSON values",
     toJsonSchema: () => ({ type: "array" })
   })
@@ -80,6 +81,29 @@ export const LongList = Schema.Any.check(
 
 /** Whether a value of a union is one of its tuples or lists. `Array.isArray` does not narrow readonly types. */
 export const isList = <A>(value: A): value is Extract<A, ReadonlyArray<unknown>> => Array.isArray(value)
+
+/** A primitive that stands for a JSON value in a `Map`, a `Set` or a `HashMap`. */
+export type Key = string | number
+
+/**
+ * The key of a value. Two values have the same key exactly if they are the same JSON, whatever the order of their
+ * fields. Do not use the values themselves as keys: `Equal` takes a {@link RawNumber} for an object.
+ */
+export const keyOf = (value: Schema.Json): Key =>
+  // Adding 0 turns -0 into 0, as JSON does.
+  typeof value === "number" ? value + 0 : canonicalText(value)
+
+/** The JSON text of a value, with the fields of each object sorted by name. */
+export const canonicalText = (value: Schema.Json): string => {
+  if (typeof value !== "object" || value === null || JSON.isRawJSON?.(value)) {
+    return JSON.stringify(value)
+  }
+  if (isList(value)) {
+    return `[${value.map(canonicalText).join(",")}]`
+  }
+  const fields = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${canonicalText(field)}`).join(",")}}`
+}
 
 /** A number as the JSON text that it was parsed from. */
 export interface RawNumber {

@@ -6,7 +6,10 @@
  *
  * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
-import { Deferred, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
+import { Deferred, Duration, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
+import { maxQueuedRequests } from "../protocol/Limits.ts"
+import { TemporarilyUnavailable, Timeout } from "../protocol/RpcError.ts"
+import { DurableTimeout } from "./Policy.ts"
 import { logged } from "./Timers.ts"
 
 /** Collects items into batches. */
@@ -19,6 +22,16 @@ export interface GroupCommit<A, B, E = never> {
    * wait, or do something else first.
    */
   submitUnsafe(item: A): Effect.Effect<B, E>
+}
+
+/** How batches are formed and committed. */
+export interface Options<A, B, E = never, R = never> {
+  /** Delays a batch after its first item, so others can join it. No delay by default. */
+  readonly linger?: (first: A) => Effect.Effect<void>
+  /** Commits a batch, and succeeds with the results of its items in the same order. */
+  readonly run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
+  /** The maximum number of items in a batch. No limit by default. */
+  readonly max?: number
 }
 
 /** A group commit whose batches start on demand. */
@@ -46,27 +59,39 @@ export interface OnDemand<A, B, E = never> extends GroupCommit<A, B, E> {
  * const id = yield* rows.submit(row)
  * ```
  */
-export const make = Effect.fnUntraced(function* <A, B, E, R>({
-  linger,
-  max = Number.POSITIVE_INFINITY,
-  run
-}: {
-  /** Delays a batch after its first item, so others can join it. No delay by default. */
-  readonly linger?: (first: A) => Effect.Effect<void>
-  readonly run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
-  readonly max?: number
-}): Effect.fn.Return<GroupCommit<A, B, E>, never, R | Scope.Scope> {
-  const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
-  const others =
-    linger === undefined
-      ? Effect.void
-      : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
-  yield* Effect.andThen(others, Queue.takeBetween(waiting, 1, max)).pipe(
-    Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
-    Effect.forever,
-    Effect.forkScoped
-  )
-  return submitTo(waiting)
+export const make = Effect.fnUntraced(function* <A, B, E, R>(
+  options: Options<A, B, E, R>
+): Effect.fn.Return<GroupCommit<A, B, E>, never, R | Scope.Scope> {
+  return submitTo(yield* start(options))
+})
+
+/**
+ * Like {@link make}, for the requests of clients: every wait ends, and the queue is bounded, even if `run` never
+ * returns.
+ *
+ * - While `capacity` items wait, a further item is refused with `TemporarilyUnavailable`. That error is definite, so
+ *   change no state before `submit`: let the item carry the change.
+ * - A submitter fails with `Timeout` after `Policy.DurableTimeout`. That error is indefinite: its item stays in the
+ *   queue.
+ */
+export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
+  capacity = maxQueuedRequests,
+  ...options
+}: Options<A, B, E, R> & { readonly capacity?: number }): Effect.fn.Return<
+  GroupCommit<A, B, E | TemporarilyUnavailable | Timeout>,
+  never,
+  R | Scope.Scope
+> {
+  const duration = yield* DurableTimeout
+  const waiting = yield* start(options)
+  const unbounded = submitTo(waiting)
+  const full = Effect.failSync(() => new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` }))
+  const late = Effect.failSync(() => new Timeout({ text: `not committed within ${Duration.format(duration)}` }))
+  const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> =>
+    Queue.sizeUnsafe(waiting) >= capacity
+      ? full
+      : Effect.timeoutOrElse(unbounded.submitUnsafe(item), { duration, orElse: () => late })
+  return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
 })
 
 /** Like {@link make}, but a batch starts when `commit` runs: on a timer, or together with other work. */
@@ -90,6 +115,25 @@ interface Submission<A, B, E> {
   readonly item: A
   readonly answer: Deferred.Deferred<B, E>
 }
+
+/** Starts the fiber that commits batches, and returns its queue. */
+const start = Effect.fnUntraced(function* <A, B, E, R>({
+  linger,
+  max = Number.POSITIVE_INFINITY,
+  run
+}: Options<A, B, E, R>): Effect.fn.Return<Queue.Queue<Submission<A, B, E>>, never, R | Scope.Scope> {
+  const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
+  const others =
+    linger === undefined
+      ? Effect.void
+      : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
+  yield* Effect.andThen(others, Queue.takeBetween(waiting, 1, max)).pipe(
+    Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
+    Effect.forever,
+    Effect.forkScoped
+  )
+  return waiting
+})
 
 const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupCommit<A, B, E> => {
   const submitUnsafe = (item: A) => {

@@ -8,7 +8,7 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
 import { type RpcError, Timeout } from "../protocol/RpcError.ts"
-import type { DurabilityLevel } from "./Storage.ts"
+import type { DurabilityLevel } from "./Durability.ts"
 import { StorageError } from "./storage/StorageError.ts"
 
 /**

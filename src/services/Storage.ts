@@ -1,10 +1,12 @@
 /** Durable storage of a node: append-only logs that survive a crash, and the levels of durability for writes. */
-import { Context, Effect, FileSystem, Layer, Schema, type Scope } from "effect"
+import { Context, Effect, FileSystem, Layer, type Schema, type Scope } from "effect"
 import type { NodeId } from "../protocol/NodeId.ts"
 import { makeFolders } from "./Files.ts"
 import { lock } from "./storage/lock.ts"
 import * as LogFile from "./storage/LogFile.ts"
 import { StorageError } from "./storage/StorageError.ts"
+
+export { Durability, DurabilityLevel, durabilityLevels } from "./Durability.ts"
 
 /**
  * The disk of a node, for strategies that support the `Durability` `synced`. A log is opened while the node starts, and
@@ -54,28 +56,6 @@ export const StorageOfNode = Context.Reference<(node: NodeId) => Layer.Layer<Sto
   "glomers/services/Storage/StorageOfNode",
   { defaultValue: () => () => Storage.layerNone }
 )
-
-/**
- * - `memory`: as soon as the node has the data in memory. A crash loses data that no other node has.
- * - `synced`: once the data is on the node's disk, see `Storage`. The node recovers it after a crash.
- * - `replicated`: once a second node has the data, so it survives a crash of either.
- */
-export const durabilityLevels = ["memory", "synced", "replicated"] as const
-
-/** One of {@link durabilityLevels}. */
-export const DurabilityLevel = Schema.Literals(durabilityLevels)
-export type DurabilityLevel = typeof DurabilityLevel.Type
-
-/**
- * The level that this node must guarantee. Defaults to `memory`.
- *
- * ```ts
- * Layer.succeed(Durability, "synced")
- * ```
- */
-export const Durability = Context.Reference<DurabilityLevel>("glomers/services/Durability", {
-  defaultValue: () => "memory"
-})
 
 const make = Effect.fnUntraced(function* (folder: string) {
   const fileSystem = yield* FileSystem.FileSystem

@@ -29,8 +29,8 @@ export interface TestNode<E = never> extends Context.Service.Shape<typeof TestTr
   /** Calls the node as client `c1`. Fails with the error in the reply. */
   call<R extends AnyRpc>(rpc: R, request: Request<R>): Effect.Effect<Reply<R>, RpcError>
 
-  /** Sends any body as client `c1`, and returns the body of the reply. */
-  ask(body: TestBody): Effect.Effect<Body>
+  /** Sends any body, or its JSON text, as client `c1`, and returns the body of the reply. */
+  ask(body: TestBody | string): Effect.Effect<Body>
 
   /** Sends the node its `init`, and returns the body of the reply. */
   readonly init: Effect.Effect<Body>
@@ -73,7 +73,7 @@ export const run = Effect.fnUntraced(function* <E>(
     Effect.provide([Layer.succeedContext(wire), settings]),
     Effect.forkScoped({ startImmediately: true })
   )
-  const ask = (body: TestBody) => transport.request("c1", id, body)
+  const ask = (body: TestBody | string) => transport.request("c1", id, body)
   return {
     ...transport,
     id: NodeId.make(id),

@@ -270,8 +270,8 @@ export class TestTransport extends Context.Service<
     /** Delivers a message to the node. */
     deliver(src: string, dest: string, body: TestBody): Effect.Effect<void>
 
-    /** Delivers a request with a new id, and waits for the body of its reply. */
-    request(src: string, dest: string, body: TestBody): Effect.Effect<Body>
+    /** Delivers a request with a new id, and waits for the body of its reply. A string is the JSON text of a body. */
+    request(src: string, dest: string, body: TestBody | string): Effect.Effect<Body>
 
     /** Ends the node's input. */
     readonly end: Effect.Effect<void>
@@ -327,7 +327,8 @@ const makeTest = Effect.fnUntraced(function* (
       const id = MessageId.make(++lastId)
       const reply = yield* Deferred.make<Body>()
       waiting.set(`${src} ${id}`, reply)
-      yield* deliver(src, dest, { ...body, msg_id: id })
+      const parsed = parseJson(typeof body === "string" ? body : JSON.stringify(body)) as Body
+      yield* Queue.offer(incoming, { src: NodeId.make(src), dest: NodeId.make(dest), body: { ...parsed, msg_id: id } })
       return yield* Deferred.await(reply)
     }),
     end: Effect.asVoid(Queue.end(incoming))

@@ -157,3 +157,29 @@ describe("GroupCommit.makeOnDemand", () => {
     })
   )
 })
+
+describe("GroupCommit.bounded", () => {
+  it.effect("queues as many items as its capacity, and definitely refuses the next one", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.bounded({ capacity: 2, run })
+      const first = yield* Effect.tap(fork(group.submit("a")), settle)
+      const queued = yield* Effect.forEach(["b", "c"], (item) => Effect.tap(fork(group.submit(item)), settle))
+      assert.include(yield* Effect.flip(group.submit("d")), { _tag: "TemporarilyUnavailable", definite: true })
+      yield* seconds(3)
+      assert.deepStrictEqual(yield* Fiber.joinAll([first, ...queued]), ["A", "B", "C"])
+      assert.deepStrictEqual(batches, [["a"], ["b", "c"]])
+    })
+  )
+
+  it.effect("ends a wait with an indefinite timeout before a client gives up", () =>
+    Effect.gen(function* () {
+      const group = yield* GroupCommit.bounded<string, never, never, never>({ run: () => Effect.never })
+      const waiting = yield* fork(Effect.flip(group.submit("a")))
+      yield* seconds(3)
+      assert.isUndefined(waiting.pollUnsafe())
+      yield* seconds(1)
+      assert.include(yield* Fiber.join(waiting), { _tag: "Timeout", definite: false })
+    })
+  )
+})

@@ -1,4 +1,5 @@
-import { Effect } from "effect"
+import { Effect, type Schema } from "effect"
+import { canonicalText } from "../../src/protocol/Json.ts"
 import type { TestBody, TestPeer } from "../../src/services/Transport.ts"
 
 /** A linearizable key-value service for all nodes. */
@@ -18,7 +19,7 @@ export const make = (): TestStore => {
   let conflicts = 0
 
   const answer = (body: TestBody): TestBody => {
-    const key = JSON.stringify(body.key)
+    const key = textOf(body.key)
     switch (body.type) {
       case "read":
         return values.has(key) ? { type: "read_ok", value: values.get(key) } : missing
@@ -29,7 +30,7 @@ export const make = (): TestStore => {
         if (!values.has(key) && body.create_if_not_exists !== true) {
           return missing
         }
-        if (values.has(key) && JSON.stringify(values.get(key)) !== JSON.stringify(body.from)) {
+        if (values.has(key) && textOf(values.get(key)) !== textOf(body.from)) {
           conflicts += 1
           return { type: "error", code: 22, text: `not ${JSON.stringify(body.from)}` }
         }
@@ -52,5 +53,7 @@ export const make = (): TestStore => {
     conflicts: () => conflicts
   }
 }
+
+const textOf = (value: unknown) => canonicalText(value as Schema.Json)
 
 const missing = { type: "error", code: 20, text: "key does not exist" }

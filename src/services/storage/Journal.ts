@@ -1,5 +1,5 @@
 /** Journals: logs of the changes to a node's state, from which the node recovers the state after a crash. */
-import { Effect, type Schema, type Scope } from "effect"
+import { Effect, FiberSet, MutableRef, Option, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "../Storage.ts"
@@ -7,7 +7,7 @@ import { StorageError } from "./StorageError.ts"
 
 /** The journal of a strategy on a single node, as durable as `Durability` requires. `Replication` implements it too. */
 export interface Journal<A> {
-  /** Records a change. On a single node this happens with the call, in the same step in which the state changes. */
+  /** Records a change. Another fiber may run just before, so use `appendIf` if the order of changes matters. */
   append(change: A): Effect.Effect<unknown>
 
   /**
@@ -18,18 +18,35 @@ export interface Journal<A> {
   readonly durable: Effect.Effect<void, RpcError>
 }
 
+/** The journal of a single node. */
+export interface LocalJournal<A> extends Journal<A> {
+  /**
+   * Runs `decide`, which may change the state, and records the change that it returns. Both happen in one step, so the
+   * journal has the changes in the order in which they were made.
+   */
+  appendIf<B>(decide: () => readonly [result: B, change: Option.Option<A>]): Effect.Effect<B>
+}
+
 /** Records nothing. Everything is durable at once. */
-export const inMemory: Journal<unknown> = { append: () => Effect.void, durable: Effect.void }
+export const inMemory: LocalJournal<unknown> = {
+  append: () => Effect.void,
+  appendIf: (decide) => Effect.sync(() => decide()[0]),
+  durable: Effect.void
+}
 
 /**
  * Opens the journal called `name` until the scope closes, and repeats the changes in it with `redo`, in order. Unless
  * `Durability` is `synced`, it is {@link inMemory}.
+ *
+ * `compacted` returns changes that build the current state from an empty one. They replace the journal whenever it has
+ * doubled, so its size follows the state, not the history. The state must then change only within `appendIf`.
  */
 export const open = Effect.fn("Journal.open")(function* <A>(
   name: string,
   change: Schema.Codec<A, Schema.Json>,
-  redo: (change: A) => void
-): Effect.fn.Return<Journal<A>, StorageError, Storage | Scope.Scope> {
+  redo: (change: A) => void,
+  compacted?: () => ReadonlyArray<A>
+): Effect.fn.Return<LocalJournal<A>, StorageError, Storage | Scope.Scope> {
   const durability = yield* Durability
   if (durability !== "synced") {
     return inMemory
@@ -37,14 +54,39 @@ export const open = Effect.fn("Journal.open")(function* <A>(
   const { log, recovered } = yield* (yield* Storage).open(name, change)
   recovered.forEach(redo)
   const durably = yield* Policy.durably(durability)
+  const inBackground = yield* FiberSet.makeRuntime()
+  const compactAbove = MutableRef.make(minLength)
+
+  const compactIfLong = (): void => {
+    if (compacted !== undefined && log.length > compactAbove.current) {
+      const changes = compacted()
+      MutableRef.set(compactAbove, Number.POSITIVE_INFINITY)
+      // After a failure the old journal is still valid, and the next attempt waits until that has doubled.
+      const allowDoubling = Effect.sync(() => MutableRef.set(compactAbove, minLength + 2 * log.length))
+      inBackground(log.replace(changes).pipe(Effect.catch(logFailedCheckpoint), Effect.andThen(allowDoubling)))
+    }
+  }
+
   return {
-    append: (change) => {
-      log.append(change)
-      return Effect.void
-    },
+    append: (change) => Effect.sync(() => log.append(change)),
+    appendIf: (decide) =>
+      Effect.sync(() => {
+        const [result, change] = decide()
+        if (Option.isSome(change)) {
+          log.append(change.value)
+          compactIfLong()
+        }
+        return result
+      }),
     durable: durably(log.sync)
   }
 })
+
+/** A journal of up to this many changes is not compacted. A starting node reads them quickly. */
+const minLength = 1_000
+
+const logFailedCheckpoint = ({ text }: StorageError): Effect.Effect<void> =>
+  Effect.logWarning("Could not write a checkpoint", text)
 
 /**
  * Opens the journal of a replicated state machine until the scope closes, and returns the records that it held, in
@@ -65,9 +107,14 @@ export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* 
   let pending: Effect.Effect<void, StorageError> | undefined
   const written = Effect.suspend(() => pending ?? Effect.void)
 
+  const inBackground = yield* FiberSet.makeRuntime()
+
   const journal = {
     /** Appends a record, without I/O. */
     append: log.append,
+    appendUnsafe: log.append,
+    checkpointUnsafe: (records: Iterable<A>): void =>
+      void inBackground(Effect.catch(journal.checkpoint(records), logFailedCheckpoint)),
 
     /**
      * Replaces all records with the given records. The write begins with the call, whether or not the returned effect

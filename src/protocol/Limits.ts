@@ -1,0 +1,22 @@
+/**
+ * The limits that hold for every node. They are far above what Maelstrom sends. A request past a limit gets an error at
+ * once, and the node goes on. A limit that only one strategy needs is defined beside that strategy.
+ */
+
+/** The characters in the JSON text of a message, a request as well as a reply. */
+export const maxLineLength: number = 64 << 20
+
+/** The nested arrays and objects in a client's value. `JSON.stringify` overflows the stack at some thousand levels. */
+export const maxValueDepth: number = 1_000
+
+/** The nested arrays and objects in any other JSON. It is higher, because nodes and services wrap clients' values. */
+export const maxJsonDepth: number = 2_000
+
+/** The micro-operations in a transaction. */
+export const maxOperations: number = 100_000
+
+/** The appends in a transaction, for a strategy that reserves a position for each. */
+export const maxAppends: number = 1_000
+
+/** The requests that wait in one queue, such as for a store that does not answer. Further requests are refused. */
+export const maxQueuedRequests: number = 10_000

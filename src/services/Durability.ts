@@ -1,0 +1,24 @@
+/** The levels of durability: when a node may acknowledge a write. */
+import { Context, Schema } from "effect"
+
+/**
+ * - `memory`: as soon as the node has the data in memory. A crash loses data that no other node has.
+ * - `synced`: once the data is on the node's disk, see `Storage`. The node recovers it after a crash.
+ * - `replicated`: once a second node has the data, so it survives a crash of either.
+ */
+export const durabilityLevels = ["memory", "synced", "replicated"] as const
+
+/** One of {@link durabilityLevels}. */
+export const DurabilityLevel = Schema.Literals(durabilityLevels)
+export type DurabilityLevel = typeof DurabilityLevel.Type
+
+/**
+ * The level that this node must guarantee. Defaults to `memory`.
+ *
+ * ```ts
+ * Layer.succeed(Durability, "synced")
+ * ```
+ */
+export const Durability = Context.Reference<DurabilityLevel>("glomers/services/Durability", {
+  defaultValue: () => "memory"
+})

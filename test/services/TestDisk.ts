@@ -1,0 +1,61 @@
+/** A disk in memory, which loses in a crash what was not synced. */
+import { Effect, FileSystem, Layer } from "effect"
+import { Storage } from "../../src/services/Storage.ts"
+import type { StorageError } from "../../src/services/storage/StorageError.ts"
+
+export interface TestDisk {
+  /** The storage of one incarnation. What it writes after the next crash does not reach the disk. */
+  storage(): Layer.Layer<Storage, StorageError>
+  /** Drops all bytes that were not synced. */
+  crash(): void
+  /** The text of a file, such as `broadcast.log`. */
+  read(name: string): string
+  /** Stores a file, as an earlier release might have left it. */
+  write(name: string, content: string | Uint8Array): void
+  /** The bytes in all files. */
+  size(): number
+}
+
+interface File {
+  bytes: Buffer
+  synced: Buffer
+}
+
+export const make = (): TestDisk => {
+  let files = new Map<string, File>()
+  return {
+    storage: () => Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
+    crash: () => {
+      files = new Map([...files].map(([path, { synced }]) => [path, fileOf(synced)]))
+    },
+    read: (name) => files.get(`${folder}/${name}`)?.bytes.toString() ?? "",
+    write: (name, content) => void files.set(`${folder}/${name}`, fileOf(Buffer.from(content))),
+    size: () => [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
+  }
+}
+
+const folder = "disk"
+
+const fileOf = (bytes: Buffer): File => ({ bytes, synced: bytes })
+
+const fileSystemOf = (files: Map<string, File>) =>
+  FileSystem.makeNoop({
+    makeDirectory: () => Effect.void,
+    readFile: (path) => Effect.sync(() => files.get(path)!.bytes),
+    rename: (from, to) => Effect.sync(() => void (files.set(to, files.get(from)!) && files.delete(from))),
+    open: (path) =>
+      Effect.sync(() => {
+        const file = files.get(path) ?? fileOf(Buffer.alloc(0))
+        files.set(path, file)
+        const handle: Pick<FileSystem.File, "sync" | "truncate" | "writeAll"> = {
+          writeAll: (bytes) => Effect.sync(() => void (file.bytes = Buffer.concat([file.bytes, bytes]))),
+          truncate: (length) => Effect.sync(() => void (file.bytes = file.bytes.subarray(0, Number(length)))),
+          // A sync takes a turn, so a node that does not wait for it replies first.
+          sync: Effect.andThen(
+            Effect.yieldNow,
+            Effect.sync(() => void (file.synced = file.bytes))
+          )
+        }
+        return handle as FileSystem.File
+      })
+  })
