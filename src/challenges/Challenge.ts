@@ -19,7 +19,7 @@ export interface Strategy {
   readonly layer: NodeLayer
   /** Whether all acknowledged writes survive a crash that clears the memory of the nodes. */
   readonly survivesCrash?: true
-  /** Whether the nodes acknowledge from memory, whatever `--durability` says. See {@link usesDurability}. */
+  /** Whether the nodes acknowledge from memory, whatever `--durability` says. */
   readonly ignoresDurability?: true
   /** The consistency models that the strategy promises, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
@@ -35,10 +35,6 @@ export interface Strategy {
   }
 }
 
-/** Whether `Durability` decides when the strategy acknowledges. A strategy over a store relies on the store instead. */
-export const usesDurability = ({ ignoresDurability, survivesCrash }: Strategy): boolean =>
-  survivesCrash !== true && ignoresDurability !== true
-
 /** A challenge with its official flags. The first strategy is the default. */
 export interface Challenge extends Official {
   readonly id: string
@@ -48,19 +44,6 @@ export interface Challenge extends Official {
   readonly formerStrategies?: { readonly [name: string]: Strategy }
 }
 
-/**
- * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. On a single
- * node, every strategy runs transactions one after another. A program has no strategy, and promises nothing more.
- */
-export const promisedModels = (
-  { workload }: Pick<Official, "workload">,
-  nodeCount: number,
-  strategy: Strategy | undefined
-): ReadonlyArray<ConsistencyModel> | undefined =>
-  strategy !== undefined && workload === "txn-rw-register" && nodeCount === 1
-    ? ["strict-serializable"]
-    : strategy?.consistencyModels
-
 /** The name of the default strategy. */
 export const defaultStrategy = (challenge: Challenge): string => Object.keys(challenge.strategies)[0]!
 
@@ -68,19 +51,9 @@ export const defaultStrategy = (challenge: Challenge): string => Object.keys(cha
 export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined => {
   const listed = Object.entries({ ...challenge.strategies, ...challenge.formerStrategies })
   const exact = listed.find(([other]) => other === name)
-  const tuned = listed.find(([other]) => withNumber(other, 1) === withNumber(name, 1))
+  const tuned = listed.find(([other]) => other.replace(number, "1") === name.replace(number, "1"))
   return exact?.[1] ?? tuned?.[1].parameter?.set(Number(number.exec(name)?.[0]))
 }
 
-/** The listed strategies by name, each followed by the samples of its parameter. */
-export const withSamples = ({ strategies }: Challenge): ReadonlyArray<readonly [name: string, Strategy]> =>
-  Object.entries(strategies).flatMap(([name, strategy]) => {
-    const { parameter } = strategy
-    const samples = parameter?.samples.map((value) => [withNumber(name, value), parameter.set(value)] as const)
-    return [[name, strategy] as const].concat(samples ?? [])
-  })
-
 /** The number at the end of a strategy's name. */
 const number = /(?<=-)[1-9]\d*$/
-
-const withNumber = (name: string, value: number): string => name.replace(number, String(value))

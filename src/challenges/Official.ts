@@ -93,10 +93,3 @@ export const official = {
     flags: { nodeCount: 2, ...transactions, consistencyModels: "read-committed", nemesis: "partition" }
   }
 } as const satisfies { readonly [id: string]: Official }
-
-/** The command-line arguments for these flags, without the workload. */
-export const flagArguments = (flags: Flags): ReadonlyArray<string> =>
-  Object.entries(flags).flatMap(([name, value]) => [
-    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
-    String(value)
-  ])

@@ -2,7 +2,6 @@
 import { append, availableAppend } from "./append/challenge.ts"
 import { challenge3a, challenge3b, challenge3c, challenge3d, challenge3e } from "./3-broadcast/challenge.ts"
 import type { Challenge } from "./Challenge.ts"
-import { official } from "./Official.ts"
 import { challenge4, pnCounter } from "./4-counter/challenge.ts"
 import { challenge1 } from "./1-echo/challenge.ts"
 import { gSet } from "./g-set/challenge.ts"
@@ -36,9 +35,6 @@ export const challenges: ReadonlyArray<Challenge> = [
 
 /** The ids of all challenges, in order. */
 export const ids: ReadonlyArray<string> = challenges.map(({ id }) => id)
-
-/** The fourteen challenges of Gossip Glomers. */
-export const officialChallenges: ReadonlyArray<Challenge> = challenges.filter(({ id }) => Object.hasOwn(official, id))
 
 /** The challenge with an id such as `3d`. Undefined if there is none. */
 export const find = (id: string): Challenge | undefined => challenges.find((challenge) => challenge.id === id)

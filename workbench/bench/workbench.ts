@@ -8,7 +8,7 @@
 import { cpus, loadavg } from "node:os"
 import { Array, Console, Effect, FileSystem } from "effect"
 import { Command, Flag } from "effect/cli"
-import { officialChallenges } from "../../src/challenges/registry.ts"
+import { officialChallenges } from "../plan/Challenges.ts"
 import * as Text from "../plan/Text.ts"
 import { programUsage } from "./programUsage.ts"
 import * as Reference from "./Reference.ts"

@@ -1,8 +1,9 @@
 /** Looks up challenges and strategies by name. Errors list the valid names. */
 import { Effect, Option } from "effect"
 import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
-import { defaultStrategy, findStrategy, usesDurability } from "../../src/challenges/Challenge.ts"
-import { challenges, find, ids, officialChallenges } from "../../src/challenges/registry.ts"
+import { defaultStrategy, findStrategy } from "../../src/challenges/Challenge.ts"
+import { challenges, find, ids } from "../../src/challenges/registry.ts"
+import { officialChallenges, usesDurability } from "./Challenges.ts"
 import type { DurabilityLevel } from "../../src/services/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 

@@ -1,8 +1,8 @@
 /**
  * Scenario: a challenge with flags of `glomers test`. Forms, links and command lines all describe a run in this way.
  */
-import { type Challenge, withSamples } from "../../src/challenges/Challenge.ts"
-import { flagArguments } from "../../src/challenges/Official.ts"
+import type { Challenge } from "../../src/challenges/Challenge.ts"
+import { flagArguments, withSamples } from "./Challenges.ts"
 import { quoted } from "./Text.ts"
 
 /** Flags by name, without dashes; a switch has the value `true`. An absent flag has the challenge's official value. */

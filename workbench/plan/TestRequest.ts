@@ -1,6 +1,7 @@
 /** Converts the flags of a test into plans, and reports conflicting flags. */
 import { Duration, Effect, Option } from "effect"
-import { type Challenge, promisedModels, type Strategy } from "../../src/challenges/Challenge.ts"
+import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
+import { promisedModels } from "./Challenges.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { TestOptions } from "../run/TestOptions.ts"
 import { usualChangePoints } from "../world/network/DeliveryOrder.ts"

@@ -7,7 +7,7 @@ import { LinKv, SeqKv } from "../../services/Kv.ts"
 import { Durability } from "../../services/Storage.ts"
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
-import * as compareAndSet from "./further/compareAndSet.ts"
+import * as cas from "./further/cas.ts"
 import * as leaderless from "./leaderless.ts"
 import * as Logs from "./Logs.ts"
 import * as primary from "./published/primary.ts"
@@ -15,15 +15,15 @@ import * as raft from "./further/raft.ts"
 import * as readReplicas from "./further/readReplicas.ts"
 import * as replicated from "./further/replicated.ts"
 import * as simple from "./simple.ts"
-import * as singleNode from "./singleNode.ts"
-import * as segmentsInLinKv from "./segmentsInLinKv.ts"
+import * as inMemory from "./inMemory.ts"
+import * as sharded from "./sharded.ts"
 
 /** 5a: one node. */
 export const challenge5a: Challenge = {
   id: "5a",
   title: "Single-node log",
   ...official["5a"],
-  strategies: { "in-memory": { summary: "keeps records in memory", layer: singleNode.layer } }
+  strategies: { "in-memory": { summary: "keeps records in memory", layer: inMemory.layer } }
 }
 
 /** 5b: two nodes over `lin-kv`. */
@@ -34,7 +34,7 @@ export const challenge5b: Challenge = {
   strategies: {
     sharded: {
       summary: "each log has an owner, by rendezvous hashing, which stores segments in lin-kv",
-      layer: segmentsInLinKv.layer(Logs.rendezvous),
+      layer: sharded.layer(Logs.rendezvous),
       survivesCrash: true
     },
     simple: {
@@ -49,12 +49,12 @@ export const challenge5b: Challenge = {
     },
     leader: {
       summary: "the first node owns all logs and stores segments in lin-kv",
-      layer: segmentsInLinKv.layer(Logs.leader),
+      layer: sharded.layer(Logs.leader),
       survivesCrash: true
     },
     cas: {
       summary: "logs have no owner; nodes write segments to lin-kv by compare-and-set",
-      layer: compareAndSet.layer,
+      layer: cas.layer,
       survivesCrash: true
     },
     primary: {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { layer } from "../../../src/challenges/1-echo/challenge.ts"
+import { layer } from "../../../src/challenges/1-echo/echo.ts"
 import { anyJson } from "../../protocol/parsable.ts"
 import * as TestNode from "../../services/TestNode.ts"
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
-import { usesDurability, withSamples } from "../../../src/challenges/Challenge.ts"
+import { usesDurability, withSamples } from "../../plan/Challenges.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability } from "../../../src/services/Storage.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer } from "effect"
-import { layer as echoNode } from "../../../src/challenges/1-echo/challenge.ts"
+import { layer as echoNode } from "../../../src/challenges/1-echo/echo.ts"
 import { Broadcast, Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { type ClientOperation, clientOperations, type History, pairs } from "../../record/History.ts"

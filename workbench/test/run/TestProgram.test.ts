@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Schema, Stream, SubscriptionRef } from "effect"
-import { layer as echoNode } from "../../../src/challenges/1-echo/challenge.ts"
+import { layer as echoNode } from "../../../src/challenges/1-echo/echo.ts"
 import { Broadcast, Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as OneWay from "../../../src/protocol/OneWay.ts"

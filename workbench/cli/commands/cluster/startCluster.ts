@@ -1,7 +1,7 @@
 /** Starts the nodes of a cluster as processes of this program, and restarts those that are killed. */
 import { Console, Effect, FileSystem, Latch, Option, Schedule, Semaphore } from "effect"
 import { ChildProcess, type ChildProcessSpawner } from "effect/process"
-import { usesDurability } from "../../../../src/challenges/Challenge.ts"
+import { usesDurability } from "../../../plan/Challenges.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as NatsFaults from "../../../nats/NatsFaults.ts"

@@ -1,6 +1,7 @@
 /** `glomers compare`: runs all strategies of a challenge at the same setting, and prints or draws the comparison. */
 import { Array, Console, Effect, Equal, FileSystem, Option, Path, Record } from "effect"
-import { type Challenge, promisedModels, type Strategy, withSamples } from "../../../../src/challenges/Challenge.ts"
+import type { Challenge, Strategy } from "../../../../src/challenges/Challenge.ts"
+import { promisedModels, withSamples } from "../../../plan/Challenges.ts"
 import { publishedResults } from "../../../plan/PublishedResults.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import type { Nodes, ProgramNodes, TestPlan } from "../../../plan/TestPlan.ts"

@@ -3,7 +3,7 @@
  */
 import { Console, Effect, JsonSchema, Option, Predicate, Schema } from "effect"
 import type { Challenge } from "../../../../src/challenges/Challenge.ts"
-import { flagArguments } from "../../../../src/challenges/Official.ts"
+import { flagArguments } from "../../../plan/Challenges.ts"
 import { challenges, find } from "../../../../src/challenges/registry.ts"
 import { Init, MessageId } from "../../../../src/protocol/Message.ts"
 import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"

@@ -1,7 +1,7 @@
 import { Console } from "effect"
 import { Command } from "effect/cli"
 import type { Challenge } from "../../../../src/challenges/Challenge.ts"
-import { flagArguments } from "../../../../src/challenges/Official.ts"
+import { flagArguments } from "../../../plan/Challenges.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import * as Text from "../../../plan/Text.ts"
 

@@ -1,7 +1,7 @@
 /** Plans runs of Maelstrom, runs them, and reads the results. */
 import { Clock, Console, Effect, Fiber, FileSystem, Option, Path, Schedule, Stream, SubscriptionRef } from "effect"
 import { ChildProcess } from "effect/process"
-import { flagArguments } from "../../../../src/challenges/Official.ts"
+import { flagArguments } from "../../../plan/Challenges.ts"
 import type { TestReport } from "../../../plan/TestReport.ts"
 import { build } from "../../../plan/Version.ts"
 import { checkLimits, figures, type Limits } from "../../../run/RunResults.ts"

@@ -1,7 +1,7 @@
 /** Runs a strategy's node as a member of a cluster on NATS. */
 import { Effect, Option, Path, Schedule, Schema } from "effect"
 import * as Os from "node:os"
-import { usesDurability } from "../../../../src/challenges/Challenge.ts"
+import { usesDurability } from "../../../plan/Challenges.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Bucket from "../../../nats/Bucket.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"

@@ -1,6 +1,6 @@
 /** Echo nodes that are wrong. */
 import { Effect, Layer, Schema } from "effect"
-import * as Correct from "../../../../src/challenges/1-echo/challenge.ts"
+import * as Correct from "../../../../src/challenges/1-echo/echo.ts"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { Crash } from "../../../../src/protocol/RpcError.ts"

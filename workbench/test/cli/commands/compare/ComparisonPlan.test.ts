@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
-import { withSamples } from "../../../../../src/challenges/Challenge.ts"
+import { withSamples } from "../../../../plan/Challenges.ts"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import { TestConsole } from "effect/testing"
 import * as ComparisonPlan from "../../../../cli/commands/compare/compareStrategies.ts"

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { type Flags, flagArguments, official } from "../../src/challenges/Official.ts"
+import { type Flags, official } from "../../../src/challenges/Official.ts"
+import { flagArguments } from "../../plan/Challenges.ts"
 
 /** The official commands of the challenges, as their pages give them. */
 const commands: { readonly [id in keyof typeof official]: string } = {

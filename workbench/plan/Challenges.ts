@@ -1,0 +1,39 @@
+/** What the workbench derives from the challenges and their strategies. */
+import type { Challenge, ConsistencyModel, Strategy } from "../../src/challenges/Challenge.ts"
+import { type Flags, official } from "../../src/challenges/Official.ts"
+import { challenges } from "../../src/challenges/registry.ts"
+
+/** The fourteen challenges of Gossip Glomers. */
+export const officialChallenges: ReadonlyArray<Challenge> = challenges.filter(({ id }) => Object.hasOwn(official, id))
+
+/** The command-line arguments for these flags, without the workload. */
+export const flagArguments = (flags: Flags): ReadonlyArray<string> =>
+  Object.entries(flags).flatMap(([name, value]) => [
+    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
+    String(value)
+  ])
+
+/** The listed strategies by name, each followed by the samples of its parameter. */
+export const withSamples = ({ strategies }: Challenge): ReadonlyArray<readonly [name: string, Strategy]> =>
+  Object.entries(strategies).flatMap(([name, strategy]) => {
+    const { parameter } = strategy
+    const samples = parameter?.samples.map((value) => [name.replace(/\d+$/, `${value}`), parameter.set(value)] as const)
+    return [[name, strategy] as const].concat(samples ?? [])
+  })
+
+/** Whether `Durability` decides when the strategy acknowledges. A strategy over a store relies on the store instead. */
+export const usesDurability = ({ ignoresDurability, survivesCrash }: Strategy): boolean =>
+  survivesCrash !== true && ignoresDurability !== true
+
+/**
+ * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. On a single
+ * node, every strategy runs transactions one after another. A program has no strategy, and promises nothing more.
+ */
+export const promisedModels = (
+  { workload }: Pick<Challenge, "workload">,
+  nodeCount: number,
+  strategy: Strategy | undefined
+): ReadonlyArray<ConsistencyModel> | undefined =>
+  strategy !== undefined && workload === "txn-rw-register" && nodeCount === 1
+    ? ["strict-serializable"]
+    : strategy?.consistencyModels
