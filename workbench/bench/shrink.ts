@@ -5,7 +5,7 @@
 import { Clock, Console, Duration, Effect } from "effect"
 import { Command } from "effect/cli"
 import * as Text from "../plan/Text.ts"
-import type { Size } from "../run/RunResults.ts"
+import type { Size } from "../run/Figures.ts"
 import { scenarios } from "../test/nodes/broken/scenarios.ts"
 import { shrink as shrinkBug } from "../test/search/shrink/plantedBugs.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"

@@ -89,7 +89,7 @@ const glomers = Command.make("glomers").pipe(
       commands: [
         tests(open, async () => (await import("./commands/open/openReport.ts")).openReport),
         tests(serve, async () => (await import("./commands/serve/serveStore.ts")).serveStore),
-        tests(replay, async () => (await import("./commands/replay/replayRun.ts")).replayRun),
+        tests(replay, async () => (await import("./testing/replayRun.ts")).replayRun),
         tests(check, async () => (await import("./commands/check/checkHistory.ts")).checkHistory),
         tests(shrink, async () => (await import("./commands/shrink/shrinkRun.ts")).shrinkRun),
         tests(pinpoint, async () => (await import("./commands/pinpoint/pinpointRun.ts")).pinpointRun)

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { type CannotRun, cannotRun, Invalid } from "./CannotRun.ts"
 import * as TestReport from "./TestReport.ts"
-import * as ReportTable from "./ReportTable.ts"
+import * as FailureText from "./FailureText.ts"
 import { RunFailed } from "./TestReport.ts"
 
 export type Outcome = TestReport.TestReport | RunFailed
@@ -21,7 +21,7 @@ export const fromRun = <R>(
 
 /** Describes why a run is not valid or could not run, and its warnings; empty if there are none. */
 export const details = (outcome: Outcome, program?: ReadonlyArray<string>): string =>
-  isJudged(outcome) ? ReportTable.details(outcome, program) : ReportTable.failure(outcome)
+  isJudged(outcome) ? FailureText.details(outcome, program) : FailureText.failure(outcome)
 
 export const jsonLine = (outcome: Outcome): string => (isJudged(outcome) ? TestReport.encode(outcome) : outcome.line)
 

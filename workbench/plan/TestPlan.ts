@@ -4,7 +4,7 @@
  */
 import { Schema } from "effect"
 import { DurabilityLevel } from "../../src/services/Storage.ts"
-import { Limits } from "../run/RunResults.ts"
+import { Limits } from "../run/Figures.ts"
 import { TestOptions } from "../run/TestOptions.ts"
 import { WorkloadName } from "../workloads/Workloads.ts"
 

@@ -1,4 +1,5 @@
 /** Formats text for a terminal: aligned tables, numbers, and commands to paste into a shell. */
+import { maxOf } from "../data/Extremes.ts"
 
 /** A table: a header, a rule, and rows. Each column is as wide as its widest cell; the last one is not padded. */
 export const table = (header: ReadonlyArray<string>, rows: ReadonlyArray<ReadonlyArray<string>>): string => {
@@ -18,7 +19,7 @@ export const columns = (rows: ReadonlyArray<ReadonlyArray<string>>): string => {
 }
 
 const widthsOf = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<number> =>
-  (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
+  (rows[0] ?? []).map((_, column) => maxOf(rows.map((row) => row[column]?.length ?? 0)))
 
 /** Breaks a text at spaces into lines of at most `width` characters. */
 export const wrapped = (text: string, width: number): string =>

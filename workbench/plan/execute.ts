@@ -7,7 +7,7 @@ import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"
 import * as SimulatedTest from "../run/SimulatedTest.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
-import { judged } from "../run/judged.ts"
+import { judgeWithEvidence } from "../run/judgeWithEvidence.ts"
 import { workloads } from "../workloads/Workloads.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as ChallengeLookup from "./ChallengeLookup.ts"
@@ -62,7 +62,7 @@ export const Programs = Context.Reference<
 /** Judges the record of a plan, and selects the evidence. `wallMillis` is how long the run took. */
 export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport => {
   const { challenge, limits, nodes, options, seed, strict, workload } = plan
-  const { result, ...evidence } = judged(workloads[workload], options, record, {
+  const { result, ...evidence } = judgeWithEvidence(workloads[workload], options, record, {
     limits: limits ?? undefined,
     strict
   })

@@ -4,7 +4,7 @@ import type * as Evidence from "../explain/Evidence.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, workloadNames, workloads } from "../workloads/Workloads.ts"
 import * as InProcessTest from "./InProcessTest.ts"
-import { judged } from "./judged.ts"
+import { judgeWithEvidence } from "./judgeWithEvidence.ts"
 import type { Nodes } from "./Simulation.ts"
 import * as TestOptions from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
@@ -42,6 +42,6 @@ export const run = Effect.fn("JudgedTest.run")(function* (
   const { nodeCount = TestOptions.defaults.nodeCount } = settings
   const options = TestOptions.make({ concurrency: nodeCount, ...settings })
   const record = yield* InProcessTest.run(nodes, workload, options)
-  const test: JudgedTest = { workload, options, record, ...judged(workload, options, record, { strict }) }
+  const test: JudgedTest = { workload, options, record, ...judgeWithEvidence(workload, options, record, { strict }) }
   return test
 })

@@ -28,7 +28,7 @@ import type { Timeline } from "../world/time/Timeline.ts"
 import type { AnyWorkload, Generator } from "../workloads/Workload.ts"
 import type { Watch } from "../world/guests/Watch.ts"
 import * as Interpreter from "./Interpreter.ts"
-import { Size } from "./RunResults.ts"
+import { Size } from "./Figures.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
 
 /** The record of a test: its operations, messages, logs and faults. */

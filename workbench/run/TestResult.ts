@@ -9,7 +9,7 @@ import { statistics } from "../record/Statistics.ts"
 import type { Workload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
 import * as LateRefusals from "./LateRefusals.ts"
-import { checkLimits, figuresOf, type LimitResult, type Limits } from "./RunResults.ts"
+import { checkLimits, figuresOf, type LimitResult, type Limits } from "./Figures.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 

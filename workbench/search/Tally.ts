@@ -9,7 +9,7 @@ import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as ReportTable from "../plan/ReportTable.ts"
 import { type TestPlan, withSeed } from "../plan/TestPlan.ts"
 import { problemsOf, RunFailed, type TestReport, verdict } from "../plan/TestReport.ts"
-import * as RunResults from "../run/RunResults.ts"
+import * as Figures from "../run/Figures.ts"
 import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
 import { execute, reportOf } from "../plan/execute.ts"
 import { isJudged, isUnknown, isValid, type Outcome } from "../plan/Outcome.ts"
@@ -133,7 +133,7 @@ const findings = (outcome: Outcome): ReadonlyArray<{ name: string; faults: Reado
 export const messagesPerOperation = "messages between servers per operation"
 
 const figures = ({ options, results, workload }: TestReport): ReadonlyArray<readonly [name: string, value: number]> => {
-  const measured = RunResults.figures(workload, results)
+  const measured = Figures.figures(workload, results)
   const { okFraction, operationLatencyMillis, serverMessagesPerOperation, stableLatencyMillis } = measured
   const latencies: ReadonlyArray<readonly [string, number | undefined]> = [
     ["ms until all nodes show a value, median", stableLatencyMillis?.median],

@@ -5,7 +5,7 @@ import { textOf } from "../../src/services/Files.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Edn from "../data/Edn.ts"
 import type { Evidence } from "../explain/Evidence.ts"
-import { resultsOf, type RunResults } from "../run/RunResults.ts"
+import { resultsOf, type RunResults } from "../run/Figures.ts"
 import type { WorkloadName } from "../workloads/Workloads.ts"
 
 /** Maelstrom's verdict, and each checker's results by the checker's name, under Maelstrom's keys. */

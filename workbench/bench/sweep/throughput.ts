@@ -4,7 +4,7 @@
  */
 import { Array, Clock, Duration, Effect, FileSystem, Option } from "effect"
 import { countAll } from "../../cli/commands/sweep/countAll.ts"
-import * as Workers from "../../cli/commands/sweep/Workers.ts"
+import * as Workers from "../../cli/threads/Workers.ts"
 import { countSeeds } from "../../search/Tally.ts"
 import * as SweepRecord from "../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../search/Tally.ts"

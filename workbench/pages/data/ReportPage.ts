@@ -4,7 +4,7 @@ import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Faults } from "../../world/network/Fate.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import * as TestReport from "../../plan/TestReport.ts"
-import * as RunResults from "../../run/RunResults.ts"
+import * as Figures from "../../run/Figures.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Example from "./Example.ts"
@@ -80,8 +80,8 @@ const smallestOf = (run: TestReport.SmallestRun, again: string): PageData.Smalle
 
 /** Only a run with limits is compared, because it has the official flags under which others were measured. */
 const planeOf = (report: TestReport.TestReport): PageData.Plane | undefined => {
-  const limits = RunResults.limitsOf(report.limits)
-  const { serverMessagesPerOperation, stableLatencyMillis } = RunResults.figures(report.workload, report.results)
+  const limits = Figures.limitsOf(report.limits)
+  const { serverMessagesPerOperation, stableLatencyMillis } = Figures.figures(report.workload, report.results)
   if (limits === undefined || serverMessagesPerOperation === undefined || stableLatencyMillis === undefined) {
     return undefined
   }

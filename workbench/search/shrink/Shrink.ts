@@ -14,7 +14,7 @@ import * as CpuTime from "../../world/time/CpuTime.ts"
 import type { AnyWorkload, Written } from "../../workloads/Workload.ts"
 import * as FixedChoices from "./FixedChoices.ts"
 import * as Simpler from "./Simpler.ts"
-import type { Size } from "../../run/RunResults.ts"
+import type { Size } from "../../run/Figures.ts"
 
 /** The smallest run, and the number of runs tried. */
 export interface Shrunk {

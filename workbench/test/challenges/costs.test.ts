@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { defaultStrategy } from "../../../src/challenges/Challenge.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { figures } from "../../run/RunResults.ts"
+import { figures } from "../../run/Figures.ts"
 import { official, run } from "./runs.ts"
 
 /**

@@ -2,7 +2,7 @@ import { Struct } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as CommonFlags from "../../flags/CommonFlags.ts"
 import * as NatsFlags from "../../flags/NatsFlags.ts"
-import { parameters as ofNode } from "../node/parameters.ts"
+import { parameters as ofNode } from "../../flags/nodeParameters.ts"
 
 export const parameters = {
   challenge: CommonFlags.challenge("The challenge that the program solves"),

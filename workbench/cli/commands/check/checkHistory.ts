@@ -1,27 +1,23 @@
 /** `glomers check`: judges a stored run and prints the verdict. */
-import { Clock, Console, Effect, Option, Path, Predicate, Record, Result, Struct } from "effect"
+import { Clock, Console, Effect, Option, Path, Record, Struct } from "effect"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { truncate } from "../../../../src/protocol/Text.ts"
 import type { Validity } from "../../../checkers/Verdict.ts"
 import { textOf } from "../../../../src/services/Files.ts"
-import { load } from "../../../stored-runs/HistoryFile.ts"
 import * as Evidence from "../../../explain/Evidence.ts"
-import { clientOperations, type History, type Operation } from "../../../record/History.ts"
-import * as Edn from "../../../data/Edn.ts"
-import { canonical } from "../../../data/JsonValue.ts"
-import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { check, workloadNames, workloads } from "../../../workloads/Workloads.ts"
 import { nodeNames } from "../../flags/nodeNames.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import * as Computation from "../../process/Computation.ts"
-import { CannotRun, cannotRun, Invalid } from "../../../plan/CannotRun.ts"
+import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import { build } from "../../../plan/Version.ts"
 import { testOptions } from "../../../plan/flags/TestFlags.ts"
+import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as HistoryOfWorkload from "../../../stored-runs/HistoryOfWorkload.ts"
 
 /** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
@@ -44,7 +40,7 @@ export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<ty
   if (input.json) {
     yield* Console.log(TestReport.encode(report))
   } else {
-    const details = ReportTable.details(report)
+    const details = FailureText.details(report)
     yield* Console.log([...(details === "" ? [] : [details, ""]), ReportTable.table([report])].join("\n"))
   }
   return yield* report.valid ? Effect.void : new Invalid()
@@ -73,16 +69,7 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
     Option.getOrElse(named, () => run.workload),
     run.lacking
   )
-  const { functions } = workloads[workload]
-  const onlyFunction = functions.length === 1 ? functions[0] : undefined
-  const recorded = yield* load(run.history, { onlyFunction, isExcerpt: run.key !== undefined }).pipe(
-    Effect.mapError(CannotRun.because)
-  )
-  const history = yield* complete(workloads[workload], recorded, run.history)
-  const foreign = foreignTo(workloads[workload], history)
-  if (foreign !== undefined) {
-    return yield* cannotRun(`${run.history} is no history of ${workload}: ${foreign}`)
-  }
+  const history = yield* HistoryOfWorkload.load(run.history, workload, { isExcerpt: run.key !== undefined })
   const strict = Option.getOrElse(isStrict, () => run.strict)
   const hasCount = flags.nodeCount !== undefined && Option.isSome(flags.nodeCount)
   const names = hasCount ? nodeNames : Option.orElse(nodeNames, () => run.nodeNames)
@@ -122,36 +109,6 @@ export const judge = Effect.fn("checkHistory.judge")(function* (
   return { report, setting, key: run.key, assumed: run.assumed, lacking: run.lacking, history: run.history }
 })
 
-/**
- * Adds missing results of operations from the `history.txt` beside the history. Older versions of Maelstrom store them
- * only there.
- */
-const complete = Effect.fnUntraced(function* (
-  { isUnrecorded = () => false }: AnyWorkload,
-  history: History,
-  file: string
-) {
-  const functions = new Set(history.filter(isUnrecorded).map(({ f }) => f))
-  if (functions.size === 0) {
-    return history
-  }
-  const text = yield* textOf(`${(yield* Path.Path).dirname(file)}/history.txt`)
-  const printed = [...Option.getOrElse(text, () => "").matchAll(/^\d+\t:ok\t:([\w-]+)\t([^\t\n]*)/gm)]
-    .filter(([, f]) => functions.has(f!))
-    .map(([, , value]) => Result.try(() => Edn.parseExact(value!)))
-  const isPrinted = ({ f, type }: Operation): boolean => type === "ok" && functions.has(f)
-  if (printed.length !== history.filter(isPrinted).length) {
-    return history
-  }
-  let next = 0
-  return history.map((operation) => {
-    const value = isPrinted(operation) ? printed[next++]! : undefined
-    return value !== undefined && Result.isSuccess(value) && isUnrecorded(operation)
-      ? { ...operation, value: value.success }
-      : operation
-  })
-})
-
 const known = Effect.fnUntraced(function* (
   run: string,
   workload: string | undefined,
@@ -161,46 +118,6 @@ const known = Effect.fnUntraced(function* (
   const expected = `expected --workload, one of: ${workloadNames.join(", ")}`
   return workloadNames.find((name) => name === workload) ?? (yield* cannotRun(`${run} ${problem}: ${expected}`))
 })
-
-/** Why a history does not belong to a workload; undefined if it does. */
-const foreignTo = (workload: AnyWorkload, history: History): string | undefined => {
-  const { functions, microOperations } = workload
-  if (!history.some(({ f }) => functions.includes(f))) {
-    return `expected operations ${functions.join(", ")}, found none of them`
-  }
-  // Several workloads have reads, and `-w` may name the wrong one.
-  const found = [...new Set(clientOperations(history).map(({ f }) => f))].filter((f) => f !== "read")
-  if (found.length > 0 && !found.some((f) => functions.includes(f))) {
-    return `expected operations ${functions.join(", ")}, found ${found.join(", ")}`
-  }
-  if (microOperations === undefined) {
-    return misfitIn(workload, history)
-  }
-  const otherIn = (value: unknown): string | undefined =>
-    (Array.isArray(value) ? value : [])
-      .map((microOperation: unknown) => (Array.isArray(microOperation) ? microOperation[0] : undefined))
-      .find((name) => Predicate.isString(name) && !microOperations.includes(name))
-  const entry = history.find(
-    ({ f, process, value }) => process !== "nemesis" && functions.includes(f) && otherIn(value) !== undefined
-  )
-  return entry === undefined
-    ? misfitIn(workload, history)
-    : `expected micro-operations ${microOperations.join(", ")}, found ${otherIn(entry.value)}`
-}
-
-/** The first value that the checker could not judge. */
-const misfitIn = ({ functions, misfit }: AnyWorkload, history: History): string | undefined => {
-  for (const entry of misfit === undefined ? [] : clientOperations(history)) {
-    if (entry.type === "fail" || entry.type === "info") {
-      continue
-    }
-    const expected = functions.includes(entry.f) ? misfit?.(entry) : undefined
-    if (expected !== undefined) {
-      return `expected ${expected} in entry ${entry.index}, found ${truncate(canonical(entry.value), 80)}`
-    }
-  }
-  return undefined
-}
 
 /** If a node has ended, Maelstrom writes the history and no results. That history may look valid. */
 const requireNoEndedNode = Effect.fnUntraced(function* (history: string) {

@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import { http } from "../../flags/CommonFlags.ts"
 import * as NatsFlags from "../../flags/NatsFlags.ts"
-import { parameters as ofNode } from "../node/parameters.ts"
+import { parameters as ofNode } from "../../flags/nodeParameters.ts"
 
 /** Arguments and flags of `glomers cluster up`. */
 export const parameters = {

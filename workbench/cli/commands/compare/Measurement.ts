@@ -1,7 +1,7 @@
 /** Measures runs by the figures that strategies are compared by. */
 import { Record, Struct } from "effect"
 import { type TestReport, type VerdictWord, verdict } from "../../../plan/TestReport.ts"
-import * as RunResults from "../../../run/RunResults.ts"
+import * as Figures from "../../../run/Figures.ts"
 
 /** The measurement of a strategy, as printed by `--json`. A figure that the run does not have is null. */
 export interface Measurement {
@@ -40,7 +40,7 @@ export interface Result {
 /** Measures all runs, sorted by messages. */
 export const compare = (
   results: ReadonlyArray<Result>,
-  limits: { readonly [challenge: string]: RunResults.Limits }
+  limits: { readonly [challenge: string]: Figures.Limits }
 ): ReadonlyArray<Measurement> => {
   const measured = results.map((result) => measure(result, limits))
   const best = new Set(frontier(measured.flatMap(pointOf)).map(({ name }) => name))
@@ -53,16 +53,19 @@ export const compare = (
     .map((figures) => Object.assign(figures, { frontier: best.has(figures.strategy) }))
 }
 
-const pointOf = ({ latencyMillis, messagesPerOperation, strategy, verdict }: Figures) =>
+const pointOf = ({ latencyMillis, messagesPerOperation, strategy, verdict }: OwnMeasurement) =>
   verdict === "valid" && latencyMillis !== null && messagesPerOperation !== null
     ? [{ name: strategy, messages: messagesPerOperation, latency: latencyMillis.median }]
     : []
 
 /** The part of a measurement that does not depend on other runs. */
-type Figures = Omit<Measurement, "frontier">
+type OwnMeasurement = Omit<Measurement, "frontier">
 
-const measure = ({ name, report }: Result, limits: { readonly [challenge: string]: RunResults.Limits }): Figures => {
-  const figures = RunResults.figures(report.workload, report.results)
+const measure = (
+  { name, report }: Result,
+  limits: { readonly [challenge: string]: Figures.Limits }
+): OwnMeasurement => {
+  const figures = Figures.figures(report.workload, report.results)
   const latencyMillis = latencyOf(figures)
   return {
     challenge: report.challenge,
@@ -74,13 +77,13 @@ const measure = ({ name, report }: Result, limits: { readonly [challenge: string
     latencyMillis,
     availability: figures.okFraction ?? null,
     within: Record.toEntries(limits).flatMap(([id, limit]) => {
-      const checked = RunResults.checkLimits(limit, { ...figures, stableLatencyMillis: latencyMillis ?? undefined })
+      const checked = Figures.checkLimits(limit, { ...figures, stableLatencyMillis: latencyMillis ?? undefined })
       return report.valid && checked.every(({ ok }) => ok) ? [id] : []
     })
   }
 }
 
-const latencyOf = ({ operationLatencyMillis, stableLatencyMillis }: RunResults.Figures): LatencyMillis | null => {
+const latencyOf = ({ operationLatencyMillis, stableLatencyMillis }: Figures.Figures): LatencyMillis | null => {
   const [slowest] = Object.values(operationLatencyMillis).toSorted((left, right) => right.median - left.median)
   const quantiles = stableLatencyMillis ?? slowest
   const kind = stableLatencyMillis === undefined ? "operation" : "stable"

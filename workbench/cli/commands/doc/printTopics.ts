@@ -17,6 +17,7 @@ import { workloads } from "../../../workloads/Workloads.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import { reply, request } from "../../output/ExampleMessages.ts"
 
 /** Prints a topic as text or as a JSON Schema. Fails with `CannotRun` if the topic is unknown. */
 export const printTopics = Effect.fn("printTopics")(function* ({ jsonSchema, topic }: Input<typeof parameters>) {
@@ -54,22 +55,6 @@ export interface Topic {
   readonly text: ReadonlyArray<string>
   readonly calls: ReadonlyArray<AnyRpc>
 }
-
-/** The message id of all examples. */
-const msg_id = 1
-
-export const request = ({ documentation, type }: AnyRpc): object => ({
-  type,
-  msg_id,
-  ...(documentation?.request as object | undefined)
-})
-
-/** The body of the reply to {@link request}. */
-export const reply = ({ documentation, replyType }: AnyRpc): object => ({
-  type: replyType,
-  in_reply_to: msg_id,
-  ...(documentation?.reply as object | undefined)
-})
 
 /** A JSON Schema with `$defs` for the requests, their replies, and the error reply. */
 const document = (calls: ReadonlyArray<AnyRpc>): object => {

@@ -3,7 +3,7 @@ import { Console, Effect, FileSystem } from "effect"
 import { ChildProcess } from "effect/process"
 import { fileURLToPath } from "node:url"
 import { cannotRun } from "../../../plan/CannotRun.ts"
-import { showPage, succeeds } from "../open/showPage.ts"
+import { showPage, succeeds } from "../../output/showPage.ts"
 
 const page = fileURLToPath(new URL("site/index.html", import.meta.url))
 const project = fileURLToPath(new URL("..", import.meta.url))

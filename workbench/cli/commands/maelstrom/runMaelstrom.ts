@@ -3,6 +3,7 @@ import { Config, Console, Effect, FileSystem, Option, Path } from "effect"
 import { prepareFolder } from "../../output/Output.ts"
 import { delimiter } from "node:path"
 import { official } from "../../../../src/challenges/Official.ts"
+import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
@@ -32,7 +33,7 @@ export const runMaelstrom = Effect.fn("runMaelstrom")(function* (input: Input<ty
       Effect.tapError(() => printTable)
     )
     reports.push(report)
-    const text = json ? TestReport.encode(report) : ReportTable.details(report)
+    const text = json ? TestReport.encode(report) : FailureText.details(report)
     if (text !== "") {
       yield* Console.log(json ? text : `${text}\n`)
     }

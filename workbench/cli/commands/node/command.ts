@@ -8,7 +8,7 @@ import { abortRateProblem } from "../../../plan/flags/TestFlags.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { remark } from "../../output/Output.ts"
 import * as DataDirectory from "./DataDirectory.ts"
-import { parameters } from "./parameters.ts"
+import { parameters } from "../../flags/nodeParameters.ts"
 import { runNode } from "./startNode.ts"
 
 /** The command. It does not load the workbench. */

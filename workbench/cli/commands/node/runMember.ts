@@ -15,7 +15,7 @@ import * as Version from "../../../plan/Version.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import * as DataDirectory from "./DataDirectory.ts"
-import type { parameters } from "./parameters.ts"
+import type { parameters } from "../../flags/nodeParameters.ts"
 
 /**
  * Runs a node until another process takes its name, or it is told to stop. Fails with `CannotRun` if the cluster does

@@ -6,7 +6,7 @@ import { smallestFolder } from "../../../plan/TestReport.ts"
 import * as Drawings from "../../../pages/files/Drawings.ts"
 import { fileName } from "../../../pages/data/PageData.ts"
 import * as StoredRuns from "../serve/StoredRuns.ts"
-import { showPage } from "./showPage.ts"
+import { showPage } from "../../output/showPage.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 

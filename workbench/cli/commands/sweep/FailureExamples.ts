@@ -5,6 +5,7 @@
  * stored. A few more are printed with the command that repeats them.
  */
 import { Console, Effect, FiberSet, Path, Semaphore } from "effect"
+import * as FailureText from "../../../plan/FailureText.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { withSeed } from "../../../plan/TestPlan.ts"
 import { quoted } from "../../../plan/Text.ts"
@@ -45,7 +46,7 @@ export const make = Effect.fn("FailureExamples.make")(function* (
         shown.set(name, pathInStore(store, report.stored))
       }
     }
-    yield* print(`${ReportTable.details(report)}\n  Again: ${commandOf(seed)}\n`)
+    yield* print(`${FailureText.details(report)}\n  Again: ${commandOf(seed)}\n`)
   })
 
   const show = Effect.fnUntraced(function* ({ findings, seed, text }: Failing) {

@@ -2,7 +2,7 @@ import { Struct } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as NatsFlags from "../../flags/NatsFlags.ts"
 import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { parameters as ofTest } from "../test/command.ts"
+import { parameters as ofTest } from "../../flags/testParameters.ts"
 
 export const parameters = {
   ...Struct.omit(ofTest, ["cluster", "logNetRecv", "logNetSend", "logStderr", "otlp", "seed", "testCount", "watch"]),

@@ -8,7 +8,7 @@ import { Clock, Effect } from "effect"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../search/Tally.ts"
-import type { Batch, RangeResult, Workers } from "./Workers.ts"
+import type { Batch, RangeResult, Workers } from "../../threads/Workers.ts"
 
 export interface Watcher<E, R> {
   /** The record has changed. */

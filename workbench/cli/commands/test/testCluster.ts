@@ -8,8 +8,8 @@ import * as NatsFlags from "../../flags/NatsFlags.ts"
 import { excluding, nameOf, problemOf, testOptions } from "../../../plan/flags/TestFlags.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import type { Request } from "../../../plan/TestRequest.ts"
-import type { TestInput } from "./TestInput.ts"
-import { runTests } from "./runTests.ts"
+import type { TestInput } from "../../testing/TestInput.ts"
+import { runTests } from "../../testing/runTests.ts"
 
 /** Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. */
 export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: TestInput) {

@@ -19,7 +19,7 @@ import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as Wasi from "../../../world/guests/Wasi.ts"
 import * as SimulatedTest from "../../../run/SimulatedTest.ts"
-import { figures } from "../../../run/RunResults.ts"
+import { figures } from "../../../run/Figures.ts"
 import { notStarted, type Progress, type TestRecord } from "../../../run/TestProgram.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 

@@ -3,7 +3,7 @@ import { Duration, Effect } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { challenge3e } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { sweep } from "../../sweep.ts"
-import { figures } from "../../../run/RunResults.ts"
+import { figures } from "../../../run/Figures.ts"
 import type { Results } from "../../../checkers/SetChecker.ts"
 import { run } from "../runs.ts"
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { bounds, ignoredFlags } from "../../../plan/flags/TestFlags.ts"
-import { parameters } from "../../../cli/commands/test/command.ts"
+import { parameters } from "../../../cli/flags/testParameters.ts"
 import { names as services } from "../../../world/stores/Services.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
 import { flagNames } from "./flagNames.ts"

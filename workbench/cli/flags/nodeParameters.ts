@@ -1,9 +1,9 @@
 /** The arguments and flags of `glomers node`. `bridge` and `cluster up` share some of them. */
 import { Flag } from "effect/cli"
-import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { abortRate, durability } from "../../../plan/flags/TestFlags.ts"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { abortRate, durability } from "../../plan/flags/TestFlags.ts"
+import * as CommonFlags from "./CommonFlags.ts"
+import * as NatsFlags from "./NatsFlags.ts"
 
 export const parameters = {
   challenge: CommonFlags.challenge("The challenge that this node solves"),

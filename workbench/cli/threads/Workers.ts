@@ -3,16 +3,16 @@
  * queues on a NATS server.
  */
 import { Clock, Console, Duration, Effect, Queue, Schedule, Schema } from "effect"
-import { Nats, type NatsError } from "../../../nats/Nats.ts"
-import * as WorkQueue from "../../../nats/WorkQueue.ts"
-import { fromText } from "../../../data/ExactNumber.ts"
-import { TestPlan } from "../../../plan/TestPlan.ts"
-import * as Version from "../../../plan/Version.ts"
-import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
-import type { SweepRecord } from "../../../stored-runs/SweepRecord.ts"
-import { Seeds } from "../../../plan/SeedSet.ts"
-import { Counted } from "../../../search/Tally.ts"
-import * as ThreadPool from "../../threads/ThreadPool.ts"
+import { Nats, type NatsError } from "../../nats/Nats.ts"
+import * as WorkQueue from "../../nats/WorkQueue.ts"
+import { fromText } from "../../data/ExactNumber.ts"
+import { TestPlan } from "../../plan/TestPlan.ts"
+import * as Version from "../../plan/Version.ts"
+import { CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import type { SweepRecord } from "../../stored-runs/SweepRecord.ts"
+import { Seeds } from "../../plan/SeedSet.ts"
+import { Counted } from "../../search/Tally.ts"
+import * as ThreadPool from "./ThreadPool.ts"
 
 export interface Workers {
   /** The number of ranges to keep in progress: enough for every worker, and few enough to store. */

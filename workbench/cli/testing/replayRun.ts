@@ -1,16 +1,16 @@
 /** Runs a stored run again, from its `results.json` alone, and prints the result. */
 import { Array, Console, Effect, FileSystem, Path } from "effect"
-import * as StoredRun from "../../../stored-runs/StoredRun.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
-import * as ProgramFlags from "../../flags/ProgramFlags.ts"
-import { CannotRun, cannotRun, orMissing } from "../../../plan/CannotRun.ts"
-import * as Version from "../../../plan/Version.ts"
-import { prepareFolder } from "../../output/Output.ts"
-import type { Nodes } from "../../../plan/TestPlan.ts"
-import * as TestReport from "../../../plan/TestReport.ts"
-import { runAndPrint } from "../test/runTests.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
-import type { parameters } from "./command.ts"
+import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
+import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import { CannotRun, cannotRun, orMissing } from "../../plan/CannotRun.ts"
+import * as Version from "../../plan/Version.ts"
+import { prepareFolder } from "../output/Output.ts"
+import type { Nodes } from "../../plan/TestPlan.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import { runAndPrint } from "./runTests.ts"
+import type { Input } from "../flags/CommonFlags.ts"
+import type { parameters } from "../commands/replay/command.ts"
 
 /** Fails with `Invalid` if the new run is not valid. */
 export const replayRun = Effect.fn("replayRun")(function* (

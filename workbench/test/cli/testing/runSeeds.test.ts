@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { certainty } from "../../../../cli/commands/test/runSeeds.ts"
+import { certainty } from "../../../cli/testing/runSeeds.ts"
 
 describe("the confidence that many seeds give", () => {
   it("says after failures how many passing seeds confirm a fix", () => {

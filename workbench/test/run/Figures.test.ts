@@ -4,7 +4,7 @@ import { NodeFileSystem } from "@effect/platform-node"
 import * as Zlib from "node:zlib"
 import * as Edn from "../../data/Edn.ts"
 import { canonical } from "../../data/JsonValue.ts"
-import { figures, resultsOf } from "../../run/RunResults.ts"
+import { figures, resultsOf } from "../../run/Figures.ts"
 import { WorkloadName } from "../../workloads/Workloads.ts"
 import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
 

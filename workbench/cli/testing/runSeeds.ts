@@ -4,18 +4,19 @@
  * Unlike `glomers sweep`, it makes a full report of every run, and can run processes.
  */
 import { Array, Clock, Console, Effect, Iterable, Option } from "effect"
-import { append, getOrInsert } from "../../../data/MultiMap.ts"
-import * as EvidenceText from "../../../explain/EvidenceText.ts"
-import * as ReportTable from "../../../plan/ReportTable.ts"
-import { counted } from "../../../plan/Text.ts"
-import { type TestPlan, type TestPlans, withSeed } from "../../../plan/TestPlan.ts"
-import { idle, problemsOf, verdict } from "../../../plan/TestReport.ts"
-import * as Guide from "../../../search/Guide.ts"
-import { type Seeds, size } from "../../../plan/SeedSet.ts"
-import type { Output } from "../../output/Output.ts"
-import * as RepeatCommand from "../../output/RepeatCommand.ts"
-import { fromRun, isHopeless, isJudged, isValid, jsonLine, type Outcome, requireValid } from "../../../plan/Outcome.ts"
-import * as ThreadPool from "../../threads/ThreadPool.ts"
+import { append, getOrInsert } from "../../data/MultiMap.ts"
+import * as EvidenceText from "../../explain/EvidenceText.ts"
+import * as FailureText from "../../plan/FailureText.ts"
+import * as ReportTable from "../../plan/ReportTable.ts"
+import { counted } from "../../plan/Text.ts"
+import { type TestPlan, type TestPlans, withSeed } from "../../plan/TestPlan.ts"
+import { idle, problemsOf, verdict } from "../../plan/TestReport.ts"
+import * as Guide from "../../search/Guide.ts"
+import { type Seeds, size } from "../../plan/SeedSet.ts"
+import type { Output } from "../output/Output.ts"
+import * as RepeatCommand from "../output/RepeatCommand.ts"
+import { fromRun, isHopeless, isJudged, isValid, jsonLine, type Outcome, requireValid } from "../../plan/Outcome.ts"
+import * as ThreadPool from "../threads/ThreadPool.ts"
 
 /** Runs each plan with all seeds. Fails with `Invalid` if any run is not valid. */
 export const runSeeds = Effect.fnUntraced(function* (
@@ -108,7 +109,7 @@ export const withSeeds = (
 const describe = (outcome: Outcome, command: string): string => {
   const again = `  again:     ${command}`
   if (!isJudged(outcome)) {
-    return [ReportTable.failure(outcome), again].join("\n")
+    return [FailureText.failure(outcome), again].join("\n")
   }
   const figures = ReportTable.figures(outcome).map(({ name, text }) => `${name} ${text}`)
   const line = [

@@ -1,21 +1,22 @@
 /** `glomers test`: runs tests one after another and prints their details, or hands many seeds to `runSeeds`. */
 import { Console, Effect, FileSystem, Option, Path, Stream, Struct } from "effect"
-import * as ReportTable from "../../../plan/ReportTable.ts"
-import { subject, type TestPlan, type TestPlans } from "../../../plan/TestPlan.ts"
-import type { TestReport } from "../../../plan/TestReport.ts"
-import { quoted } from "../../../plan/Text.ts"
-import { ignored } from "../../../plan/flags/TestFlags.ts"
-import * as ProgramFlags from "../../flags/ProgramFlags.ts"
-import { type Output, prepareFolder, remark } from "../../output/Output.ts"
-import * as ProgressLine from "../../output/ProgressLine.ts"
-import * as RepeatCommand from "../../output/RepeatCommand.ts"
-import { CannotRun, cannotRun, type Invalid } from "../../../plan/CannotRun.ts"
-import * as Outcome from "../../../plan/Outcome.ts"
-import * as TestRun from "../../testing/TestRun.ts"
-import * as ThreadPool from "../../threads/ThreadPool.ts"
+import * as FailureText from "../../plan/FailureText.ts"
+import * as ReportTable from "../../plan/ReportTable.ts"
+import { subject, type TestPlan, type TestPlans } from "../../plan/TestPlan.ts"
+import type { TestReport } from "../../plan/TestReport.ts"
+import { quoted } from "../../plan/Text.ts"
+import { ignored } from "../../plan/flags/TestFlags.ts"
+import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import { type Output, prepareFolder, remark } from "../output/Output.ts"
+import * as ProgressLine from "../output/ProgressLine.ts"
+import * as RepeatCommand from "../output/RepeatCommand.ts"
+import { CannotRun, cannotRun, type Invalid } from "../../plan/CannotRun.ts"
+import * as Outcome from "../../plan/Outcome.ts"
+import * as TestRun from "./TestRun.ts"
+import * as ThreadPool from "../threads/ThreadPool.ts"
 import { runSeeds, withSeeds } from "./runSeeds.ts"
 import * as TestInput from "./TestInput.ts"
-import type * as TestRequest from "../../../plan/TestRequest.ts"
+import type * as TestRequest from "../../plan/TestRequest.ts"
 
 /**
  * Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. With
@@ -69,7 +70,7 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
     ...(Option.isSome(input.otlp) && { otlp: input.otlp.value })
   }
   if (output.otlp !== undefined) {
-    const { prepare } = yield* Effect.promise(() => import("../../output/Otlp.ts"))
+    const { prepare } = yield* Effect.promise(() => import("../output/Otlp.ts"))
     yield* prepare(output.otlp)
   }
   // With --seeds, only invalid runs create a folder.
@@ -103,7 +104,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   const outcomes: Array<Outcome.Outcome> = []
   /** Whether the only remark about a run is that a fault had no effect. These remarks are printed below the table. */
   const isNoted = (outcome: Outcome.Outcome): outcome is TestReport =>
-    plans.length > 1 && Outcome.isJudged(outcome) && ReportTable.isOnlyIdle(outcome)
+    plans.length > 1 && Outcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
   for (const plan of plans) {
     // A program that never waits can only be stopped on a thread of its own.
     const run = plan.nodes.kind === "guest" ? runOnThread : TestRun.run
@@ -126,7 +127,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   if (!json) {
     yield* Console.log(ReportTable.table(outcomes))
     const noted = outcomes.filter(isNoted)
-    yield* noted.length === 0 ? Effect.void : Console.log(`\n${ReportTable.idleNote(noted)}`)
+    yield* noted.length === 0 ? Effect.void : Console.log(`\n${FailureText.idleNote(noted)}`)
     if (outcomes.length < plans.length) {
       yield* Console.log(`\n${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`)
     }

@@ -8,7 +8,12 @@ import type { TestRecord } from "./TestProgram.ts"
 import { judgeBy, type Options } from "./TestResult.ts"
 
 /** Judges a record, and selects the smallest proof for each kind of anomaly, and for a missed limit. */
-export const judged = (workload: AnyWorkload, options: TestOptions, record: TestRecord, judging: Options) => {
+export const judgeWithEvidence = (
+  workload: AnyWorkload,
+  options: TestOptions,
+  record: TestRecord,
+  judging: Options
+) => {
   const result = judgeBy(workload, options, record, judging)
   const run = { ...record, ...options, workload }
   const excess = result.limits.flatMap(({ id, limit, measured, ok }) =>
