@@ -5,7 +5,6 @@ import * as Finding from "../../checkers/findings/Finding.ts"
 import * as KeyFigures from "./KeyFigures.ts"
 import type { PageData } from "./PageData.ts"
 import * as Moment from "./Moment.ts"
-import { duration } from "./Numbers.ts"
 
 export interface Conclusion {
   readonly isValid: boolean
@@ -61,15 +60,10 @@ export const make = (data: PageData): Conclusion => {
         }
   }
   const { headline, shown } = Finding.passed(new Set(data.operations.f))
-  const took = spread.length === 0 ? 0 : spreadMillis(example!)
   return {
     ...rest,
     headline: spread.length > 0 ? spread : [{ text: headline, isBad: false }],
-    lead: [
-      `The checker agrees: ${shown}${losses(data)}.`,
-      ...(took < 1 ? [] : [`The number ${value} was everywhere after ${duration(took)}.`]),
-      ...scoreOf(data.summary)
-    ].join(" ")
+    lead: [`The checker agrees: ${shown}${losses(data)}.`, ...scoreOf(data.summary)].join(" ")
   }
 }
 
@@ -86,25 +80,14 @@ const knowingOf = (
         : finalReads.every((read) => read.node !== node || read.values.some((each) => each === value))
     )
 
-/** The figures of a run beside their limits, and the best published result within those limits. */
-const scoreOf = ({ figures, plane }: PageData["summary"]): ReadonlyArray<string> => {
+/** The figures of a run beside their limits. */
+const scoreOf = ({ figures }: PageData["summary"]): ReadonlyArray<string> => {
   const limited = figures.flatMap(({ limit, unit, value }) =>
     limit === undefined
       ? []
       : `${Number(value.toFixed(value < 1 ? 2 : 1))} of ${limit} ${unit === "ms" ? unit : "messages for each request"}`
   )
-  const { latency = 0, messages = 0 } = plane?.limits ?? {}
-  const [best] = (plane?.published ?? [])
-    .filter((each) => each.latency < latency && each.messages < messages)
-    .toSorted((left, right) => left.messages - right.messages)
-  return limited.length === 0
-    ? []
-    : [
-        `Your score: ${list(limited.slice(0, 2))}.`,
-        ...(best === undefined
-          ? []
-          : [`The best that was published: ${best.messages} messages and ${best.latency} ms.`])
-      ]
+  return limited.length === 0 ? [] : [`Your score: ${list(limited.slice(0, 2))}.`]
 }
 
 /** The messages that did not arrive, as the end of a sentence about a run that was valid anyway. */
@@ -115,10 +98,6 @@ const losses = ({ messages: { took } }: PageData): string => {
 
 const lostInWords = (value: string, count: number): string =>
   count === 1 ? `Only the number ${value} was lost.` : `The number ${value} is one of ${count} that some node lacks.`
-
-/** Milliseconds from the request that brought a value to the arrival at the last node. */
-const spreadMillis = ({ life, messages }: Evidence): number =>
-  (Math.max(...life!.had.map(([, since]) => since)) - messages[0]!.sent) / 1e6
 
 /** Describes a limit that was missed. */
 const limitInWords = ({ limit, name, value: measured }: PageData["summary"]["figures"][number]): string => {

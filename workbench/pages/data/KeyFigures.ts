@@ -13,8 +13,7 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const { messages, nodeCount, operations, summary } = data
   const { all, missing } = spread(data)
   const lost = messages.took.filter((took) => took < 0).length
-  // The crash of a log's client is an operation without a request.
-  const requests = operations.outcome.filter((_, index) => operations.f[index] !== "crash")
+  const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
   return [
@@ -25,7 +24,7 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
     lost > 0 && part(lost, messages.took.length, "messages did not arrive"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
     !isPerfect && part(ok.length, requests.length, "requests succeeded"),
-    unanswered !== undefined && { value: String(unanswered.length), meaning: "requests were never answered" }
+    unanswered !== undefined && { value: String(unanswered.length), meaning: "requests have an unknown outcome" }
   ].filter((figure) => figure !== false)
 }
 

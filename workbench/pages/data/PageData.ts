@@ -94,10 +94,9 @@ export interface Smallest {
   readonly isAlike: boolean
 }
 
-/** This run, its limits, and published results under the same flags. */
+/** This run, and the published results that keep its limits under the same flags. */
 export interface Plane {
   readonly own: Point
-  readonly limits: Omit<Point, "name">
   readonly published: ReadonlyArray<Point>
 }
 

@@ -85,11 +85,16 @@ const planeOf = (report: TestReport.TestReport): PageData.Plane | undefined => {
   if (limits === undefined || serverMessagesPerOperation === undefined || stableLatencyMillis === undefined) {
     return undefined
   }
+  const published = (publishedResults[report.challenge ?? ""] ?? []).filter(
+    ({ maximumMillis, medianMillis, messagesPerOperation }) =>
+      messagesPerOperation < limits.serverMessagesPerOperation &&
+      medianMillis < limits.medianLatencyMillis &&
+      maximumMillis < limits.maximumLatencyMillis
+  )
   const messages = Number(serverMessagesPerOperation.toFixed(2))
   return {
     own: { name: report.strategy ?? "this run", messages, latency: stableLatencyMillis.median },
-    limits: { messages: limits.serverMessagesPerOperation, latency: limits.medianLatencyMillis },
-    published: (publishedResults[report.challenge ?? ""] ?? []).map((result) => ({
+    published: published.map((result) => ({
       name: `${result.design} (${result.author})`,
       messages: result.messagesPerOperation,
       latency: result.medianMillis

@@ -75,7 +75,8 @@ export const make = (summary: Summary, run: RecordedRun): PageData => {
 }
 
 export const operationsOf = (run: ClientBinding & { readonly history: History }): PageData["operations"] => {
-  const all = calls(run.history)
+  // The crash of a log's client is an operation without a request.
+  const all = calls(run.history).filter(({ invocation }) => invocation.f !== "crash")
   return {
     node: all.map(({ invocation }) => nodeIndex(invocation, run)),
     client: all.map(({ invocation }) => invocation.process % run.concurrency),

@@ -13,15 +13,12 @@ type Periods = ReadonlyArray<{ readonly from: number; readonly to?: number }>
 export const Charts = ({ data, end }: Props) => {
   const charts = useMemo(() => Series.all(data, end), [data, end])
   return (
-    <section class="card">
-      <h2>Over time</h2>
-      <div class="charts">
-        {charts.map((chart) => (
-          <Chart key={chart.title} chart={chart} shaded={data.faults} />
-        ))}
-        <Clients data={data} end={end} />
-      </div>
-    </section>
+    <div class="charts">
+      {charts.map((chart) => (
+        <Chart key={chart.title} chart={chart} shaded={data.faults} />
+      ))}
+      <Clients data={data} end={end} />
+    </div>
   )
 }
 
@@ -97,7 +94,7 @@ const Clients = ({ data, end }: Props) => {
         preserveAspectRatio="none"
         style={{ height: `${Math.min(Math.max(lanes * 14, 140), 420)}px` }}
         role="img"
-        aria-label={`${lanes} clients: ${count("ok")} operations succeeded, ${count("fail")} failed, of ${count("info")} nobody knows.`}
+        aria-label={`${lanes} clients: ${count("ok")} operations succeeded, ${count("fail")} failed, ${count("info")} have an unknown outcome.`}
       >
         {data.faults.map(({ from, to }) => (
           <rect class="band" x={from / 1000 / end} width={width(from / 1000, to && to / 1000)} height={lanes} />
@@ -108,7 +105,7 @@ const Clients = ({ data, end }: Props) => {
       </svg>
       <p class="muted">
         {(end / 1e6).toFixed(1)} s in all. Full height: ok ({count("ok")}). Low: failed ({count("fail")}). Hollow:
-        nobody knows ({count("info")}).
+        outcome unknown ({count("info")}).
       </p>
     </div>
   )
@@ -143,19 +140,16 @@ export const Turn = ({ end, point }: { readonly point: TurningPoint; readonly en
   )
 }
 
-/** The run among published designs under the same flags, fewest messages first. `glomers compare` draws them. */
+/** The run among the published designs that keep its limits, fewest messages first. `glomers compare` draws them. */
 export const Others = ({ own, published }: Plane) => (
-  <section class="card">
-    <h2>Among others</h2>
-    <ol class="others">
-      {[own, ...published]
-        .toSorted((left, right) => left.messages - right.messages)
-        .map((point) => (
-          <li key={point.name}>
-            {point === own ? <b>{point.name}</b> : point.name}: {point.messages} messages between servers for each
-            request, a median latency of {point.latency} ms
-          </li>
-        ))}
-    </ol>
-  </section>
+  <ol class="others">
+    {[own, ...published]
+      .toSorted((left, right) => left.messages - right.messages)
+      .map((point) => (
+        <li key={point.name}>
+          {point === own ? <b>{point.name}</b> : point.name}: {point.messages} messages between servers for each
+          request, a median latency of {point.latency} ms
+        </li>
+      ))}
+  </ol>
 )

@@ -9,8 +9,12 @@ export const highlighted = signal<ReadonlySet<number> | undefined>(undefined)
 /** The period that the diagram shows, in microseconds. */
 export const viewport = signal({ from: 0, to: 1 })
 
-export const scrollToDiagram = (): void =>
-  document.querySelector(".diagram")?.scrollIntoView({ behavior: "smooth", block: "center" })
+/** Unfolds the diagram, and scrolls to it. */
+export const scrollToDiagram = (): void => {
+  const card = document.querySelector<HTMLDetailsElement>(".fold.messages")
+  card?.setAttribute("open", "")
+  card?.scrollIntoView({ behavior: "smooth" })
+}
 
 /** Highlights the messages of a proof, and moves the diagram to them. */
 export const lookAt = ({ messages }: Evidence, end: number): void => {

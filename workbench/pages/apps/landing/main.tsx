@@ -4,6 +4,7 @@ import { render } from "preact"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import { type Film, momentAt } from "../../data/Film.ts"
 import * as Moment from "../../data/Moment.ts"
+import * as Wiring from "../../data/Wiring.ts"
 import * as Player from "../../views/Player.tsx"
 import { Timetable } from "../../views/Timetable.tsx"
 import type { Strip } from "../../data/Strip.ts"
@@ -82,7 +83,7 @@ const Landing = () => {
         </h1>
       </div>
       <div class="cluster">
-        <ClusterView nodes={nodes} moment={isOver ? Moment.ending(nodes, knowing) : moment} />
+        <ClusterView wiring={Wiring.grid(nodes)} moment={isOver ? Moment.ending(nodes, knowing) : moment} />
       </div>
       {which === "repaired" && <pre class="repair">{stories.repair}</pre>}
       <Timetable film={film} time={time} />

@@ -99,9 +99,8 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
   }
 
   return (
-    <section class="card" aria-label="Space-time diagram">
+    <section aria-label="Space-time diagram">
       <div class="bar">
-        <h2>What went over the network</h2>
         <input
           type="search"
           placeholder="Search messages: a text, or =7 for a value"

@@ -3,6 +3,7 @@ import type { Evidence } from "../../../explain/Evidence.ts"
 import { seconds } from "../../../checkers/findings/Description.ts"
 import { fate } from "../../../checkers/findings/fates.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
+import { Fold } from "../../views/Fold.tsx"
 import { Copy } from "../../views/Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
 import { Linearization } from "./Linearization.tsx"
@@ -13,7 +14,20 @@ import { lookAt, scrollToDiagram } from "../../views/Viewport.ts"
 
 export const Problems = ({ end, summary }: { readonly summary: Summary; readonly end: number }) => {
   const { anomalies, isValid, warnings } = summary
-  const card = (evidence: Evidence) => <Problem end={end} evidence={evidence} />
+  const card = (evidence: Evidence) => (
+    <Fold
+      class="problem"
+      // The steps above have no such picture.
+      isOpen={evidence === Finding.first(summary) && evidence.picture !== undefined}
+      title={
+        <>
+          {evidence.name} {evidence.count > 1 && <span class="count">×{evidence.count}</span>}
+        </>
+      }
+    >
+      <Problem end={end} evidence={evidence} />
+    </Fold>
+  )
   return (
     <>
       {anomalies.map(card)}
@@ -30,17 +44,14 @@ export const Problems = ({ end, summary }: { readonly summary: Summary; readonly
 }
 
 const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end: number }) => {
-  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, name, picture } = evidence
+  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, picture } = evidence
   const lostTo = causes.map((each) => `the ${each.fault} of ${period(each)}: ${each.count}`)
   const show = () => {
     lookAt(evidence, end)
     scrollToDiagram()
   }
   return (
-    <article class="card problem">
-      <h2>
-        {name} {count > 1 && <span class="count">×{count}</span>}
-      </h2>
+    <>
       <p>{message}</p>
       {picture?.kind === "dependencies" && <Dependencies picture={picture} operations={evidence.operations} />}
       {picture?.kind === "linearization" && <Linearization picture={picture} />}
@@ -92,7 +103,7 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
           <Copy name="Copy as ShiViz" text={() => shivizLog(evidence)} />
         </div>
       )}
-    </article>
+    </>
   )
 }
 

@@ -5,6 +5,8 @@ import * as Finding from "../../../checkers/findings/Finding.ts"
 import { counted } from "../../../plan/Text.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import * as Conclusion from "../../data/Conclusion.ts"
+import * as Wiring from "../../data/Wiring.ts"
+import { Fold } from "../../views/Fold.tsx"
 import * as Player from "../../views/Player.tsx"
 import { StepsView } from "../../views/StepsView.tsx"
 import { Charts, Others, Turn } from "../../views/Charts.tsx"
@@ -21,6 +23,8 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
   const { again, clocks, files, pinpoint, plane, whole } = data.summary
   const problem = Finding.first(data.summary)
   const hints = problem === undefined ? [] : Finding.questions(problem)
+  // A report with a problem is long enough without the raw data.
+  const isShort = problem === undefined
   // Charts wait until the top of the page has been painted, which happens between a frame's callbacks and the timer.
   const isPainted = useSignal(false)
   useEffect(() => void requestAnimationFrame(() => setTimeout(() => (isPainted.value = true))), [])
@@ -59,9 +63,19 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
         {clocks !== undefined && <p class="muted">{clocks}</p>}
         {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
         <Problems summary={data.summary} end={scene.end} />
-        {data.messages.id.length > 0 && <Diagram data={data} scene={scene} />}
-        {isPainted.value && <Charts data={data} end={scene.end} />}
-        {plane !== undefined && <Others {...plane} />}
+        {data.messages.id.length > 0 && (
+          <Fold title="What went over the network" class="messages" isOpen={isShort}>
+            <Diagram data={data} scene={scene} />
+          </Fold>
+        )}
+        <Fold title="Over time" isOpen={isShort}>
+          {isPainted.value && <Charts data={data} end={scene.end} />}
+        </Fold>
+        {plane !== undefined && (
+          <Fold title="Among published results within the limits" isOpen={false}>
+            <Others {...plane} />
+          </Fold>
+        )}
         <footer class="muted">
           {files.length > 0 && "Beside this page: "}
           {files.map((file) => (
@@ -109,7 +123,7 @@ const Proof = ({ data }: Props) => {
         <p class="lead">{lead}</p>
         {strip === undefined ? (
           <div class="cluster">
-            <ClusterView nodes={data.parties.slice(0, data.nodeCount)} moment={moment} />
+            <ClusterView wiring={Wiring.used(data)} moment={moment} />
           </div>
         ) : (
           <StepsView strip={strip} />

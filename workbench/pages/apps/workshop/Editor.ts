@@ -1,4 +1,4 @@
-/** The editor. It has no colours of its own, because colours have a meaning on these pages. Keywords are bold. */
+/** The editor. Its colours avoid yellow, red and green, which have a meaning on these pages. */
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands"
 import { javascript } from "@codemirror/lang-javascript"
 import { bracketMatching, HighlightStyle, indentOnInput, syntaxHighlighting } from "@codemirror/language"
@@ -9,10 +9,11 @@ import { tags } from "@lezer/highlight"
 import type { Mark } from "../../data/Strip.ts"
 import type { Mistake } from "./advice.ts"
 
-const weights = HighlightStyle.define([
-  { tag: [tags.keyword, tags.definitionKeyword, tags.controlKeyword, tags.moduleKeyword], fontWeight: "700" },
+const colours = HighlightStyle.define([
+  { tag: tags.keyword, color: "var(--keyword)", fontWeight: "700" },
   { tag: tags.comment, color: "var(--soft)", fontStyle: "italic" },
-  { tag: [tags.string, tags.number], color: "var(--soft)" }
+  { tag: tags.literal, color: "var(--literal)" },
+  { tag: [tags.variableName, tags.propertyName].map(tags.function), color: "var(--call)" }
 ])
 
 const look = EditorView.theme({
@@ -44,7 +45,7 @@ export const make = ({ onChange, onRun }: { readonly onChange: () => void; reado
     indentOnInput(),
     EditorView.lineWrapping,
     javascript(),
-    syntaxHighlighting(weights),
+    syntaxHighlighting(colours),
     look,
     notes,
     EditorView.contentAttributes.of({ "aria-label": "Your program, in JavaScript", tabindex: "0" }),

@@ -162,7 +162,7 @@ export const withInterventions = ({ interventions: _before, ...flags }: Flags, d
 export const pack = async (text: string): Promise<string> => {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate-raw"))
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer())
-  const base64 = btoa(String.fromCodePoint(...bytes))
+  const base64 = btoa(Array.from(bytes, (byte) => String.fromCodePoint(byte)).join(""))
   return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")
 }
 

@@ -220,9 +220,7 @@ const receive = (answer: Answer, from?: number): void => {
     const { run } = answer
     last = { ...last!, scenario: run.scenario }
     if ("shrink" in flags && !("shrink" in run.scenario.flags)) {
-      const { strategy } = flags
-      const shrunk = { ...run.scenario, flags: { ...(strategy !== undefined && { strategy }), ...run.scenario.flags } }
-      place.value = { ...place.peek(), ...Saved.placeOf(shrunk) }
+      place.value = placeOf(run)
       history.replaceState(undefined, "", Saved.toHash(place.peek()))
     }
     view.value = from === undefined ? { kind: "judged", run } : { kind: "replay", run, from }
@@ -250,6 +248,27 @@ const receive = (answer: Answer, from?: number): void => {
       log
     }
   }
+}
+
+/** The address of a run that was derived from the current test. */
+const placeOf = ({ scenario }: Judged): Saved.Place => {
+  const { strategy } = place.peek().flags
+  const flags = { ...(strategy !== undefined && { strategy }), ...scenario.flags }
+  return { ...place.peek(), ...Saved.placeOf({ ...scenario, flags }) }
+}
+
+/** Makes the smallest run the current test without running it again, and opens the form that changes it. */
+export const adopt = (run: Watched): void => {
+  background.stop()
+  last = { ...last!, scenario: run.scenario }
+  batch(() => {
+    search.value = undefined
+    place.value = placeOf(run)
+    view.value = { kind: "judged", run }
+  })
+  history.pushState(undefined, "", Saved.toHash(place.peek()))
+  document.querySelector<HTMLDetailsElement>("#test")!.open = true
+  reveal("#test")
 }
 
 /** Runs another test of the same challenge. */

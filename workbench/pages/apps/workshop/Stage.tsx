@@ -8,6 +8,7 @@ import * as Finding from "../../../checkers/findings/Finding.ts"
 import type { PageData } from "../../data/PageData.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import type { Moment, Said } from "../../data/Moment.ts"
+import * as Wiring from "../../data/Wiring.ts"
 import * as Player from "../../views/Player.tsx"
 import { Timetable } from "../../views/Timetable.tsx"
 import type { Mark } from "../../data/Strip.ts"
@@ -73,6 +74,12 @@ export const nodesOf = (place: Saved.Place): ReadonlyArray<string> =>
   place.flags["nodes"]?.split(",") ??
   Array.from({ length: Number(Saved.flagOf(place, "node-count") ?? 5) }, (_, index) => `n${index}`)
 
+/** The cluster before a run: the grid if the nodes are told their neighbours, or else all links and the task's store. */
+const wiringOf = (place: Saved.Place): Wiring.Wiring => {
+  const [nodes, store] = [nodesOf(place), tasks[place.id]?.store]
+  return place.id.startsWith("3") ? Wiring.grid(nodes) : Wiring.complete(nodes, store === undefined ? [] : [store])
+}
+
 interface SceneProps {
   readonly headline: ReadonlyArray<Said>
   readonly run?: Judged
@@ -90,7 +97,7 @@ interface SceneProps {
 /** The layout of the stage, which all views share. */
 const Scene = ({ children, headline, moment = {}, player, reason, run, strip, timeline }: SceneProps) => {
   const place = Session.place.value
-  const nodes = run?.data.parties.slice(0, run.data.nodeCount) ?? nodesOf(place)
+  const wiring = useMemo(() => (run ? Wiring.used(run.data) : wiringOf(place)), [run, place])
   const done = Saved.interventionsOf(place.flags)
   /** Breaks a link or a node at the time that is shown, or else a third into the run. Another click undoes that. */
   const toggle = (names: ReadonlyArray<string>, isBroken: boolean) => {
@@ -128,7 +135,7 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
       <div class="reason">{reason}</div>
       {strip ?? (
         <div class="cluster">
-          <ClusterView nodes={nodes} moment={moment} onPress={nodes.length > 1 ? toggle : undefined} />
+          <ClusterView wiring={wiring} moment={moment} onPress={wiring.nodes.length > 1 ? toggle : undefined} />
         </div>
       )}
       {timeline}
@@ -259,7 +266,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
   const invitation = isPartial
     ? "But this was not the test of the challenge."
     : isBreakable
-      ? "Now break it: click a link."
+      ? "Now break it: click a link or a node."
       : undefined
   return (
     <Scene
@@ -277,11 +284,16 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
     >
       <div>
         {isTask && <Searched run={run} />}
+        {isSettled && "operations" in flags && (
+          <p class="quiet" role="status">
+            You can change the operations, nodes and faults of this run under “How it is tested”.
+          </p>
+        )}
         <Log lines={log} />
         <p class="also">
           {watched === "searching" && <span role="status">Looking for the smallest run that fails…</span>}
-          {isSettled && !("operations" in flags) && (
-            <button onClick={() => Session.change({ ...flags, shrink: "true" })}>Change the smallest run</button>
+          {typeof watched === "object" && "operations" in watched.scenario.flags && !("operations" in flags) && (
+            <button onClick={() => Session.adopt(watched)}>Change the smallest run</button>
           )}
           <button onClick={() => (Session.view.value = { kind: "replay", run, from: 0 })}>The whole run</button>
           <button onClick={() => openReport(data)}>Its report</button>

@@ -27,7 +27,7 @@ const App = () => {
         {task !== undefined && <p class="task">{task.text}</p>}
         <div class="tools">
           <div dangerouslySetInnerHTML={{ __html: reference[id] ?? "" }} />
-          <details name="tools">
+          <details name="tools" id="test">
             <summary>
               How it is tested<span>, and what runs: {strategy?.name ?? "your program"}</span>
             </summary>
