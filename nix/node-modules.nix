@@ -6,6 +6,7 @@
 {
   lib,
   runCommand,
+  cacert,
   nodejs_24,
   target,
 }:
@@ -26,7 +27,11 @@ if !current then
 else
   runCommand "glomers-node-modules-${target}"
     {
-      nativeBuildInputs = [ nodejs_24 ];
+      # nixpkgs' Node brings no certificates along, and a build trusts none without cacert.
+      nativeBuildInputs = [
+        cacert
+        nodejs_24
+      ];
 
       outputHashMode = "recursive";
       outputHash = known.nodeModules.${target} or lib.fakeHash;

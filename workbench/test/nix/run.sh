@@ -28,8 +28,12 @@ export npm_config_registry
 # The stand-in for nixpkgs, told where this machine's programs are.
 node=$root/node_modules/node/bin/node
 cp -r workbench/test/nix/nixpkgs "$home/nixpkgs"
+# A build gets the certificates that this machine trusts only through `cacert`, as under Nix's daemon.
+"$node" -p 'tls.getCACertificates().join("\n")' >"$home/certificates.pem"
+unset NODE_EXTRA_CA_CERTS
 "$node" -e 'console.log(JSON.stringify(Object.fromEntries(process.argv.slice(1).map((pair) => pair.split(/=(.*)/s)))))' \
   "bash=$(command -v bash)" \
+  "certificates=$home/certificates.pem" \
   "node=$node" \
   "npm=$(readlink -f "$(command -v npm)")" \
   "maelstrom=$root/workbench/test/maelstrom/fake-maelstrom.mjs" \
@@ -64,6 +68,19 @@ nix flake check "${standIn[@]}" "${quiet[@]}" --no-build "$flake"
 say "nix build installs a glomers that runs without a PATH"
 nix build "${standIn[@]}" --out-link "$home/built" "$flake"
 PATH="" "$home/built/bin/glomers" --version
+
+say "npm's scripts run on the Node 24 of the PATH if the package node cannot start, as in nix develop on NixOS"
+cp -r "$home/glomers" "$home/nixos"
+mkdir -p "$home/nixos/node_modules/node/bin"
+cp -a node_modules/.bin "$home/nixos/node_modules"
+find "$root/node_modules" -mindepth 1 -maxdepth 1 ! -name node ! -name '.*' -exec ln -s {} "$home/nixos/node_modules" \;
+printf '#!/bin/sh\nexit 127\n' >"$home/nixos/node_modules/node/bin/node"
+chmod +x "$home/nixos/node_modules/node/bin/node"
+for script in "prepare" "start -- --time-limit 1 --rate 100" "pretest"; do
+  ln -sf ../node/bin/node "$home/nixos/node_modules/.bin/node"
+  # shellcheck disable=SC2086
+  (cd "$home/nixos" && export PATH=$(dirname "$node"):$PATH && npm run --silent $script && npm run --silent lint -- src/protocol)
+done
 
 # What is run leaves its results in the folder that it is run in.
 cd "$home"

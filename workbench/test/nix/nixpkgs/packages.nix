@@ -1,11 +1,19 @@
 # The packages that the flake uses. `host` has the absolute paths of this machine's bash, Node 24, npm and fake Maelstrom,
-# and its PATH.
+# the certificates that it trusts, and its PATH.
 {
   lib,
   host,
   system,
 }:
 let
+  # As nixpkgs' stdenv begins a build: no certificate is trusted, unless the setup hook of an input names some.
+  setup = inputs: ''
+    export NIX_SSL_CERT_FILE=/no-cert-file.crt SSL_CERT_FILE=/no-cert-file.crt SSL_CERT_DIR=/no-cert-dir
+    for input in ${toString inputs}; do
+      if [ -f $input/nix-support/setup-hook ]; then . $input/nix-support/setup-hook; fi
+    done
+  '';
+
   runCommand =
     name: environment: script:
     derivation (
@@ -25,7 +33,7 @@ let
           "-euo"
           "pipefail"
           "-c"
-          "${script}\nexit"
+          "${setup (environment.nativeBuildInputs or [ ])}\n${script}\nexit"
         ];
       }
     );
@@ -58,10 +66,16 @@ let
 
     mkShell = { packages }: runCommand "shell" { nativeBuildInputs = packages; } "exit 1";
 
+    cacert = runCommand "cacert" { } ''
+      mkdir -p $out/nix-support
+      echo 'export NIX_SSL_CERT_FILE=${host.certificates} SSL_CERT_FILE=${host.certificates}' > $out/nix-support/setup-hook
+    '';
+
+    # nixpkgs builds Node to trust OpenSSL's certificates instead of those that Node brings along.
     nodejs_24 = runCommand "nodejs" { } ''
       mkdir -p $out/bin
       ln -s ${host.node} $out/bin/node
-      printf '#!%s\nexec %s %s "$@"\n' ${host.bash} ${host.node} ${host.npm} > $out/bin/npm
+      printf '#!%s\nexec %s --use-openssl-ca %s "$@"\n' ${host.bash} ${host.node} ${host.npm} > $out/bin/npm
       chmod +x $out/bin/npm
     '';
 
