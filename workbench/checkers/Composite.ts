@@ -17,7 +17,7 @@ import {
   pairs
 } from "../record/History.ts"
 import * as JepsenKeys from "../record/JepsenKeys.ts"
-import * as FaultsInForce from "../world/faults/FaultsInForce.ts"
+import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { Traffic } from "../record/Statistics.ts"
 import * as Latency from "./Latency.ts"
 import { type Checker, type CheckerResults, type CheckOptions, Validity, worst } from "./Verdict.ts"

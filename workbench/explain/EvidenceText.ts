@@ -2,7 +2,7 @@
 import { truncate } from "../../src/protocol/Text.ts"
 import { fate } from "../checkers/findings/fates.ts"
 import type { Operation } from "../record/History.ts"
-import type { FaultInForce } from "../world/faults/FaultsInForce.ts"
+import type { FaultInForce } from "../record/FaultsInForce.ts"
 import type { Evidence } from "./Evidence.ts"
 import type { Transfer } from "../record/Transfers.ts"
 

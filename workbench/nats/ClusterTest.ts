@@ -169,7 +169,9 @@ const makeNetwork = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterNam
     const key = keyOf(message)
     const sent = underWay.get(key) ?? begin(message)
     underWay.delete(key)
-    if (!isLost) {
+    if (isLost) {
+      sent.loss = { by: "fault", nanos: timeline.nowNanos() }
+    } else {
       note("recv", sent)
       clients.get(message.dest)?.(message)
     }

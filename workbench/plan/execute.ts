@@ -2,7 +2,7 @@
 import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/6-transactions/AbortRate.ts"
 import { Durability } from "../../src/services/Storage.ts"
-import { idleFaults } from "../world/faults/FaultsInForce.ts"
+import { idleFaults } from "../record/FaultsInForce.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"
 import * as SimulatedTest from "../run/SimulatedTest.ts"

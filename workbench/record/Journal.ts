@@ -28,9 +28,9 @@ export interface NumberedMessage extends Message {
   readonly id: number
 }
 
-/** How the simulated network lost a message: by chance when it was sent, or later at a cut link. */
+/** How the network lost a message: by chance when it was sent, later at a cut link, or by a fault that it only saw. */
 export interface Loss {
-  readonly by: "chance" | "cut"
+  readonly by: "chance" | "cut" | "fault"
   readonly nanos: number
 }
 

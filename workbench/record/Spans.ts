@@ -7,7 +7,7 @@
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { Journal, NumberedMessage } from "./Journal.ts"
 import { isClient } from "./isClient.ts"
-import { reaction } from "./Transfers.ts"
+import * as Trace from "./Trace.ts"
 
 /**
  * - `place`: the node, service or client that spent the time.
@@ -29,30 +29,30 @@ export interface Span {
 
 /** The spans of a journal, each after its parent. */
 export const make = (journal: Journal): ReadonlyArray<Span> => {
+  const trace = Trace.make({ journal })
   const spans: Array<{ -readonly [Key in keyof Span]: Span[Key] }> = []
   /** The spans of the sender and the receiver of each message. A reply shares those of its request. */
   const byId = new Map<number, { readonly client: number; server?: number }>()
-  const requests = new Map<string, number>()
   /** The unanswered requests of each node, and the last message that it received. */
   const open = new Map<string, Set<number>>()
   const latest = new Map<string, { readonly at: number; readonly cause: number | undefined }>()
 
   const causeOf = (node: string, now: number): number | undefined => {
     const last = latest.get(node)
-    return last !== undefined && now - last.at <= reaction ? last.cause : [...(open.get(node) ?? [])].at(-1)
+    return last !== undefined && now - last.at <= Trace.reaction ? last.cause : [...(open.get(node) ?? [])].at(-1)
   }
 
   for (const { event, message, timeNanos: now } of journal) {
     const { body, dest, id, src } = message
     const { in_reply_to: answered, msg_id: asked } = body
     const isReply = event === "send" && answered !== undefined
-    const ends = byId.get(isReply ? (requests.get(`${dest} ${src} ${JSON.stringify(answered)}`) ?? -1) : id)
+    const ends = byId.get(isReply ? (trace.requestOf(trace.byId(id)!)?.message.id ?? -1) : id)
     if (event === "send" && answered === undefined) {
       const parent = isClient(src) ? undefined : causeOf(src, now)
       byId.set(id, { client: spans.length })
-      requests.set(`${src} ${dest} ${JSON.stringify(asked)}`, id)
       const kind = asked === undefined ? "producer" : "client"
-      spans.push({ place: src, kind, parent, from: now, to: now, message, problem: "did not arrive" })
+      const problem = trace.fateOf(trace.byId(id)!).kind === "lost" ? "was lost" : undefined
+      spans.push({ place: src, kind, parent, from: now, to: now, message, problem })
     } else if (event === "send" && ends?.server !== undefined) {
       Object.assign(spans[ends.server]!, { to: now, problem: errorOf(message) })
       open.get(src)?.delete(ends.server)

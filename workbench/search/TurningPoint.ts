@@ -8,7 +8,7 @@ import { isBetweenServers, pair, parsed, type RawTransfer, Transfer } from "../r
 import { allNodes, type ClientBinding } from "../record/History.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { list } from "../data/list.ts"
-import * as FaultsInForce from "../world/faults/FaultsInForce.ts"
+import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { isClient } from "../record/isClient.ts"
 import type { TestOptions } from "../run/TestOptions.ts"
 import type { TestRecord } from "../run/TestProgram.ts"

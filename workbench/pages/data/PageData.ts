@@ -2,7 +2,7 @@
 import type { Evidence } from "../../explain/Evidence.ts"
 import type { Figure } from "../../plan/ReportTable.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
-import type { FaultInForce } from "../../world/faults/FaultsInForce.ts"
+import type { FaultInForce } from "../../record/FaultsInForce.ts"
 import type { Strip } from "./Strip.ts"
 
 /** The name of the page in a run's folder. */

@@ -63,7 +63,7 @@ describe("the spans of a journal", () => {
       ["lin-kv read server", 2, 6, 6, "error 20: no such key"],
       ["n0 write client", 1, 30, 32, undefined],
       ["lin-kv write server", 4, 31, 31, undefined],
-      ["n0 news producer", undefined, 60, 60, "did not arrive"]
+      ["n0 news producer", undefined, 60, 60, undefined]
     ])
   })
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Operation } from "../../../record/History.ts"
-import { idleFaults } from "../../../world/faults/FaultsInForce.ts"
+import { idleFaults } from "../../../record/FaultsInForce.ts"
 
 const history = (...entries: ReadonlyArray<readonly [f: string, value: unknown]>): ReadonlyArray<Operation> =>
   entries.map(([f, value], index) => ({ index, time: index, type: "info", process: "nemesis", f, value }))

@@ -11,7 +11,7 @@ import type { Faults } from "../../../world/network/Fate.ts"
 import * as Network from "../../../world/network/Network.ts"
 import type { RunningNode } from "../../../world/hosts/NodeHost.ts"
 import type { DiskFault } from "../../../world/disk/SimulatedDisk.ts"
-import { idleFaults } from "../../../world/faults/FaultsInForce.ts"
+import { idleFaults } from "../../../record/FaultsInForce.ts"
 import type { ClockSetting } from "../../../world/time/VirtualTime.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 

@@ -5,12 +5,10 @@
  * stored histories and for Maelstrom's, and new kinds of faults need no change here.
  */
 import { Predicate, Schema } from "effect"
-import { append } from "../../data/MultiMap.ts"
-import { list } from "../../data/list.ts"
-import type { History, Operation } from "../../record/History.ts"
-import type { Faults } from "../network/Fate.ts"
-import type { Loss } from "../../record/Journal.ts"
-import type { Grudge } from "./Targets.ts"
+import { append } from "../data/MultiMap.ts"
+import { list } from "../data/list.ts"
+import type { History, Operation } from "./History.ts"
+import type { Loss } from "./Journal.ts"
 
 /**
  * A fault and its duration.
@@ -29,6 +27,14 @@ export const FaultInForce = Schema.Struct({
 })
 export interface FaultInForce extends Schema.Schema.Type<typeof FaultInForce> {}
 
+/** The probability with which the network loses messages during a whole test. */
+export interface Constant {
+  readonly loss: number
+}
+
+/** For each node, the nodes from which it receives nothing. */
+type Grudge = { readonly [dest: string]: ReadonlyArray<string> }
+
 export interface Span {
   readonly from: number
   readonly to: number
@@ -41,12 +47,12 @@ export interface Span {
  * Returns a function that finds the faults in force during a period, in order of their beginning. `constant` are the
  * network's faults during the whole test.
  */
-export const make = (history: History, constant?: Faults): ((span: Span) => ReadonlyArray<FaultInForce>) => {
+export const make = (history: History, constant?: Constant): ((span: Span) => ReadonlyArray<FaultInForce>) => {
   const all = periods(history, constant)
   return ({ from, mayMatter = () => true, nodes, to }) =>
     during(all, from, to).flatMap((period) => {
       const fault = inWords(period, nodes)
-      return mayMatter(fault, effectOf(period)) ? fault : []
+      return mayMatter(fault, period.effect) ? fault : []
     })
 }
 
@@ -54,12 +60,13 @@ export const make = (history: History, constant?: Faults): ((span: Span) => Read
  * Returns a function that finds the fault due to which a message between two servers was lost. Undefined if no fault
  * explains it. Without the network's own record of the loss, the times of the faults decide.
  */
-export const culprits = (history: History, constant?: Faults) => {
+export const culprits = (history: History, constant?: Constant) => {
   const all = periods(history, constant)
   return (src: string, dest: string, sent: number, loss?: Loss): FaultInForce | undefined => {
-    const [earliest, latest] = loss === undefined ? [sent, sent + longestWay] : [loss.nanos - 1, loss.nanos + 1]
+    const exact = loss?.by === "fault" ? undefined : loss
+    const [earliest, latest] = exact === undefined ? [sent, sent + longestWay] : [exact.nanos - 1, exact.nanos + 1]
     const cause = during(all, earliest, latest)
-      .filter((fault) => loss === undefined || (effectOf(fault) === "isolated") === (loss.by === "cut"))
+      .filter(({ effect }) => exact === undefined || (effect === "isolated") === (exact.by === "cut"))
       .toSorted((left, right) => left.from - right.from)
       .findLast((fault) => stops(fault, src, dest, sent))
     return cause && inWords(cause, new Set([src, dest]))
@@ -74,38 +81,55 @@ const stops = ({ from, name, struck }: Period, src: string, dest: string, sent: 
     return name === "loss"
   }
   const [done, targets] = struck as readonly [unknown, unknown]
-  return (done === "isolated" || (done === "lost" && from === Math.round(sent))) && Predicate.isObject(targets)
-    ? Object.hasOwn(targets, dest) && (targets as Grudge)[dest]!.some((other) => other === src)
-    : done === "crashed" && nodesOf(struck).includes(dest)
+  const isOfLinks =
+    (done === "isolated" || (done === "lost" && from === Math.round(sent))) && Predicate.isObject(targets)
+  return isOfLinks && Object.hasOwn(targets, dest) && (targets as Grudge)[dest]!.includes(src)
 }
 
 /** The times at which each node crashed, in nanoseconds of the history's time. */
 export const crashes = (history: History): ReadonlyMap<string, ReadonlyArray<number>> => {
   const times = new Map<string, Array<number>>()
-  for (const { from, nodes } of periods(history).filter((period) => effectOf(period) === "crashed")) {
+  for (const { from, nodes } of periods(history).filter(({ effect }) => effect === "crashed")) {
     nodes.forEach((node) => append(times, node, from))
   }
   return times
 }
 
-const inWords = ({ struck, ...fault }: Period, nodes: ReadonlySet<string>): FaultInForce => ({
-  ...fault,
-  description: describe(fault.name, struck, nodes)
+/** A fault in words, as far as it concerns these nodes. */
+export const inWords = ({ from, name, nodes, struck, to }: Period, concerned: ReadonlySet<string>): FaultInForce => ({
+  name,
+  description: describe(name, struck, concerned),
+  nodes,
+  from,
+  ...(to !== undefined && { to })
 })
 
-interface Period extends Omit<FaultInForce, "description"> {
-  /** The value of the fault's entry. */
+/**
+ * A fault from the request to begin it until it had ended.
+ *
+ * - `struck`: the value of its entry in the history.
+ * - `effect`: what it did to its nodes, such as `isolated` or `paused`.
+ * - `struckAt`: the time at which it had taken effect.
+ */
+export interface Period extends Omit<FaultInForce, "description"> {
   readonly struck: unknown
+  readonly effect: unknown
+  readonly struckAt: number
 }
 
-const effectOf = ({ struck }: Period): unknown => (Array.isArray(struck) ? struck[0] : undefined)
+/** The links that a partition cuts, each from a sender to a receiver. */
+export const linksOf = ({ effect, struck }: Period): ReadonlyArray<readonly [src: string, dest: string]> =>
+  Object.entries(effect === "isolated" ? (struck as readonly [unknown, Grudge])[1] : {}).flatMap(([dest, sources]) =>
+    sources.map((src) => [src, dest] as const)
+  )
 
 const during = (all: ReadonlyArray<Period>, earliest: number, latest: number): ReadonlyArray<Period> =>
   all.filter(({ from, to = Number.POSITIVE_INFINITY }) => from <= latest && to >= earliest)
 
-const periods = (history: History, constant?: Faults): ReadonlyArray<Period> => {
+/** All faults of a history, in order of their beginning. */
+export const periods = (history: History, constant?: Constant): ReadonlyArray<Period> => {
   // Of the constant faults, only loss can explain an anomaly.
-  const found: Array<Period> = constant?.loss ? [{ name: "loss", struck: constant.loss, nodes: [], from: 0 }] : []
+  const found = constant?.loss ? [periodOf("loss", constant.loss, 0, 0)] : []
   const asked = new Map<string, Operation>()
   const current = new Map<string, number>()
   for (const entry of history) {
@@ -126,13 +150,18 @@ const periods = (history: History, constant?: Faults): ReadonlyArray<Period> => 
       current.delete(name)
     } else if (Array.isArray(entry.value) && entry.value[0] === "lost") {
       // The loss of a single message is over at once.
-      found.push({ name, struck: entry.value, nodes: nodesOf(entry.value), from: entry.time, to: entry.time })
+      found.push({ ...periodOf(name, entry.value, entry.time, entry.time), to: entry.time })
     } else if (direction === "start" && index === undefined && isStrike(entry.value)) {
       current.set(name, found.length)
-      found.push({ name, struck: entry.value, nodes: nodesOf(entry.value), from: asking.time })
+      found.push(periodOf(name, entry.value, asking.time, entry.time))
     }
   }
   return found
+}
+
+const periodOf = (name: string, struck: unknown, from: number, struckAt: number): Period => {
+  const effect: unknown = Array.isArray(struck) ? struck[0] : undefined
+  return { name, struck, effect, nodes: nodesOf(struck), from, struckAt }
 }
 
 const isAsking = ({ f, value }: Operation): boolean =>
