@@ -14,8 +14,8 @@
  */
 import { Struct } from "effect"
 import type { News } from "./Flush.ts"
-import * as Logs from "./Logs.ts"
-import type { Gossip, Run } from "./Message.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import type { Gossip, Run } from "./Gossip.ts"
 import {
   arm,
   collectorOf,
@@ -46,7 +46,7 @@ export const push = (replica: Replica) => {
     log.pushed = log.count
     if (peers.size === 0 && settings.hasSnapshots) {
       // There is no other node that could request them.
-      Logs.drop(log, log.count)
+      ReplicaLogs.drop(log, log.count)
     }
   }
   const news = [...logs.all.keys()].filter(
@@ -85,7 +85,7 @@ const multicast = (
   runs: ReadonlyArray<Run>,
   isAsking: boolean
 ) => {
-  const { id } = Logs.currentView(replica.logs)
+  const { id } = ReplicaLogs.currentView(replica.logs)
   const isInFull = replica.multicastView !== id
   const message = write(replica, { runs }, { isInFull, hasStable: true, hasSettled: true })
   replica.multicastView = id
@@ -120,7 +120,8 @@ export const expectConfirmation = (replica: Replica, timer: "anew" | "next" = "a
 export const onConfirm = (replica: Replica) => {
   const { awaited, confirmed, expected = { counts: [], isAsked: false }, logs } = replica
   const { replaceable, targets } = roleOf(replica)
-  const isMissing = (items: Logs.Counts) => replaceable && targets.every(({ have }) => Logs.isAhead(items, have))
+  const isMissing = (items: ReplicaLogs.Counts) =>
+    replaceable && targets.every(({ have }) => ReplicaLogs.isAhead(items, have))
   replica.expected = undefined
   if (awaited <= confirmed && !isMissing(expected.counts)) {
     // More items may have been pushed in the meantime.
@@ -158,7 +159,7 @@ const askToConfirm = (replica: Replica, peer: Peer) => {
  * Counts how many of this node's items a peer has. If the node has several logs, the items of a later log count only if
  * the peer has all items of the earlier logs.
  */
-export const confirm = (replica: Replica, have: Logs.Counts) => {
+export const confirm = (replica: Replica, have: ReplicaLogs.Counts) => {
   const { logs, own } = replica
   const firstGap = own.findIndex((position) => (have[position] ?? 0) < logs.all[position]!.count)
   const complete = firstGap < 0 ? own : own.slice(0, firstGap + 1)
@@ -176,8 +177,8 @@ export const answer = (replica: Replica, peer: Peer, question: "always" | "diffe
   peer.sentView = undefined
   const needsSnapshot = logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
   const [runs = [], ...others] = needsSnapshot ? [] : partsFrom(replica, peer.have)
-  const isBehind = Logs.isAhead(peer.have, Logs.counts(logs))
-  if (Logs.isAhead(repaired, peer.have)) {
+  const isBehind = ReplicaLogs.isAhead(peer.have, ReplicaLogs.counts(logs))
+  if (ReplicaLogs.isAhead(repaired, peer.have)) {
     // The peer lacks items from this node's last repair, so other nodes may lack them too.
     compareSoon(replica, 1)
   }
@@ -191,7 +192,7 @@ export const answer = (replica: Replica, peer: Peer, question: "always" | "diffe
 }
 
 /** Items from the given counts on, in parts that fit into a message each. */
-const partsFrom = (replica: Replica, have: Logs.Counts): ReadonlyArray<ReadonlyArray<Run>> => {
+const partsFrom = (replica: Replica, have: ReplicaLogs.Counts): ReadonlyArray<ReadonlyArray<Run>> => {
   const from = replica.logs.all.map((_, position) => have[position] ?? 0)
   const parts: Array<ReadonlyArray<Run>> = []
   while (parts.length < maxParts) {
@@ -209,7 +210,7 @@ const partsFrom = (replica: Replica, have: Logs.Counts): ReadonlyArray<ReadonlyA
 
 /** Requests items that the peer has reported and that have not arrived. Asks again if that request is lost. */
 export const onGap = (replica: Replica, peer: Peer) => {
-  if (Logs.isAhead(peer.have, Logs.counts(replica.logs))) {
+  if (ReplicaLogs.isAhead(peer.have, ReplicaLogs.counts(replica.logs))) {
     ask(replica, peer, "difference", "loss")
     arm(replica, `gap ${peer.index}`, "next")
   }
@@ -246,14 +247,14 @@ const isReportDue = (replica: Replica): boolean =>
  * last request are avoided, as they may be out of reach.
  */
 const choosePeer = (replica: Replica): Peer => {
-  const present = Logs.counts(replica.logs)
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && Logs.isAhead(present, have))
+  const present = ReplicaLogs.counts(replica.logs)
+  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && ReplicaLogs.isAhead(present, have))
   return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
 }
 
 /** Called when lost items arrive. Other nodes probably lack them too, so counts are soon compared with some peers. */
 export const spreadRepair = (replica: Replica) => {
-  replica.repaired = Logs.counts(replica.logs)
+  replica.repaired = ReplicaLogs.counts(replica.logs)
   compareSoon(replica, Math.max(minComparisons, Math.round(2 * Math.log2(replica.peers.size + 1))))
   compareWhenQuiet(replica)
 }

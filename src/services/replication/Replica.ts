@@ -4,8 +4,8 @@ import type { NodeId } from "../../protocol/NodeId.ts"
 import type { Incarnation } from "../Incarnation.ts"
 import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "./hash.ts"
-import * as Logs from "./Logs.ts"
-import type { Gossip, LogName } from "./Message.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import type { Gossip, LogName } from "./Gossip.ts"
 import type { Topology } from "./Topology.ts"
 
 export interface Settings {
@@ -84,14 +84,14 @@ export type Timer = "flush" | "confirm" | `gap ${number}` | "quiet" | "repair" |
 /** This replica's knowledge of a peer. Reset when the peer restarts. */
 const newPeer = () => ({
   /** The peer's last report: how many items it has of each log, and the id of its view. */
-  have: [] as Logs.Counts,
+  have: [] as ReplicaLogs.Counts,
   view: undefined as number | undefined,
   /** The last view that the peer has sent in full, with the names of all logs. */
-  receivedView: undefined as Logs.View | undefined,
+  receivedView: undefined as ReplicaLogs.View | undefined,
   /** The id of the last view that this replica has sent to the peer in full. */
   sentView: undefined as number | undefined,
   /** The peer's first report that names this node's present log, and so was sent after this node's start. */
-  firstReport: undefined as Logs.Counts | undefined,
+  firstReport: undefined as ReplicaLogs.Counts | undefined,
   /**
    * Why and when the peer was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are
    * known to have been lost. Otherwise they may just have been in flight.
@@ -117,7 +117,7 @@ const newReplica = (settings: Settings, seed: number, now: number) => ({
   peers: new Map<NodeId, Peer>(
     settings.nodeIds.flatMap((id, index) => (id === settings.self ? [] : [[id, { id, index, ...newPeer() }]]))
   ),
-  logs: Logs.make(),
+  logs: ReplicaLogs.make(),
   /**
    * The positions of this node's logs since it started. It appends to the last one. There is more than one only if the
    * node's clock was set back before it started.
@@ -135,10 +135,10 @@ const newReplica = (settings: Settings, seed: number, now: number) => ({
   confirmed: 0,
   awaited: 0,
   /** The counts that a target should report before the timer `confirm` fires, and whether it was asked to. */
-  expected: undefined as { readonly counts: Logs.Counts; readonly isAsked: boolean } | undefined,
+  expected: undefined as { readonly counts: ReplicaLogs.Counts; readonly isAsked: boolean } | undefined,
 
   /** The counts after the last repair, and how many more comparisons follow it. */
-  repaired: [] as Logs.Counts,
+  repaired: [] as ReplicaLogs.Counts,
   comparisonsLeft: 0,
   /** When the timer `quiet` was last restarted. */
   quietSince: -Infinity,
@@ -167,14 +167,14 @@ export const make = (settings: Settings, incarnation: Incarnation, seed: number,
 }
 
 /** The log to which this node appends. */
-export const ownLog = ({ logs, own }: Replica): Logs.Log => logs.all[own.at(-1)!]!
+export const ownLog = ({ logs, own }: Replica): ReplicaLogs.Log => logs.all[own.at(-1)!]!
 
 /** How many items this node has appended since it started. */
 export const appendedCount = ({ logs, own }: Replica): number =>
   own.reduce((sum, position) => sum + logs.all[position]!.count, 0)
 
 /** How many items of each log this replica has. */
-export const includes = ({ logs }: Replica): Included => logs.all.map((log) => [Logs.nameOf(log), log.count])
+export const includes = ({ logs }: Replica): Included => logs.all.map((log) => [ReplicaLogs.nameOf(log), log.count])
 
 /**
  * How many items of a log this replica reports. Its own new items count once they are pushed: otherwise peers would
@@ -190,7 +190,7 @@ export const reportedCount = ({ logs, own }: Replica, position: number): number 
 export const learn = ({ logs, peers, settings }: Replica, name: LogName): number => {
   const [node] = name
   const newest = logs.newest[node]
-  const position = Logs.positionOf(logs, name)
+  const position = ReplicaLogs.positionOf(logs, name)
   const peer = peers.get(settings.nodeIds[node]!)
   if (peer !== undefined && newest !== undefined && newest !== logs.newest[node]) {
     Object.assign(peer, newPeer())
@@ -201,7 +201,7 @@ export const learn = ({ logs, peers, settings }: Replica, name: LogName): number
 export const peersOf = ({ peers }: Replica): ReadonlyArray<Peer> => [...peers.values()]
 
 /** Whether all nodes are in this replica's view, so no further item of a closed log can arrive. */
-export const isSettled = ({ logs, settled }: Replica): boolean => settled === Logs.currentView(logs).id
+export const isSettled = ({ logs, settled }: Replica): boolean => settled === ReplicaLogs.currentView(logs).id
 
 /**
  * The first node, which collects the reports of all others to find out which items are stable. Undefined at that node.

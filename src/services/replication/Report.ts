@@ -5,14 +5,14 @@
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
  */
 import * as MessageRoom from "../MessageRoom.ts"
-import * as Logs from "./Logs.ts"
-import type { Gossip, Run } from "./Message.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import type { Gossip, Run } from "./Gossip.ts"
 import { collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
 
 /** Sends a peer the given fields, together with a report. */
 export const send = (replica: Replica, to: Peer, fields: Partial<Gossip>) => {
   const { logs, multicastView, now } = replica
-  const { id } = Logs.currentView(logs)
+  const { id } = ReplicaLogs.currentView(logs)
   const isInFull = (to.view ?? multicastView) !== id && to.sentView !== id
   to.sentView = id
   const hasStable = now - to.sentStableAt >= sendStableAfter
@@ -36,12 +36,12 @@ export const write = (
   include: { readonly isInFull: boolean; readonly hasStable: boolean; readonly hasSettled: boolean }
 ): Gossip => {
   const { logs, settled } = replica
-  const { id, present } = Logs.reportView(logs)
+  const { id, present } = ReplicaLogs.reportView(logs)
   // After an id, a message can only refer to present logs.
-  const isInFull = include.isInFull || runs.some(([position]) => Logs.isClosed(logs, position))
+  const isInFull = include.isInFull || runs.some(([position]) => ReplicaLogs.isClosed(logs, position))
   const positions = isInFull ? [...logs.all.keys()] : present
   return {
-    logs: isInFull ? logs.all.map(Logs.nameOf) : id,
+    logs: isInFull ? logs.all.map(ReplicaLogs.nameOf) : id,
     have: positions.map((position) => reportedCount(replica, position)),
     runs: isInFull ? runs : runs.map(([position, ...run]) => [present.indexOf(position), ...run]),
     ...(include.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
@@ -53,7 +53,7 @@ export const write = (
 /** Items from the given counts on, as many as fit into a message: of all logs, or of those at these positions. */
 export const runsFrom = (
   replica: Replica,
-  from: Logs.Counts,
+  from: ReplicaLogs.Counts,
   positions: Iterable<number> = replica.logs.all.keys()
 ): ReadonlyArray<Run> => {
   const { maxItems } = replica.settings
@@ -72,23 +72,23 @@ export const runsFrom = (
 }
 
 /** The view that a message refers to. Undefined if it has only an id, which this replica does not know. */
-export const readView = (replica: Replica, peer: Peer, { have, logs }: Gossip): Logs.View | undefined => {
-  const own = Logs.currentView(replica.logs)
+export const readView = (replica: Replica, peer: Peer, { have, logs }: Gossip): ReplicaLogs.View | undefined => {
+  const own = ReplicaLogs.currentView(replica.logs)
   if (typeof logs === "number") {
     return [own, peer.receivedView, ...replica.logs.reported].find((view) => view?.id === logs)
   }
   const positions = logs.map((name) => learn(replica, name))
-  peer.receivedView = Logs.viewOf(replica.logs, positions, have)
+  peer.receivedView = ReplicaLogs.viewOf(replica.logs, positions, have)
   return peer.receivedView
 }
 
 /** The counts of a message, in the order of this replica's list of logs. `positions` are those of the counts. */
 export const align = (
   { logs: { all } }: Replica,
-  { closed }: Logs.View,
+  { closed }: ReplicaLogs.View,
   positions: ReadonlyArray<number>,
-  have: Logs.Counts
-): Logs.Counts => {
+  have: ReplicaLogs.Counts
+): ReplicaLogs.Counts => {
   const aligned = all.map(() => 0)
   for (const [position, count] of closed) {
     aligned[position] = count
@@ -103,8 +103,8 @@ export const align = (
 export const noteReport = (
   replica: Replica,
   peer: Peer,
-  view: Logs.View,
-  have: Logs.Counts,
+  view: ReplicaLogs.View,
+  have: ReplicaLogs.Counts,
   { forward, from, settled }: Gossip
 ): void => {
   peer.have = have

@@ -55,8 +55,8 @@
  */
 import * as Incarnation from "../Incarnation.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Logs from "./Logs.ts"
-import { type Gossip, isSound } from "./Message.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import { type Gossip, isSound } from "./Gossip.ts"
 import {
   type Action,
   arm,
@@ -182,7 +182,7 @@ const endIfCaughtUp = (replica: Replica) => {
   const reports = peersOf(replica).flatMap(({ firstReport }) => (firstReport === undefined ? [] : [firstReport]))
   // This node and half of its peers, rounded up, are a majority.
   const needed = attempts < maxAttempts ? peers.size : Math.ceil(peers.size / 2)
-  const lacksNone = () => !reports.some((have) => Logs.isAhead(have, Logs.counts(logs)))
+  const lacksNone = () => !reports.some((have) => ReplicaLogs.isAhead(have, ReplicaLogs.counts(logs)))
   if (catchUp === "wanted" && reports.length >= needed && lacksNone()) {
     replica.catchUp = "done"
     emit(replica, { _tag: "CaughtUp" })
@@ -219,7 +219,7 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
  * Accepts a message of the peer's present incarnation, in four phases. Each phase reads the state that the earlier
  * phases have left.
  */
-const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) => {
+const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: Gossip) => {
   const { logs, own } = replica
   const positions = typeof message.logs === "number" ? view.present : message.logs.map((name) => learn(replica, name))
   if (positions.length !== message.have.length) {
@@ -261,7 +261,7 @@ const accept = (replica: Replica, peer: Peer, view: Logs.View, message: Gossip) 
   if (message.ask !== undefined) {
     Delivery.answer(replica, peer, message.ask)
   }
-  if (Logs.isAhead(have, Logs.counts(logs))) {
+  if (ReplicaLogs.isAhead(have, ReplicaLogs.counts(logs))) {
     arm(replica, `gap ${peer.index}`, "if idle")
   }
 }
@@ -293,9 +293,9 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
   if (log === undefined || replica.own.includes(position)) {
     return false
   }
-  const [next, added] = Logs.add(replica.logs, position, first, items)
+  const [next, added] = ReplicaLogs.add(replica.logs, position, first, items)
   if (added.length > 0) {
-    emit(replica, { _tag: "Deliver", log: Logs.nameOf(log), first: next, items: added })
+    emit(replica, { _tag: "Deliver", log: ReplicaLogs.nameOf(log), first: next, items: added })
   }
   return added.length > 0
 }
@@ -303,7 +303,7 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
 /** Counts the first `count` items of a log, which are part of a state that was merged, and delivers the later items. */
 const skip = (replica: Replica, position: number, count: number) => {
   if (count > replica.logs.all[position]!.count) {
-    Logs.skip(replica.logs, position, count)
+    ReplicaLogs.skip(replica.logs, position, count)
     add(replica, position, count, [])
   }
 }
@@ -336,7 +336,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
 }
 
 /** Takes over the stable counts that a peer has reported, for the logs at these positions. */
-const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable: Logs.Counts): void => {
+const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable: ReplicaLogs.Counts): void => {
   for (const [index, count] of stable.entries()) {
     const log = logs.all[positions[index]!]!
     // If this node has fewer items, it has restarted since, and the count predates the restart.
@@ -356,7 +356,7 @@ const truncate = (replica: Replica) => {
     const peers = peersOf(replica)
     const isComplete = peers.every(({ view }) => view !== undefined)
     for (const [position, log] of replica.logs.all.entries()) {
-      Logs.drop(log, Math.min(log.stable, log.count))
+      ReplicaLogs.drop(log, Math.min(log.stable, log.count))
       if (isComplete) {
         const everywhere = Math.min(log.count, ...peers.map(({ have }) => have[position] ?? 0))
         log.stable = Math.max(log.stable, everywhere)
@@ -367,7 +367,7 @@ const truncate = (replica: Replica) => {
 
 /** Settles the view of this replica if all peers are in it, or if this peer has reported that all nodes are. */
 const settleIfAgreed = (replica: Replica, peer: Peer) => {
-  const { id } = Logs.currentView(replica.logs)
+  const { id } = ReplicaLogs.currentView(replica.logs)
   if (replica.settled !== id && (peer.settled === id || peersOf(replica).every(({ view }) => view === id))) {
     settle(replica)
   }
@@ -375,8 +375,9 @@ const settleIfAgreed = (replica: Replica, peer: Peer) => {
 
 const settle = (replica: Replica) => {
   const { logs } = replica
-  const { closed, id, present } = Logs.currentView(logs)
-  const namesOf = (positions: ReadonlyArray<number>) => positions.map((position) => Logs.nameOf(logs.all[position]!))
+  const { closed, id, present } = ReplicaLogs.currentView(logs)
+  const namesOf = (positions: ReadonlyArray<number>) =>
+    positions.map((position) => ReplicaLogs.nameOf(logs.all[position]!))
   replica.settled = id
   for (const [position, count] of closed) {
     const log = logs.all[position]!

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync } from "node:fs"
 import { assert, expect, it } from "@effect/vitest"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Gossip, LogName } from "../../../src/services/replication/Message.ts"
+import type { Gossip, LogName } from "../../../src/services/replication/Gossip.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step } from "../../../src/services/replication/Step.ts"
 import { direct } from "../../../src/services/replication/Topology.ts"

@@ -5,8 +5,8 @@
  * New items are pushed at once. Nodes lose everything when they crash.
  */
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as Logs from "../../../src/services/replication/Logs.ts"
-import type { LogName } from "../../../src/services/replication/Message.ts"
+import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
+import type { LogName } from "../../../src/services/replication/Gossip.ts"
 import { murmurMix } from "../../../src/services/replication/hash.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step as rightStep } from "../../../src/services/replication/Step.ts"
@@ -106,7 +106,7 @@ export const make = ({
 
       const send = (to: NodeId, message: Message) => void sent.push({ to: nodeIds.indexOf(to), message })
       const textOf = ([node, incarnation]: LogName) => `${nodeIds[node]} ${incarnation}`
-      const ownLog = () => textOf(Logs.nameOf(Replica.ownLog(node.replica)))
+      const ownLog = () => textOf(ReplicaLogs.nameOf(Replica.ownLog(node.replica)))
       const run = (event: Replica.Event) => step(node.replica, event, node.now).forEach(carryOut)
 
       const carryOut = (action: Replica.Action): void => {

@@ -3,7 +3,7 @@ import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
-import * as Journal from "../../../../src/services/replication/Journal.ts"
+import * as ReplicaJournal from "../../../../src/services/replication/ReplicaJournal.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../../src/services/Storage.ts"
 import { StorageError } from "../../../../src/services/storage/StorageError.ts"
@@ -116,9 +116,11 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
       })
   })
   const again: Effect.Effect<void> = Effect.suspend(() => journal.checkpoint([], []))
-  const journal: Effect.Success<ReturnType<typeof Journal.open>> = yield* Journal.open("log", nodeIds, again).pipe(
-    Effect.provideService(Storage, disk)
-  )
+  const journal: Effect.Success<ReturnType<typeof ReplicaJournal.open>> = yield* ReplicaJournal.open(
+    "log",
+    nodeIds,
+    again
+  ).pipe(Effect.provideService(Storage, disk))
   return { journal, done }
 })
 

@@ -6,8 +6,8 @@
  */
 import { assert } from "@effect/vitest"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { LogName } from "../../../../src/services/replication/Message.ts"
-import * as Logs from "../../../../src/services/replication/Logs.ts"
+import type { LogName } from "../../../../src/services/replication/Gossip.ts"
+import * as ReplicaLogs from "../../../../src/services/replication/ReplicaLogs.ts"
 import * as Replica from "../../../../src/services/replication/Replica.ts"
 import { step } from "../../../../src/services/replication/Step.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../../src/services/replication/Topology.ts"
@@ -183,7 +183,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
 
     append: (index: number) => {
       const { appended, replica, state } = machines[index]!
-      const log = textOf(Logs.nameOf(Replica.ownLog(replica)))
+      const log = textOf(ReplicaLogs.nameOf(Replica.ownLog(replica)))
       const item: Item = [log, listOf(written, log).length]
       listOf(written, log).push(item)
       listOf(state, log).push(item)
@@ -243,14 +243,18 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       return {
         state: new Map(
           replica.logs.all.flatMap((log) => {
-            const name = textOf(Logs.nameOf(log))
+            const name = textOf(ReplicaLogs.nameOf(log))
             const items = state.get(name)?.slice(0, log.start) ?? []
             return items.length > 0 ? [[name, items] as const] : []
           })
         ),
         started: {
-          includes: replica.logs.all.map((log) => [Logs.nameOf(log), log.start]),
-          runs: replica.logs.all.map((log) => [Logs.nameOf(log), log.start, log.items.slice(0, log.count - log.start)])
+          includes: replica.logs.all.map((log) => [ReplicaLogs.nameOf(log), log.start]),
+          runs: replica.logs.all.map((log) => [
+            ReplicaLogs.nameOf(log),
+            log.start,
+            log.items.slice(0, log.count - log.start)
+          ])
         }
       }
     },
@@ -286,12 +290,12 @@ export type Machines = ReturnType<typeof make>
 /** Invariants: a node appends to its present log, has the items that it counts, and they are a prefix of each log. */
 export const isConsistent = ({ machines, written }: Machines): void => {
   for (const [index, { replica, state }] of machines.entries()) {
-    assert.isFalse(Logs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)
+    assert.isFalse(ReplicaLogs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)
     for (const [log, items] of state) {
       assert.deepStrictEqual(items, written.get(log)!.slice(0, items.length))
     }
     for (const log of replica.logs.all) {
-      const name = textOf(Logs.nameOf(log))
+      const name = textOf(ReplicaLogs.nameOf(log))
       assert.strictEqual(state.get(name)?.length ?? 0, log.count, `${name} at n${index}`)
     }
   }

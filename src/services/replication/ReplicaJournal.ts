@@ -6,7 +6,7 @@ import { Count, VersionVector } from "./VersionVector.ts"
 import { logged } from "../Timers.ts"
 import { Incarnation } from "../Incarnation.ts"
 import { openCheckpointed } from "../storage/Journal.ts"
-import { LogName } from "./Message.ts"
+import { LogName } from "./Gossip.ts"
 import type { Included } from "./Replica.ts"
 
 /** `version` counts the items of `view.logs` that the state includes. Earlier releases also wrote `view.retired`. */

@@ -12,7 +12,7 @@
 import type { Schema } from "effect"
 import type { Incarnation } from "../Incarnation.ts"
 import { murmurMix } from "./hash.ts"
-import type { LogName } from "./Message.ts"
+import type { LogName } from "./Gossip.ts"
 
 /** A log. Its items are numbered from 0. */
 export interface Log {
