@@ -19,10 +19,11 @@ runs:
   using: composite
   steps:
     # This brings the Node that glomers needs. The workflow keeps its own.
+    # With NODE_ENV=production, npm would leave out the tools that build glomers.
     - name: Build glomers
       shell: bash
       working-directory: ${{ github.action_path }}
-      run: "[ -e dist ] || { npm ci --no-audit --no-fund && npm run build; }"
+      run: "[ -e dist ] || { npm ci --include=dev --no-audit --no-fund && npm run build; }"
 
     - name: Test ${{ inputs.challenge }}
       shell: bash

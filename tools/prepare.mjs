@@ -1,12 +1,14 @@
 /**
- * npm runs this after `npm ci` in a clone, and when another project installs the package from git. A clone gets the
- * program, unless it has one; the package gets what npm would otherwise publish.
+ * Runs after `npm ci` or `pnpm install` in a clone, and when another project installs the package from git. A clone gets
+ * the program, unless it has one; the package gets what npm would otherwise publish.
  */
 import { execSync } from "node:child_process"
 import { existsSync } from "node:fs"
 
 const run = (command) => execSync(command, { stdio: "inherit" })
-const isClone = process.env.npm_config_local_prefix === process.cwd()
+/** The folder in which the installation began. Only npm sets the first variable. */
+const project = process.env.npm_config_local_prefix ?? process.env.INIT_CWD
+const isClone = project === process.cwd()
 
 if (isClone && !existsSync("dist")) {
   try {

@@ -18,8 +18,8 @@ jobs:
   gate:
     name: Node ${{ matrix.node }}
     runs-on: ubuntu-latest
-    # It takes about ten minutes on two cores.
-    timeout-minutes: 40
+    # The gate takes about half an hour on two cores.
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:

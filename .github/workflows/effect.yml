@@ -1,5 +1,5 @@
-# Tests applications of Effect's cluster on the newest Effect, whose cluster may change in any release. The tests of
-# Effect's own faults fail once Effect has mended them, and say what to do then.
+# Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, and
+# applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them, and say what to do.
 name: newest effect
 
 on:
@@ -11,9 +11,9 @@ permissions:
   contents: read
 
 jobs:
-  applications:
+  newest:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
         with:
@@ -23,5 +23,11 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci --no-audit --no-fund
-      - run: npm install --no-save --no-audit --no-fund effect@latest @effect/platform-node@latest
-      - run: npx vitest run --project unit --project slow examples workbench/test/exports/vitest/runners
+      - run: >-
+          npm install --no-save --no-audit --no-fund
+          effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
+      - run: >-
+          npx vitest run --project unit --project slow examples workbench/test/exports/vitest/runners
+          workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
+      - run: tools/testFibersOnOldest.sh
+        if: ${{ !cancelled() }}

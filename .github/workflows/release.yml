@@ -1,5 +1,6 @@
-# Publishes the package of a tag such as v0.2.0, with a statement of where and from what it was built. The registry has to
-# know this workflow as a trusted publisher; there is no token.
+# Publishes the package of a tag such as v0.2.0, with a provenance statement. There is no token: the registry knows this
+# workflow as a trusted publisher. Only an existing package can have one, so the first version is published from a clone
+# before its tag is pushed. CONTRIBUTING.md has the steps.
 name: release
 
 on:
@@ -20,8 +21,14 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
+      - name: Check that the tag names the package's version
+        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci --no-audit --no-fund
       # A provenance statement counts only where the package names the repository that it comes from: this one, wherever
       # it is hosted.
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-      - run: npm publish --provenance
+      - name: Publish, unless the registry has this version
+        run: |
+          if [ -z "$(npm view "glomers@${GITHUB_REF_NAME#v}" version 2>/dev/null)" ]; then
+            npm publish --provenance
+          fi

@@ -28,14 +28,14 @@ jobs:
         with:
           node-version: 24
       - run: npm ci --no-audit --no-fund
-      - uses: actions/configure-pages@v5
+      - uses: actions/configure-pages@v6
         id: pages
       # The same folder as in the gate. Only the preview of links needs to know the address.
       - run: npm run build:site
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: site
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: deployment

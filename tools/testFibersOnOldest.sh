@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers depends
+# on details of Effect's runtime and of Vitest's runner. The sources are copied, so the checkout's packages stay as they are.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+PATH="$PWD/node_modules/.bin:$PATH"
+
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+
+node --input-type module - > "$folder/package.json" <<'END'
+import manifest from "./package.json" with { type: "json" }
+
+const peers = Object.entries(manifest.peerDependencies)
+const dependencies = Object.fromEntries(peers.map(([name, range]) => [name, /\d+\.\d+\.\d+/.exec(range)[0]]))
+// The newest version of this part of the platform needs a newer Effect.
+dependencies["@effect/platform-node-shared"] = dependencies["@effect/platform-node"]
+console.log(JSON.stringify({ type: "module", version: manifest.version, dependencies }))
+END
+cp -R src workbench examples "$folder"
+
+cd "$folder"
+npm install --prefix . --no-audit --no-fund --loglevel error
+cat > vitest.config.mjs <<'END'
+const entries = `${import.meta.dirname}/workbench/exports`
+
+export default {
+  resolve: {
+    alias: [
+      { find: /^glomers$/, replacement: `${entries}/index.ts` },
+      { find: /^glomers\/(.*)$/, replacement: `${entries}/$1.ts` }
+    ]
+  },
+  test: { isolate: false, maxWorkers: 1, testTimeout: 600_000 }
+}
+END
+node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup} workbench/test/world/time/FiberRuntime
