@@ -17,7 +17,7 @@ const dependencies = Object.fromEntries(peers.map(([name, range]) => [name, /\d+
 dependencies["@effect/platform-node-shared"] = dependencies["@effect/platform-node"]
 console.log(JSON.stringify({ type: "module", version: manifest.version, dependencies }))
 END
-cp -R src workbench examples "$folder"
+cp -R src workbench examples tsconfig.json "$folder"
 
 cd "$folder"
 npm install --prefix . --no-audit --no-fund --loglevel error

@@ -1,13 +1,13 @@
 /** Reduces a failure to the fewest switches between fibers, and finds the source lines around each switch. */
-import { Clock, Effect, Fiber, Function, Option, type Scope, Semaphore, Utils } from "effect"
+import { Array as Arr, Clock, Effect, Fiber, Function, Option, type Scope, Semaphore, Utils } from "effect"
 import { existsSync, readFileSync } from "node:fs"
 import { relative } from "node:path"
 import { minimize } from "../../search/shrink/Shrink.ts"
 import { type Mode, Search, type Switch } from "../../world/time/FiberOrder.ts"
 import { replace } from "../../world/time/HostWork.ts"
 
-/** How long the search may take, how many switches it explains, and by how many operations it moves each. */
-const limits = { millis: 15_000, switches: 5, operations: 100 }
+/** How long the search may take, how many switches it explains, and how far it moves each. */
+const limits = { millis: 15_000, switches: 5, turns: 50, operations: 100 }
 
 /** A search replaces global methods, so concurrent tests take turns. */
 const exclusively = Function.flow(
@@ -36,11 +36,9 @@ export const explain = Effect.fnUntraced(function* (mode: Mode | undefined, fail
     return []
   }
   const left = yield* minimize(drawn, fails)
-  // In a short test, the same switch in another turn often replaces several.
-  const turns = Array.from({ length: left.length > 1 && left.at(-1)![0] < 50 ? left.at(-1)![0] : 0 }, (_, i) => i + 1)
-  const singles = turns.flatMap((turn) => left.map(([, operation]): ReadonlyArray<Switch> => [[turn, operation]]))
-  const fewest = Option.getOrElse(yield* Effect.findFirst(singles, fails), () => left)
-  const summary = `It passes without the seed's ${drawn.length} switches between fibers, and fails with ${fewest.length}.`
+  const fewest = Option.getOrElse(yield* Effect.findFirst(singlesFor(left), fails), () => left)
+  const all = drawn.length === 1 ? "1 switch" : `${drawn.length} switches`
+  const summary = `It passes without the seed's ${all} between fibers, and fails with ${fewest.length}.`
   if (fewest.length > limits.switches) {
     return [summary]
   }
@@ -54,8 +52,30 @@ export const explain = Effect.fnUntraced(function* (mode: Mode | undefined, fail
     const around = after === next ? quote("at", after) : [...quote("after", after), ...quote("before", next)]
     lines.push(title, ...around, ...others.flatMap((place) => quote("meanwhile", place)))
   }
-  return lines
+  return earliest!.some(({ isFirstTurn }) => isFirstTurn) ? [...lines, ...aboutFirstTurn] : lines
 }, exclusively)
+
+/** Whether such a switch can happen in production depends on callers that the test does not show. */
+const aboutFirstTurn = [
+  "The failure needs a switch in a fiber's first turn. Effect makes one if the fiber does more work before these lines.",
+  "If it never does, wrap the code that starts it in Effect.provideService(Scheduler.PreventSchedulerYield, true)."
+]
+
+/**
+ * Single switches that may replace several. A switch can change the numbers of later turns, and may be needed only for
+ * that. So this tries the same operations in the preceding turns: all in a short test, and the last in a long test whose
+ * switches are too many to explain.
+ */
+const singlesFor = (switches: ReadonlyArray<Switch>): ReadonlyArray<ReadonlyArray<Switch>> => {
+  const [last = 0] = switches.at(-1) ?? []
+  const isShort = last < limits.turns
+  if (switches.length <= (isShort ? 1 : limits.switches)) {
+    return []
+  }
+  const turns = Arr.range(Math.max(1, last - limits.turns), last)
+  const tried = isShort ? switches : switches.slice(-1)
+  return turns.flatMap((turn) => tried.map(([, operation]): ReadonlyArray<Switch> => [[turn, operation]]))
+}
 
 /** Moves each switch through its turn for as long as the test fails. */
 const moved = Effect.fnUntraced(function* (
@@ -85,7 +105,7 @@ interface Step {
 /** Repeats a test, and records every `yield*` of an effect: each calls `SingleShotGen.next` on entry and on return. */
 const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, test: Effect.Effect<boolean>) {
   const steps: Array<Step> = []
-  const marks: Array<readonly [index: number, fiber: unknown, name: string | undefined]> = []
+  const marks: Array<readonly [index: number, fiber: unknown, name: string | undefined, isFirstTurn: boolean]> = []
   const { next } = Utils.SingleShotGen.prototype
   yield* replace(Utils.SingleShotGen.prototype, "next", function traced(this: unknown, value) {
     const result = next.call(this, value)
@@ -95,16 +115,18 @@ const placesOf = Effect.fnUntraced(function* (switches: ReadonlyArray<Switch>, t
   })
   yield* Effect.provideService(test, Search, {
     switches,
-    onSwitch: (_, fiber) => marks.push([steps.length, fiber, fiber?.cache.stackFrame?.name])
+    onSwitch: (_, fiber, isFirstTurn = false) =>
+      marks.push([steps.length, fiber, fiber?.cache.stackFrame?.name, isFirstTurn])
   })
 
-  return marks.map(([index, fiber, name]) => {
+  return marks.map(([index, fiber, name, isFirstTurn]) => {
     const isOwn = (step: Step) => step.fiber === fiber
     const [past, future] = [steps.slice(0, index).toReversed(), steps.slice(index)]
     const [ownPast, ownFuture] = [past.filter(isOwn), future.filter(isOwn)]
     const meanwhile = future.slice(0, ownFuture[0] && future.indexOf(ownFuture[0]))
     const unseen = steps.some(isOwn) ? "" : " (write its code with Effect.gen to see its lines)"
     return {
+      isFirstTurn,
       title: fiber
         ? `A fiber yields${name ? ` in ${name}` : ""}${unseen}:`
         : "A timer or message overtakes ready fibers:",

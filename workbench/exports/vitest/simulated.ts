@@ -45,9 +45,11 @@ export const run = Effect.fnUntraced(function* <A, E>(
   fibers: FiberOrder.Mode = FiberOrder.fromEnvironment() ?? "random"
 ) {
   const random = (name: string) => Seeds.random(seed, name)
+  // The simulation starts its program with `runFork`, whose first turn is never preempted.
+  const program = Effect.andThen(Effect.yieldNow, Effect.scoped(effect))
   const attempt = Effect.flatMap(FiberOrder.make(fibers, random), (order) => {
     const time = VirtualTime.make(undefined, order)
-    return Effect.exit(time.run(Effect.provide(Effect.scoped(effect), time.layer({ random: random("test") }))))
+    return Effect.exit(time.run(Effect.provide(program, time.layer({ random: random("test") }))))
   })
   const exit = yield* attempt
   if (Exit.isFailure(exit)) {

@@ -4,9 +4,13 @@
  * Effect preempts a fiber after 2,048 operations, or `Scheduler.MaxOpsBeforeYield`. The count includes the work of all
  * callers, so correct code must tolerate a switch before any operation. Timers and messages of one instant may also run
  * before fibers that are ready. The seed makes these two choices, and Effect's own dispatchers decide the rest.
+ *
+ * There is one exception. Effect promises that a fiber started with `startImmediately` or `runFork` runs until it
+ * suspends, so the first turn of such a fiber is never preempted.
  */
 import { Context, Effect, type Fiber, type Random, Schema } from "effect"
 import * as Draw from "./Draw.ts"
+import * as FiberRuntime from "./FiberRuntime.ts"
 
 /** With `fifo`, all fibers share one queue, and the seed preempts none. */
 export const Mode = Schema.Literals(["random", "fifo"])
@@ -34,14 +38,18 @@ export interface FiberOrder {
 /** Lets a search replace the seed's switches, and observe them. */
 export const Search = Context.Reference<{
   readonly switches?: ReadonlyArray<Switch>
-  readonly onSwitch?: (made: Switch, fiber?: Fiber.Fiber<unknown, unknown>) => void
+  readonly onSwitch?: (made: Switch, fiber?: Fiber.Fiber<unknown, unknown>, isFirstTurn?: boolean) => void
 }>("glomers/world/FiberOrder/Search", { defaultValue: () => ({}) })
+
+/** Effect is observed once, before the first random order. */
+let observed: FiberRuntime.FiberRuntime | undefined
 
 /** The order of fibers in one run. Undefined unless the mode is `random`. */
 export const make = Effect.fnUntraced(function* (mode: Mode | undefined, sources: (name: string) => Random.Random) {
   if (mode !== "random") {
     return undefined
   }
+  const runtime = (observed ??= yield* FiberRuntime.observe)
   const { onSwitch, switches } = yield* Search
   const chosen = switches && new Map(switches)
   const random = sources("fibers")
@@ -55,20 +63,23 @@ export const make = Effect.fnUntraced(function* (mode: Mode | undefined, sources
   const order: FiberOrder = {
     shouldYield: (fiber) => {
       if (current?.fiber !== fiber) {
-        current = turns.get(fiber) ?? { fiber, number: 0, limit: Infinity, isPreempted: false }
+        current = turns.get(fiber) ?? { fiber, number: 0, limit: Infinity, isFirst: true, isPreempted: false }
         turns.set(fiber, current)
       }
       const turn = current
       // The rest of a preempted turn gets no number, so the other turns keep theirs when a search removes a switch.
-      if (fiber.currentOpCount === 1 && turn.isPreempted) {
-        turn.isPreempted = false
-      } else if (fiber.currentOpCount === 1) {
+      const isRest = turn.isPreempted && runtime.resumesLikeNewTurn
+      turn.isPreempted = false
+      if (fiber.currentOpCount === 1 && !isRest) {
+        turn.isFirst = turn.number === 0
         turn.number = ++count
         turn.limit = chosen === undefined ? draw() : chosen.get(count) || Infinity
       } else if (fiber.currentOpCount >= turn.limit) {
-        onSwitch?.([turn.number, turn.limit], fiber)
+        turn.isPreempted = !(turn.isFirst && runtime.isPromisedItsTurn())
+        if (turn.isPreempted) {
+          onSwitch?.([turn.number, turn.limit], fiber, turn.isFirst)
+        }
         turn.limit = Infinity
-        turn.isPreempted = true
       }
       return turn.isPreempted
     },
@@ -89,5 +100,6 @@ interface Turn {
   readonly fiber: object
   number: number
   limit: number
+  isFirst: boolean
   isPreempted: boolean
 }

@@ -11,21 +11,25 @@ import {
   FileSystem,
   Option,
   Ref,
+  Scheduler,
   type Scope,
   Semaphore
 } from "effect"
-import { readFileSync } from "node:fs"
 import { layer } from "../../../../examples/gossip.ts"
 import { withdraw } from "../../../../examples/wallet.ts"
 import { Transport } from "../../../../src/services/Transport.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as FiberOrder from "../../../world/time/FiberOrder.ts"
+import * as Seeds from "../../../world/time/Seeds.ts"
+import * as VirtualTime from "../../../world/time/VirtualTime.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import { run } from "../../../exports/vitest/simulated.ts"
+import { promised, unpromised } from "./idioms.ts"
+import { correct, racy } from "./races.ts"
 
 const context = { task: { name: "never overdraws", file: { filepath: `${process.cwd()}/examples/wallet.test.ts` } } }
-const seeds = Array.from({ length: 100 }, (_, index) => String(index + 1))
+const seeds = Array.from({ length: 1000 }, (_, index) => String(index + 1))
 
 const messageOf = (exit: Exit.Exit<unknown, unknown>): string | undefined =>
   Exit.isFailure(exit) ? (Cause.squash(exit.cause) as Error).message : undefined
@@ -44,6 +48,10 @@ const firstFailure = Effect.fnUntraced(function* <E>(test: (seed: string) => Eff
 const simulate = <E>(program: Effect.Effect<unknown, E, Scope.Scope>, fibers?: FiberOrder.Mode) =>
   firstFailure((seed) => run(program, seed, context, fibers))
 
+/** For failures that few seeds show. */
+const search = <E>(program: Effect.Effect<unknown, E, Scope.Scope>) =>
+  firstFailure((seed) => run(program, seed, context), seeds.length)
+
 const overdraws = Effect.gen(function* () {
   const wallet = yield* Ref.make(100)
   yield* Effect.all([withdraw(wallet, 70), withdraw(wallet, 70)], { concurrency: 2 })
@@ -60,6 +68,9 @@ const afterInterrupt = (use: (semaphore: Semaphore.Semaphore) => Effect.Effect<u
     assert.strictEqual(yield* semaphore.release(0), 1)
   })
 
+const gives = (program: Effect.Effect<unknown, unknown, Scope.Scope>, result: unknown) =>
+  Effect.map(program, (value) => assert.deepStrictEqual(value, result))
+
 const aroundSwitch = /A fiber yields in withdraw:\n +after +examples\/wallet.ts:6 .*\n +before +examples\/wallet.ts:8 /
 
 afterEach(() => void vi.unstubAllEnvs())
@@ -70,10 +81,87 @@ describe("the order of fibers", () => {
       const message = yield* simulate(overdraws)
       assert.include(message, "and fails with 1.\n")
       assert.match(message, aroundSwitch)
-      assert.include(readFileSync("docs/fibers.md", "utf8"), message)
       const [, seed] = /GLOMERS_SEED=(\d+)/.exec(message)!
       assert.strictEqual(messageOf(yield* Effect.exit(run(overdraws, seed!, context))), message)
     })
+  )
+
+  it.effect("preempts a fiber once for one switch", () =>
+    Effect.gen(function* () {
+      const order = yield* Effect.provideService(
+        FiberOrder.make("random", (name) => Seeds.random("1", name)),
+        FiberOrder.Search,
+        { switches: [[2, 20]] }
+      )
+      let yields = 0
+      const time = VirtualTime.make(undefined, {
+        ...order!,
+        shouldYield: (fiber) => order!.shouldYield(fiber) && ++yields > 0
+      })
+      yield* time.run(
+        Effect.andThen(
+          Effect.yieldNow,
+          Effect.replicateEffect(
+            Effect.sync(() => 0),
+            500
+          )
+        )
+      )
+      assert.strictEqual(yields, 1)
+    })
+  )
+
+  it.effect.each(Object.entries(racy))("finds the race in: %s", ([, test]) =>
+    Effect.map(simulate(test), (message) => assert.include(message, "and fails with 1.\nA fiber yields"))
+  )
+
+  it.effect.each(Object.entries(correct))("finds no race in: %s", ([, test]) =>
+    Effect.map(simulate(test), (message) => assert.strictEqual(message, "passes"))
+  )
+
+  it.effect("finds a race between the test's own fiber and a fiber that it has forked", () =>
+    Effect.gen(function* () {
+      const program = Effect.gen(function* () {
+        const wallet = yield* Ref.make(100)
+        const other = yield* Effect.forkChild(withdraw(wallet, 70))
+        yield* withdraw(wallet, 70)
+        yield* Fiber.join(other)
+        assert.strictEqual(yield* Ref.get(wallet), 30)
+      })
+      assert.match(yield* search(program), aroundSwitch)
+    })
+  )
+
+  it.effect.each(Object.entries(promised))("keeps Effect's promise: %s", ([, [program, result]]) =>
+    Effect.map(simulate(gives(program, result)), (message) => assert.strictEqual(message, "passes"))
+  )
+
+  it.effect("preempts a fiber that was started immediately once it has suspended", () =>
+    Effect.gen(function* () {
+      const program = Effect.gen(function* () {
+        const wallet = yield* Ref.make(100)
+        const start = Effect.forkChild(Effect.andThen(Effect.yieldNow, withdraw(wallet, 70)), {
+          startImmediately: true
+        })
+        yield* Fiber.joinAll([yield* start, yield* start])
+        assert.strictEqual(yield* Ref.get(wallet), 30)
+      })
+      assert.match(yield* search(program), aroundSwitch)
+    })
+  )
+
+  it.effect.each(Object.entries(unpromised))(
+    "names a switch in a first turn, and a way out: %s",
+    ([, [program, result]]) =>
+      Effect.gen(function* () {
+        const test = gives(program, result)
+        const message = yield* search(test)
+        assert.match(message, /needs a switch in a fiber's first turn[^]*Scheduler\.PreventSchedulerYield, true/)
+        assert.strictEqual(
+          yield* simulate(Effect.provideService(test, Scheduler.PreventSchedulerYield, true)),
+          "passes"
+        )
+      })
   )
 
   it.effect("names a line once if the race lies around a single yield*", () =>

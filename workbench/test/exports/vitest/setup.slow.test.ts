@@ -1,13 +1,22 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { assert, describe, it } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { assert, layer } from "@effect/vitest"
+import { Context, Effect, FileSystem, Layer } from "effect"
 import { root } from "../../sourceFiles.ts"
 import { ending } from "../../Sources.ts"
+import { promised } from "./idioms.ts"
+import { correct, racy } from "./races.ts"
 
+/** A user's tests. Each appends its name to the file `runs` whenever Vitest runs its hooks. */
 const tests = `
-import { assert, it } from "@effect/vitest"
-import { Effect, Ref } from "effect"
+import { assert, beforeEach, it } from "@effect/vitest"
+import { Effect, Fiber, Ref, Schedule } from "effect"
+import { TestClock } from "effect/testing"
+import { appendFileSync } from "node:fs"
 import { withdraw, withdrawAtomically } from "${root}/examples/wallet.ts"
+import { promised } from "${import.meta.dirname}/idioms.ts"
+import { correct, racy } from "${import.meta.dirname}/races.ts"
+
+beforeEach(({ task }) => appendFileSync("runs", task.name + "\\n"))
 
 const twice = Effect.fnUntraced(function* (take) {
   const wallet = yield* Ref.make(100)
@@ -19,25 +28,138 @@ it.effect("effect", () => twice(withdraw))
 it("promise", () => Effect.runPromise(twice(withdraw)))
 it.effect("exempt", () => twice(withdraw), { repeats: 0 })
 it.effect("atomic", () => twice(withdrawAtomically))
+it.effect("thrice", () => twice(withdrawAtomically), { repeats: 3 })
+
+for (const [name, test] of Object.entries({ ...racy, ...correct })) {
+  it.effect(name, () => test)
+}
+it("hangs without a signal", () => Effect.runPromise(racy["mailbox wakes"]))
+for (const [name, [program, result]] of Object.entries(promised)) {
+  it.live(name, () => Effect.map(program, (value) => assert.deepStrictEqual(value, result)))
+}
+
+it.effect("timeout", () => Effect.gen(function* () {
+  const fiber = yield* Effect.forkChild(Effect.sleep("5 minutes").pipe(Effect.timeoutOption("1 minute")))
+  yield* TestClock.adjust("1 minute")
+  assert.strictEqual((yield* Fiber.join(fiber))._tag, "None")
+}))
+it.effect("schedule", () => Effect.gen(function* () {
+  const count = yield* Ref.make(0)
+  yield* Effect.forkChild(Ref.update(count, (n) => n + 1).pipe(Effect.repeat(Schedule.spaced("1 second"))))
+  yield* TestClock.adjust("3 seconds")
+  assert.strictEqual(yield* Ref.get(count), 4)
+}))
+it.effect("woken by the clock", () => Effect.gen(function* () {
+  const fiber = yield* Effect.forkChild(Effect.delay(twice(withdraw), 1000))
+  yield* TestClock.adjust("1 second")
+  yield* Fiber.join(fiber)
+}))
+
+let ids = 0
+it("no fiber", () => assert.strictEqual(++ids, 1))
+it("runSync", () => assert.strictEqual(Effect.runSync(Effect.flatMap(Ref.make(1), Ref.get)), 1))
+it.effect("always fails", () => Effect.die(new Error("wrong")))
 `
 
-describe("the setup file glomers/fibers", () => {
-  it.live("finds a race in existing tests, and names its lines and a seed that repeats it", () =>
-    Effect.gen(function* () {
-      const fileSystem = yield* FileSystem.FileSystem
-      const folder = yield* fileSystem.makeTempDirectoryScoped()
-      const config = { test: { setupFiles: [`${root}/workbench/exports/fibers.ts`] }, cacheDir: `${folder}/cache` }
-      yield* fileSystem.symlink(`${root}/node_modules`, `${folder}/node_modules`)
-      yield* fileSystem.writeFileString(`${folder}/vitest.config.mjs`, `export default ${JSON.stringify(config)}`)
-      yield* fileSystem.writeFileString(`${folder}/wallet.test.ts`, tests)
-      const vitest = (env: Record<string, string>, ...args: ReadonlyArray<string>) =>
-        Effect.map(ending(env, folder, "node_modules/.bin/vitest", "run", ...args), ({ output }) => output)
+interface Result {
+  readonly status: string
+  readonly errors: ReadonlyArray<string>
+  readonly runs: number
+}
 
-      const all = yield* vitest({})
-      assert.match(all, /Tests .*2 failed.*2 passed/)
-      const found = /fails with 1\.\nA fiber yields in withdraw:\n +after .*wallet\.ts:6 .*\n +before .*wallet\.ts:8 /
-      const [, seed] = /GLOMERS_SEED=(\d+) .* -t 'effect'/.exec(all)!
-      assert.match(yield* vitest({ GLOMERS_SEED: seed! }, "-t", "effect"), found)
-    }).pipe(Effect.provide(NodeServices.layer))
+/** Runs these tests with the setup file, and returns their results by name. */
+const vitest = Effect.fnUntraced(function* (env: Record<string, string>, ...args: ReadonlyArray<string>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const folder = yield* fileSystem.makeTempDirectoryScoped()
+  const config = {
+    test: { setupFiles: [`${root}/workbench/exports/fibers.ts`], reporters: ["default", "./reporter.mjs"] },
+    cacheDir: `${folder}/cache`
+  }
+  yield* fileSystem.symlink(`${root}/node_modules`, `${folder}/node_modules`)
+  yield* fileSystem.writeFileString(`${folder}/vitest.config.mjs`, `export default ${JSON.stringify(config)}`)
+  yield* fileSystem.writeFileString(`${folder}/reporter.mjs`, reporter)
+  yield* fileSystem.writeFileString(`${folder}/user.test.ts`, tests)
+  const { output } = yield* ending(env, folder, "node_modules/.bin/vitest", "run", ...args)
+  assert.notInclude(output, "Unhandled")
+  const runs = (yield* fileSystem.readFileString(`${folder}/runs`)).split("\n")
+  const results: Record<string, Omit<Result, "runs">> = JSON.parse(
+    yield* fileSystem.readFileString(`${folder}/results`)
+  )
+  return (name: string): Result => ({ ...results[name]!, runs: runs.filter((each) => each === name).length })
+}, Effect.scoped)
+
+const reporter = `
+import { writeFileSync } from "node:fs"
+
+export default class {
+  results = {}
+  onTestCaseResult(test) {
+    const { errors = [], state } = test.result()
+    this.results[test.name] = { status: state, errors: errors.map(({ message }) => message) }
+    writeFileSync("results", JSON.stringify(this.results))
+  }
+}
+`
+
+class Results extends Context.Service<Results, (name: string) => Result>()("Results") {}
+
+const services = Layer.provideMerge(Layer.effect(Results, vitest({})), NodeServices.layer)
+const resultOf = (name: string) => Effect.map(Results, (results) => results(name))
+
+const inWallet = /fails with 1\.\nA fiber yields in withdraw:\n +after .*wallet\.ts:6 .*\n +before .*wallet\.ts:8 /
+
+layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the setup file glomers/fibers", (it) => {
+  it.effect.each(["effect", "promise", "woken by the clock"])("names the lines of the wallet's race: %s", (name) =>
+    Effect.map(resultOf(name), ({ errors }) => assert.match(errors.join(), inWallet))
+  )
+
+  it.effect("names a seed that repeats a failure", () =>
+    Effect.gen(function* () {
+      const { errors } = yield* resultOf("effect")
+      const [, seed] = /GLOMERS_SEED=(\d+) .* -t 'effect'/.exec(errors.join())!
+      const again = yield* vitest({ GLOMERS_SEED: seed! }, "-t", "^effect")
+      assert.deepStrictEqual(again("effect"), { status: "failed", errors, runs: 2 })
+    })
+  )
+
+  it.effect.each(Object.keys(racy))("finds the race with its default seeds, and reports it once: %s", (name) =>
+    Effect.map(resultOf(name), ({ errors }) => {
+      assert.lengthOf(errors, 1)
+      assert.match(errors[0]!, /and fails with 1\.\nA fiber yields[^]*\{ repeats: 0 \}/)
+    })
+  )
+
+  it.effect.each(["mailbox wakes", "hangs without a signal"])("names the switch that leads to a hang: %s", (name) =>
+    Effect.map(resultOf(name), ({ errors }) =>
+      assert.match(
+        errors.join(),
+        /timed out[^]*The test hangs[^]*after .*Ref\.get\(items\).*\n +before .*Ref\.set\(waiter/
+      )
+    )
+  )
+
+  it.effect.each(["atomic", "timeout", "schedule", ...Object.keys({ ...correct, ...promised })])(
+    "passes a correct test with every seed: %s",
+    (name) =>
+      Effect.map(resultOf(name), (result) =>
+        assert.deepStrictEqual(result, { status: "passed", errors: [], runs: 201 })
+      )
+  )
+
+  it.effect("takes the number of seeds from `repeats`", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* resultOf("exempt"), { status: "passed", errors: [], runs: 1 })
+      assert.deepStrictEqual(yield* resultOf("thrice"), { status: "passed", errors: [], runs: 4 })
+    })
+  )
+
+  it.effect.each(["no fiber", "runSync"])("runs a test once if it has no fiber to preempt: %s", (name) =>
+    Effect.map(resultOf(name), (result) => assert.deepStrictEqual(result, { status: "passed", errors: [], runs: 1 }))
+  )
+
+  it.effect("runs a test once if it fails in Effect's own order", () =>
+    Effect.map(resultOf("always fails"), (result) =>
+      assert.deepStrictEqual(result, { status: "failed", errors: ["wrong"], runs: 1 })
+    )
   )
 })
