@@ -64,7 +64,7 @@ const measure = Effect.fnUntraced(function* (command: string) {
         Effect.map(resultOf(run, bug.plant(right)), ({ results, valid }) => !valid && results.validity !== "unknown")
       )
       total.found.push(...(Option.isSome(failing) ? [bug] : []))
-      yield* Console.error(`  ${Option.isSome(failing) ? `seed ${failing.value.seed}` : "missed"}: ${bug.bug}`)
+      yield* Console.error(`  ${Option.isSome(failing) ? `seed ${failing.value.options.seed}` : "missed"}: ${bug.bug}`)
     }
   }
   return total

@@ -60,7 +60,8 @@ const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof r
 
 const glomers = Command.make("glomers").pipe(
   Command.withDescription(
-    "Test distributed-systems nodes in any language, as Maelstrom does. Start with: glomers init, glomers test"
+    "Solutions to the Gossip Glomers challenges in TypeScript and Effect, and a workbench that tests\n" +
+      "  these nodes or yours, in any language, as Maelstrom does. Start with: glomers test all, or glomers init"
   ),
   Command.withSubcommands([
     {
@@ -122,8 +123,18 @@ const presenterOf = (args: Arguments) =>
             (problem) => Console.error(`${event.commandPath.join(" ")}: ${problem} (see --help)`),
             { discard: true }
           )
-        : asItIs(CliOutput.defaultPresenter.present(args.includes("--all") ? event : abridged(event)))
+        : asItIs(presentHelp(args.includes("--all") ? event : abridged(event)))
   })
+
+/** Prints the commands of `glomers --help` before the flags that every command has. effect/cli prints them last. */
+const presentHelp = Effect.fnUntraced(function* (event: CliOutput.Presenter.Event) {
+  if (event._tag !== "Help" || event.commandPath.length > 1) {
+    return yield* CliOutput.defaultPresenter.present(event)
+  }
+  const sections = (yield* CliOutput.Formatter).formatHelpDoc(event.helpDoc).split("\n\n")
+  const isFlags = (section: string) => section.includes("GLOBAL FLAGS")
+  yield* Console.log([...sections.filter((section) => !isFlags(section)), ...sections.filter(isFlags)].join("\n\n"))
+})
 
 /** Limits the help of `glomers test` to its main flags. Its first example shows how to list the others. */
 const abridged = (event: CliOutput.Presenter.Event): CliOutput.Presenter.Event => {

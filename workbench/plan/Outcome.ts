@@ -25,23 +25,17 @@ export const details = (outcome: Outcome, program?: ReadonlyArray<string>): stri
 
 export const jsonLine = (outcome: Outcome): string => (isJudged(outcome) ? TestReport.encode(outcome) : outcome.line)
 
-/** The number of runs after which a program is considered to fail every time. */
-const enough = 5
+/** Whether a node blocked its thread. Another run would take as long to find that out. */
+export const isBlocked = (outcome: Outcome): boolean => !isJudged(outcome) && outcome.isBlocking === true
 
-/**
- * Whether all runs so far failed in the same way, and often enough to give up. This happens with a program that never
- * starts.
- */
-export const isHopeless = (outcomes: ReadonlyArray<Outcome>): boolean =>
-  outcomes.length >= enough &&
-  // Details after a colon differ between runs.
-  new Set(outcomes.map((outcome) => (isJudged(outcome) ? outcome : outcome.problem.split(": ")[0]))).size === 1
+/** The error of a command in whose runs nodes always failed. */
+export const noVerdict = (example: RunFailed): CannotRun => cannotRun(`no run came to a verdict: ${example.message}`)
 
 /** Fails with `Invalid` if any run is not valid, and with `CannotRun` if no run has a verdict. */
 export const requireValid = (outcomes: ReadonlyArray<Outcome>): Effect.Effect<void, Invalid | CannotRun> => {
   const [first] = outcomes
   if (first instanceof RunFailed && !outcomes.some(isJudged)) {
-    return Effect.fail(cannotRun(`no run came to a verdict: ${first.message}`))
+    return Effect.fail(noVerdict(first))
   }
   return outcomes.every(isValid) ? Effect.void : Effect.fail(new Invalid())
 }

@@ -14,21 +14,27 @@ const row = (outcome: TestReport | RunFailed): ReadonlyArray<string> => [
   ...(outcome instanceof RunFailed
     ? ["could not run", ...header.slice(3, -1).map(() => "-")]
     : [
-        verdict(outcome),
+        verdictWithWarnings(outcome),
         ...allFigures(Figures.figures(outcome.workload, outcome.results), outcome.limits).map(({ text }) => text),
         (outcome.wallMillis / 1000).toFixed(2)
       ]),
   String(outcome.seed ?? "-")
 ]
 
+/** The verdict in a word. A valid run also shows whether it has warnings, as in "valid, 2 warnings". */
+export const verdictWithWarnings = (report: TestReport): string =>
+  report.valid && report.warnings.length > 0
+    ? `valid, ${Text.counted(report.warnings.length, "warning")}`
+    : verdict(report)
+
 export const title = (run: Pick<TestReport, "challenge" | "seed" | "strategy" | "workload">): string => {
   const { seed, strategy } = run
   return [subject(run), ...(strategy === null ? [] : [strategy]), ...(seed === null ? [] : [`seed ${seed}`])].join(", ")
 }
 
-/** The title of a plan. A seed of `null` stands for all seeds. */
-export const titleOfPlan = ({ nodes, ...plan }: Omit<TestPlan, "seed"> & Pick<TestReport, "seed">): string =>
-  title({ ...plan, strategy: strategyOf(nodes) })
+/** The title of a plan with a seed. A seed of `null` stands for all seeds. */
+export const titleOfPlan = (plan: TestPlan, seed: number | null): string =>
+  title({ ...plan, strategy: strategyOf(plan.nodes), seed })
 
 /** A key figure of a run: messages between servers per operation, a latency, or the share of successful operations. */
 export interface Figure {

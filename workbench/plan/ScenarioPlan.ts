@@ -10,13 +10,14 @@ import { nearest } from "./nearest.ts"
 import * as NodeFlags from "./flags/NodeFlags.ts"
 import type { Scenario } from "./Scenario.ts"
 import { abortRate, flagsOfNodes, flagsOfOptions, nameOf, testFlags } from "./flags/TestFlags.ts"
-import type { ProgramNodes, TestPlan } from "./TestPlan.ts"
+import { type ProgramNodes, seedOf, type TestPlan } from "./TestPlan.ts"
 import * as TestRequest from "./TestRequest.ts"
 
 /** The flags of a scenario: all flags of `glomers test` that apply to a single run. */
 const parameters = {
   workload: Flags.workload("What is tested").pipe(Flag.optional),
   strategy: Flags.strategy("How our own nodes solve it"),
+  // A shared link without a seed always stands for the run with seed 0.
   seed: Flags.seed("Decides everything that is left to chance").pipe(Flag.withDefault(0)),
   search: Flag.Literals("search", ["random", "pct"]).pipe(Flag.optional),
   shrink: Flag.Boolean("shrink").pipe(Flag.withDefault(false)),
@@ -76,7 +77,7 @@ export const planOf = Effect.fn("ScenarioPlan.planOf")(function* (
  * official limits apply only without them.
  */
 export const scenarioOf = Effect.fn("ScenarioPlan.scenarioOf")(function* (plan: TestPlan) {
-  const { nodes, options, seed, strict, workload } = plan
+  const { nodes, options, strict, workload } = plan
   const challenge = plan.challenge === null ? undefined : find(plan.challenge)
   const subject: Scenario = {
     challenge: plan.challenge ?? "",
@@ -87,7 +88,7 @@ export const scenarioOf = Effect.fn("ScenarioPlan.scenarioOf")(function* (plan: 
           flagsOfNodes(nodes),
           (text, flag) => flag !== "strategy" || challenge === undefined || defaultStrategy(challenge) !== text
         )),
-      ...(seed !== 0 && { seed: String(seed) }),
+      ...seedFlag(plan),
       ...(strict && { strict: "true" }),
       ...(options.nodeNames !== undefined
         ? { nodes: options.nodeNames.join(",") }
@@ -103,3 +104,7 @@ export const scenarioOf = Effect.fn("ScenarioPlan.scenarioOf")(function* (plan: 
   const scenario: Scenario = { ...subject, flags: { ...subject.flags, ...Object.fromEntries(changed) } }
   return scenario
 })
+
+/** The flag with the seed of a plan. It is omitted only if links and the command line both have this seed by default. */
+export const seedFlag = (plan: TestPlan): Scenario["flags"] =>
+  seedOf(plan) === 0 && TestRequest.usualSeed(plan.options) === 0 ? {} : { seed: plan.options.seed }

@@ -60,13 +60,13 @@ export const strategyOf = (nodes: Nodes): string | null => ("strategy" in nodes 
 
 /**
  * - `challenge`: its id; null for a workload that is run without a challenge.
+ * - `options`: they include the seed, see {@link seedOf}.
  * - `limits`: the official limits; null if the challenge has none, or if the run differs from the official one.
  */
 export const TestPlan = Schema.Struct({
   challenge: Schema.NullOr(Schema.String),
   workload: WorkloadName,
   nodes: Nodes,
-  seed: Schema.Int,
   options: TestOptions,
   limits: Schema.NullOr(Limits),
   strict: Schema.Boolean
@@ -78,11 +78,16 @@ export interface TestPlans extends Iterable<TestPlan> {
   readonly length: number
 }
 
+/** The seed of a plan. Libraries accept any text as a seed, but the seed of a plan is a whole number. */
+export const seedOf = ({ options }: Pick<TestPlan, "options">): number => Number(options.seed)
+
 export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
   ...plan,
-  seed,
   options: { ...plan.options, seed: String(seed) }
 })
+
+/** Whether the nodes run in simulated time, in which a plan always gives the same run. */
+export const isSimulated = ({ kind }: Nodes): boolean => kind === "layer" || kind === "guest"
 
 /** The name of what is tested, for messages. */
 export const subject = ({ challenge, workload }: Pick<TestPlan, "challenge" | "workload">): string =>

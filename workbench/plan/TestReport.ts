@@ -2,17 +2,29 @@
  * The report of one run: what was run, the verdict, the figures and the evidence; or the failure of a node that left
  * the run without a verdict.
  */
-import { Predicate, Runtime, Schema } from "effect"
-import { versioned } from "../../src/services/StoredFormat.ts"
+import { Predicate, Runtime, Schema, SchemaGetter, Struct } from "effect"
+import { type StoredFormat, versioned } from "../../src/services/StoredFormat.ts"
 import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { lastLines, type NodeFailed } from "../world/hosts/NodeHost.ts"
-import { format, LimitResult, limitsOf, resultsOf, Size } from "../run/Figures.ts"
+import {
+  checkLimits,
+  figures,
+  LimitResult,
+  type Limits,
+  limitsOf,
+  resultsOf,
+  type RunResults,
+  Size
+} from "../run/Figures.ts"
 import { TestOptions } from "../run/TestOptions.ts"
 import { WorkloadName, workloadNames } from "../workloads/Workloads.ts"
-import { Nodes, strategyOf, subject, type TestPlan } from "./TestPlan.ts"
+import { Nodes, seedOf, strategyOf, subject, type TestPlan } from "./TestPlan.ts"
 import { counted } from "./Text.ts"
-import { Build } from "./Version.ts"
+import { Build, build } from "./Version.ts"
+import { Results } from "../checkers/Composite.ts"
+import type * as JepsenKeys from "../record/JepsenKeys.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
 
 /**
  * The smallest run that was found to fail in the same way as another run.
@@ -46,19 +58,19 @@ export const sizeInWords = ({ faults, nodes, operations }: Size): string =>
 export const failureRate = ({ fails }: SmallestRun): string | undefined =>
   fails === undefined ? undefined : `it fails ${fails.times} of ${fails.of} times`
 
-const reportOf = (workload: WorkloadName) =>
+const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Results<RunResults>) =>
   Schema.Struct({
     /** The challenge's id; null for a workload that was run without a challenge. */
     challenge: Schema.NullOr(Schema.String),
     workload: Schema.Literal(workload),
     /** The strategy of our own nodes; null for another program. */
     strategy: Schema.NullOr(Schema.String),
-    /** null for a saved history. */
+    /** The seed of the options. Null for a saved history, and for a seed of a library that is no whole number. */
     seed: Schema.NullOr(Schema.Int),
     valid: Schema.Boolean,
     /** How long the run took in real time, in milliseconds. */
     wallMillis: Schema.Number,
-    results: resultsOf(workload),
+    results,
     limits: Schema.Array(LimitResult),
     strict: Schema.Boolean,
     /** Findings that Maelstrom would let pass. They make the run invalid only if `strict`. */
@@ -88,8 +100,55 @@ const reportOf = (workload: WorkloadName) =>
  * A run and its verdict. Its encoded form is what `results.json` holds and what `--json` prints, one line for each run,
  * with the results under Maelstrom's keys. It holds everything needed to run the same test again, see {@link planOf}.
  */
-export const TestReport = Schema.Union(workloadNames.map(reportOf))
+export const TestReport = Schema.Union(workloadNames.map((name) => schemaOf(name, resultsOf(name))))
 export type TestReport = typeof TestReport.Type
+
+/** A report of any workload, also of a workload that a library defines. */
+export type ReportOf<Name extends string> = Omit<TestReport, "workload"> & { readonly workload: Name }
+
+/** What was tested. */
+interface Subject<Name extends string> extends Pick<TestReport, "challenge" | "seed" | "strategy" | "strict"> {
+  readonly workload: Name
+}
+
+/** The judge's result and its evidence, see `judgeWithEvidence`. */
+interface Judgement extends Pick<TestReport, "anomalies" | "traffic" | "warnings"> {
+  readonly result: Pick<TestReport, "limits" | "results" | "valid">
+}
+
+/** The report of a judged run, by this build. `wallMillis` is how long the run took. */
+export const make = <Name extends string>(
+  { challenge, seed, strategy, strict, workload }: Subject<Name>,
+  { anomalies, result: { limits, results, valid }, traffic, warnings }: Judgement,
+  wallMillis = 0
+): ReportOf<Name> => ({
+  challenge,
+  workload,
+  strategy,
+  seed,
+  valid,
+  wallMillis,
+  results,
+  limits,
+  strict,
+  warnings,
+  anomalies,
+  ...(traffic !== undefined && { traffic }),
+  ...build
+})
+
+/** A report that was judged without limits, judged with these limits. */
+export const withLimits = (report: TestReport, limits: Partial<Limits>): TestReport => {
+  const checked = checkLimits(limits, figures(report.workload, report.results))
+  return { ...report, valid: report.valid && checked.every(({ ok }) => ok), limits: checked }
+}
+
+/** The seed of a report, from the seed of its options. */
+export const seedFrom = (text: string): number | null =>
+  Number.isSafeInteger(Number(text)) && String(Number(text)) === text ? Number(text) : null
+
+/** The format of `results.json`, and of the files beside it. */
+export const format: StoredFormat = { name: "run", version: 3, since: "0.3.0" }
 
 /**
  * Early reports of 0.1.0 have other names for warnings and anomalies, and lack the build, the nodes and the options.
@@ -103,10 +162,38 @@ const upgrade = (stored: unknown): unknown => {
   return { version: "0.1.0", ...(evidence !== undefined && { anomalies: evidence, warnings: findings }), ...report }
 }
 
-const Stored = versioned(format, TestReport, upgrade)
+const hasOptions = (
+  json: unknown
+): json is { readonly seed?: unknown; readonly options: { readonly seed?: unknown } } =>
+  Predicate.hasProperty(json, "options") && Predicate.isObject(json.options)
+
+/** The options store a seed only if the report's `seed` cannot express it. */
+const withOneSeed = (json: unknown): unknown =>
+  hasOptions(json) && json.seed !== null ? { ...json, options: Struct.omit(json.options, ["seed"]) } : json
+
+/** Up to version 2 both seeds were stored. They differ in some smallest runs, which ran with the seed of the options. */
+const withBothSeeds = (json: unknown): unknown => {
+  if (!hasOptions(json)) {
+    return json
+  }
+  const { seed = String(json.seed) } = json.options
+  return { ...json, seed: seedFrom(String(seed)), options: { ...json.options, seed } }
+}
+
+const storedForm = <A, I extends object>(schema: Schema.Codec<A, I>): Schema.Codec<A, I> => {
+  const seeds = { decode: SchemaGetter.transform(withBothSeeds), encode: SchemaGetter.transform(withOneSeed) }
+  const json = Schema.Unknown.pipe(Schema.decodeTo(schema as Schema.Codec<A, unknown>, seeds))
+  return versioned(format, json as Schema.Codec<A, I>, upgrade)
+}
+
+const Stored = storedForm(TestReport)
 
 /** The report as JSON data, except for numbers that only text can represent exactly, see `ExactNumber`. */
 export const toJson = Schema.encodeSync(Stored)
+
+/** Like {@link toJson}, for a report of any workload. */
+export const toJsonOf = ({ name, results }: AnyWorkload, report: ReportOf<string>): object =>
+  Schema.encodeSync(storedForm(schemaOf(name, Results(results))))(report)
 
 /** The report as one line of JSON. */
 export const Line = fromText(Stored)
@@ -118,7 +205,7 @@ export const planOf = (report: TestReport): TestPlan | undefined => {
   const { challenge, limits, nodes, options, seed, strict, workload } = report
   return nodes === undefined || options === undefined || seed === null
     ? undefined
-    : { challenge, workload, nodes, seed, options, limits: limitsOf(limits) ?? null, strict }
+    : { challenge, workload, nodes, options, limits: limitsOf(limits) ?? null, strict }
 }
 
 /** Names the faults of a run that had no effect; `undefined` if there were none. */
@@ -181,7 +268,9 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
   seed: Schema.Int,
   node: Schema.String,
   problem: Schema.String,
-  log: Schema.Array(Schema.String)
+  log: Schema.Array(Schema.String),
+  /** Whether the node blocked its thread. Finding that out takes many seconds, so no further run is tried. */
+  isBlocking: Schema.optionalKey(Schema.Boolean)
 }) {
   /** The command line's exit code for a command that cannot run. */
   override readonly [Runtime.errorExitCode] = 2
@@ -189,9 +278,14 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
 
   /** The failure of a planned run, derived from its node's failure. */
   static readonly because = (
-    { challenge, nodes, seed, workload }: TestPlan,
-    { log, node, text: problem }: NodeFailed
-  ): RunFailed => new RunFailed({ challenge, workload, strategy: strategyOf(nodes), seed, node, problem, log })
+    plan: TestPlan,
+    { log, node, text: problem }: NodeFailed,
+    isBlocking = false
+  ): RunFailed => {
+    const { challenge, nodes, workload } = plan
+    const run = { challenge, workload, strategy: strategyOf(nodes), seed: seedOf(plan) }
+    return new RunFailed({ ...run, node, problem, log, ...(isBlocking && { isBlocking }) })
+  }
 
   /** The failure with what was run and the last lines of the log, for a command that has no other result to print. */
   get description(): string {

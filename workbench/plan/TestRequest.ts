@@ -1,4 +1,4 @@
-/** Converts the flags of a test into plans, and reports conflicting flags. */
+/** The planner: converts the flags of a test into plans, and reports conflicting flags. All plans are made here. */
 import { Duration, Effect, Option } from "effect"
 import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
 import { promisedModels } from "./Challenges.ts"
@@ -10,7 +10,9 @@ import { type WorkloadName, workloads } from "../workloads/Workloads.ts"
 import * as ChallengeLookup from "./ChallengeLookup.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as TestFlags from "./flags/TestFlags.ts"
-import type { Nodes, ProgramNodes, TestPlan } from "./TestPlan.ts"
+import { isSimulated, type Nodes, type ProgramNodes, type TestPlan } from "./TestPlan.ts"
+import { beginsWithCut, cutsLinks, partitionsOf } from "../world/faults/Targets.ts"
+import * as Seeds from "../world/time/Seeds.ts"
 
 /** The input for plans: the flags as given, and values derived from other flags. */
 export interface Request extends TestFlags.AllFlags {
@@ -21,7 +23,8 @@ export interface Request extends TestFlags.AllFlags {
   readonly search?: Option.Option<"random" | "pct" | "guided">
   /** The program of `--bin`. Our own nodes run without it. */
   readonly program?: ProgramNodes | undefined
-  readonly seed: number
+  /** Undefined for the {@link usualSeed}. */
+  readonly seed: number | undefined
   /** Whether the run is one of many in search of a failure. */
   readonly isSearch?: boolean
   /** The names of the nodes, if they were given. */
@@ -31,13 +34,15 @@ export interface Request extends TestFlags.AllFlags {
 /** The plans of a request, one per challenge. Fails with `CannotRun` if the request is invalid. */
 export const plans = Effect.fn("TestRequest.plans")(function* (request: Request) {
   yield* refuse(conflictOf(request))
-  const all = (yield* subjectsOf(request)).map((subject) => plan(request, subject))
-  for (const { nodes, options, workload } of all) {
-    yield* refuse(
-      TestFlags.problemOf(request, options, nodes.kind === "process") ?? operationsProblem(options, workload)
-    )
-  }
-  return all
+  return yield* Effect.forEach(yield* subjectsOf(request), (subject) => planFor(request, subject))
+})
+
+/** The plan for a subject that the caller has chosen. Fails with `CannotRun` if its options do not fit together. */
+export const planFor = Effect.fnUntraced(function* (request: Request, subject: Subject) {
+  const made = plan(request, subject)
+  const { nodes, options, workload } = made
+  yield* refuse(TestFlags.problemOf(request, options, !isSimulated(nodes)) ?? operationsProblem(options, workload))
+  return made
 })
 
 const refuse = (problem: string | undefined) => (problem === undefined ? Effect.void : Effect.fail(cannotRun(problem)))
@@ -81,7 +86,7 @@ const operationsProblem = ({ concurrency, operations = [] }: TestOptions, worklo
 }
 
 /** What a plan tests, without its options. `strategy` is undefined for a program. */
-interface Subject {
+export interface Subject {
   readonly challenge: Challenge | undefined
   readonly strategy: Strategy | undefined
   readonly workload: WorkloadName
@@ -140,20 +145,23 @@ const strictOptions = (
 const plan = (request: Request, subject: Subject): TestPlan => {
   const { challenge, nodes, workload } = subject
   const { nodeNames, search: chosen = Option.none(), seed, strict } = request
-  const given = TestFlags.testOptions(request, challenge?.flags ?? {}, seed, nodeNames)
+  const given = TestFlags.testOptions(request, challenge?.flags ?? {}, seed ?? 0, nodeNames)
   // Nodes that are told to abort transactions cannot have the availability that the challenge requires.
   const aborts = nodes.kind === "layer" && (nodes.abortRate ?? 0) > 0 && Option.isNone(request.availability)
   const options = {
     ...given,
     ...(aborts && { availability: null }),
     ...(strict && strictOptions(request, subject, given)),
-    ...silenceOf(nodes, request)
+    ...silenceOf(nodes, request),
+    // The network of a cluster is real, so latencies are not simulated.
+    ...(nodes.kind === "cluster" && { latency: Duration.zero }),
+    seed: String(seed ?? usualSeed(given))
   }
   const changed = TestFlags.excluding("limits", request)
   const isOfficial = workload === challenge?.workload && changed === undefined && Option.isNone(nodeNames)
   const limits = (isOfficial ? challenge.limits : undefined) ?? null
   const canHavePriorities =
-    nodes.kind !== "process" && options.nodeCount > 1 && TestFlags.excluding("pct", request) === undefined
+    isSimulated(nodes) && options.nodeCount > 1 && TestFlags.excluding("pct", request) === undefined
   // Random priorities find the most failures. But messages then have no latencies, so limits cannot be judged.
   const usual = request.isSearch === true && canHavePriorities && limits === null ? "pct" : "random"
   const search = Option.getOrElse(chosen, () => usual)
@@ -162,7 +170,6 @@ const plan = (request: Request, subject: Subject): TestPlan => {
     challenge: challenge?.id ?? null,
     workload,
     nodes,
-    seed,
     options: { ...options, ...(hasPriorities && { changePoints: usualChangePoints }) },
     // The limits assume the official distribution of latencies and faults.
     limits: search === "random" ? limits : null,
@@ -171,11 +178,25 @@ const plan = (request: Request, subject: Subject): TestPlan => {
 }
 
 /**
+ * The seed of a test that names none: 0, or with partitions the first seed whose run begins with a cut link. Half of
+ * Maelstrom's partitions cut nothing between two nodes, and a short run may draw only these.
+ */
+export const usualSeed = ({ nemesis, nemesisAlwaysStrikes, nemesisTargets, nodeCount }: TestOptions): number => {
+  const aim = { kinds: nemesis, targets: nemesisTargets, alwaysStrikes: nemesisAlwaysStrikes }
+  const canCut = partitionsOf(aim, nodeCount).some((kind) => cutsLinks(kind, nodeCount))
+  let seed = 0
+  while (canCut && !beginsWithCut(aim, nodeCount, Seeds.random(String(seed), "nemesis"))) {
+    seed++
+  }
+  return seed
+}
+
+/**
  * The time for which processes must be silent before the final operations, unless `--recovery` sets a fixed time. It is
  * longer than most nodes pause between two rounds; `per-node` nodes pause for 1.7 seconds. In simulated time a fixed
  * wait costs nothing.
  */
-export const silenceOf = (
+const silenceOf = (
   { kind }: Nodes,
   { recovery }: Pick<TestFlags.TestFlags, "recovery">
 ): Pick<TestOptions, "silence"> =>

@@ -11,9 +11,8 @@ import { judgeWithEvidence } from "../run/judgeWithEvidence.ts"
 import { workloads } from "../workloads/Workloads.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as ChallengeLookup from "./ChallengeLookup.ts"
-import { strategyOf, type TestPlan } from "./TestPlan.ts"
-import type { TestReport } from "./TestReport.ts"
-import { build } from "./Version.ts"
+import { seedOf, strategyOf, type TestPlan } from "./TestPlan.ts"
+import * as TestReport from "./TestReport.ts"
 
 /**
  * Runs a plan. Fails with `NodeFailed` if a node fails, and with `CannotRun` if its nodes are unknown or cannot be
@@ -60,27 +59,14 @@ export const Programs = Context.Reference<
 >("glomers/plan/execute/Programs", { defaultValue: () => () => cannotRun("no programs can be started here") })
 
 /** Judges the record of a plan, and selects the evidence. `wallMillis` is how long the run took. */
-export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport => {
-  const { challenge, limits, nodes, options, seed, strict, workload } = plan
-  const { result, ...evidence } = judgeWithEvidence(workloads[workload], options, record, {
-    limits: limits ?? undefined,
-    strict
-  })
+export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): TestReport.TestReport => {
+  const { limits, nodes, options, strict, workload } = plan
+  const judgement = judgeWithEvidence(workloads[workload], options, record, { limits: limits ?? undefined, strict })
   return {
-    challenge,
-    workload,
-    strategy: strategyOf(nodes),
-    seed,
-    valid: result.valid,
-    wallMillis,
-    results: result.results,
-    limits: result.limits,
-    strict,
-    ...evidence,
+    ...TestReport.make({ ...plan, strategy: strategyOf(nodes), seed: seedOf(plan) }, judgement, wallMillis),
     idleFaults: idleFaults(record.history),
     ...(record.recoveryMillis !== undefined && { recoveryMillis: record.recoveryMillis }),
     nodes,
-    options,
-    ...build
+    options
   }
 }

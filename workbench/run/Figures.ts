@@ -1,14 +1,10 @@
 /** The results of a run by our checkers or Maelstrom's, its key figures, and the limits on these figures. */
 import { Option, Record, Schema } from "effect"
-import type { StoredFormat } from "../../src/services/StoredFormat.ts"
 import { Results } from "../checkers/Composite.ts"
 import type { Quantiles } from "../checkers/Latency.ts"
 import type * as JepsenKeys from "../record/JepsenKeys.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
-
-/** The format of `results.json`, and of the files beside it. */
-export const format: StoredFormat = { name: "run", version: 2, since: "0.3.0" }
 
 /** The results of each checker, by name. */
 export type RunResults = ResultsOf<WorkloadResults>
@@ -80,7 +76,7 @@ type MeasuredFigures = Pick<Figures, "serverMessagesPerOperation"> & {
 }
 
 export const checkLimits = (
-  limits: Limits,
+  limits: Partial<Limits>,
   { serverMessagesPerOperation, stableLatencyMillis }: MeasuredFigures
 ): ReadonlyArray<LimitResult> => {
   const measured = {
@@ -88,12 +84,11 @@ export const checkLimits = (
     medianLatencyMillis: stableLatencyMillis?.median,
     maximumLatencyMillis: stableLatencyMillis?.maximum
   }
-  return Record.keys(Limits.fields).map((id) => ({
-    id,
-    limit: limits[id],
-    measured: measured[id],
-    ok: (measured[id] ?? Number.POSITIVE_INFINITY) < limits[id]
-  }))
+  return Record.keys(Limits.fields).flatMap((id) => {
+    const limit = limits[id]
+    const ok = limit !== undefined && (measured[id] ?? Number.POSITIVE_INFINITY) < limit
+    return limit === undefined ? [] : [{ id, limit, measured: measured[id], ok }]
+  })
 }
 
 export const limitsOf = (checked: ReadonlyArray<LimitResult>): Limits | undefined =>

@@ -7,7 +7,7 @@ import { Clock, Effect, Record, Schema } from "effect"
 import type { Quantiles } from "../checkers/Latency.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as ReportTable from "../plan/ReportTable.ts"
-import { type TestPlan, withSeed } from "../plan/TestPlan.ts"
+import { isSimulated, type TestPlan, withSeed } from "../plan/TestPlan.ts"
 import { problemsOf, RunFailed, type TestReport, verdict } from "../plan/TestReport.ts"
 import * as Figures from "../run/Figures.ts"
 import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
@@ -77,7 +77,8 @@ export const none: Tally = { runs: 0, valid: 0, unknown: 0, unjudged: 0, finding
 /** The number of seeds stored for each finding. */
 const maxSeeds = 10
 
-const of = (outcome: Outcome): Tally => ({
+/** The tally of one run. */
+export const of = (outcome: Outcome): Tally => ({
   runs: 1,
   valid: isValid(outcome) ? 1 : 0,
   unknown: isUnknown(outcome) ? 1 : 0,
@@ -92,6 +93,11 @@ const of = (outcome: Outcome): Tally => ({
     ? Object.fromEntries(figures(outcome).map(([name, value]) => [name, { [keyOf(value)]: 1 }]))
     : {}
 })
+
+/**
+ * Whether no run came to a verdict, in `enough` runs to give up. This happens with a program that never starts.
+ */
+export const isHopeless = ({ runs, unjudged }: Tally, enough = 5): boolean => runs >= enough && unjudged === runs
 
 const sum = (left: number, right: number): number => left + right
 
@@ -132,12 +138,28 @@ const findings = (outcome: Outcome): ReadonlyArray<{ name: string; faults: Reado
 /** The name of the figure by which strategies are compared. */
 export const messagesPerOperation = "messages between servers per operation"
 
+const medianLatency = "ms until all nodes show a value, median"
+const maximumLatency = "ms until all nodes show a value, maximum"
+const availability = "share of operations that succeeded"
+
+/** The least and the greatest value of each key figure, under its name in the table of runs. */
+export const ranges = ({ figures }: Tally): ReadonlyArray<string> =>
+  Object.entries({
+    "msgs/op": messagesPerOperation,
+    "median ms": medianLatency,
+    "max ms": maximumLatency,
+    available: availability
+  }).flatMap(([short, name]) => {
+    const sorted = counts(figures[name] ?? {})
+    return sorted.length === 0 ? [] : [`${short} ${sorted[0]![0]} to ${sorted.at(-1)![0]}`]
+  })
+
 const figures = ({ options, results, workload }: TestReport): ReadonlyArray<readonly [name: string, value: number]> => {
   const measured = Figures.figures(workload, results)
   const { okFraction, operationLatencyMillis, serverMessagesPerOperation, stableLatencyMillis } = measured
   const latencies: ReadonlyArray<readonly [string, number | undefined]> = [
-    ["ms until all nodes show a value, median", stableLatencyMillis?.median],
-    ["ms until all nodes show a value, maximum", stableLatencyMillis?.maximum],
+    [medianLatency, stableLatencyMillis?.median],
+    [maximumLatency, stableLatencyMillis?.maximum],
     ...Object.entries(operationLatencyMillis).flatMap(([f, { median, p99 }]) => [
       [`ms of ${f}, median`, median] as const,
       [`ms of ${f}, 99th percentile`, p99] as const
@@ -145,12 +167,16 @@ const figures = ({ options, results, workload }: TestReport): ReadonlyArray<read
   ]
   const named: ReadonlyArray<readonly [string, number | undefined]> = [
     [messagesPerOperation, serverMessagesPerOperation],
-    ["share of operations that succeeded", okFraction],
+    [availability, okFraction],
     // Messages with random priorities have no latencies.
     ...(options?.changePoints === undefined ? latencies : [])
   ]
   return named.flatMap(([name, value]) => (value === undefined || !Number.isFinite(value) ? [] : [[name, value]]))
 }
+
+/** Explains why runs under `--search pct` have no latencies in their figures. */
+export const withoutLatencies =
+  "These runs had no latencies, only a random order of messages. For latencies, use --search random."
 
 /** A seed whose run was not valid, with its findings. `text` describes the first run with each finding. */
 export const Failing = Schema.Struct({
@@ -166,8 +192,7 @@ export interface Counted extends Schema.Schema.Type<typeof Counted> {}
 
 /** Runs a plan with all seeds of a range. Fails with `CannotRun` unless it runs in simulated time. */
 export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { first, last }: Seeds) {
-  const { nodes } = plan
-  if (nodes.kind !== "layer" && nodes.kind !== "guest") {
+  if (!isSimulated(plan.nodes)) {
     return yield* cannotRun("only nodes in simulated time are run with many seeds")
   }
   const beganMillis = yield* Clock.currentTimeMillis

@@ -18,7 +18,9 @@ export const load = Effect.fn("MaelstromJournal.load")(function* (folder: string
   const events: Array<Event> = []
   for (const name of yield* fileSystem.readDirectory(stripes)) {
     if (name.endsWith(".fressian")) {
-      events.push(...new Reader(yield* fileSystem.readFile(path.join(stripes, name))).events())
+      for (const event of new Reader(yield* fileSystem.readFile(path.join(stripes, name))).events()) {
+        events.push(event)
+      }
     }
   }
   events.sort((left, right) => left.order - right.order)

@@ -17,19 +17,36 @@ import type { History } from "../record/History.ts"
 import { lineOf } from "../record/Journal.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 
-/** Creates the folder of a new run. No other run gets the same folder. */
-export const makeFolder = Effect.fn("RunFolder.makeFolder")(function* (
-  directory: string,
-  workload: string,
-  seed: number | string
-) {
+/** The name of the links to the last run. */
+export const latest = "latest"
+
+/**
+ * Creates the folder of a new run or sweep, named after the time and the `ending`. No other run gets the same folder:
+ * if the name is taken, the folder is named after the next free millisecond.
+ */
+export const makeUnique = Effect.fn("RunFolder.makeUnique")(function* (parent: string, ending: string) {
+  const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const now = DateTime.makeUnsafe(yield* Clock.currentTimeMillis)
-  const time = DateTime.formatIso(now).replaceAll(/[-:]/g, "")
-  const folder = path.join(directory, workload, `${time}-seed-${seed}`)
-  yield* makeFolders(folder)
-  return folder
+  yield* makeFolders(parent)
+  for (let millis = yield* Clock.currentTimeMillis; ; millis++) {
+    const time = DateTime.formatIso(DateTime.makeUnsafe(millis)).replaceAll(/[-:]/g, "")
+    const folder = path.join(parent, `${time}-${ending}`)
+    const isNew = yield* fileSystem.makeDirectory(folder).pipe(
+      Effect.as(true),
+      Effect.catchReason("PlatformError", "AlreadyExists", () => Effect.succeed(false))
+    )
+    if (isNew) {
+      return folder
+    }
+  }
 })
+
+/** Creates the folder of a new run. */
+export const makeFolder = (directory: string, workload: string, seed: number | string) =>
+  Effect.flatMap(Path.Path, (path) =>
+    // The seed of a library may be any text.
+    makeUnique(path.join(directory, workload), `seed-${String(seed).replaceAll(/[/\\]/g, "_")}`)
+  )
 
 /** The files that {@link write} creates. */
 export const fileNames = ({ history }: Pick<TestRecord, "history">): ReadonlyArray<string> => {
@@ -58,8 +75,8 @@ export const write = Effect.fn("RunFolder.write")(function* (folder: string, rec
   const path = yield* Path.Path
   const ofWorkload = path.dirname(folder)
   const all = path.dirname(ofWorkload)
-  yield* replaceLink(path.join(ofWorkload, "latest"), path.basename(folder))
-  yield* replaceLink(path.join(all, "latest"), path.relative(all, folder))
+  yield* replaceLink(path.join(ofWorkload, latest), path.basename(folder))
+  yield* replaceLink(path.join(all, latest), path.relative(all, folder))
 })
 
 /** Writes all files into a folder, which may be inside of another run's folder. */
@@ -87,7 +104,7 @@ export const writeFiles = Effect.fn("RunFolder.writeFiles")(function* (
 const replaceLink = Effect.fnUntraced(function* (link: string, target: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const fresh = `${link}-${path.basename(target)}`
+  const fresh = `${link}-${target.replaceAll(path.sep, "-")}`
   yield* fileSystem.remove(fresh, { force: true })
   yield* fileSystem.symlink(target, fresh)
   yield* fileSystem.rename(fresh, link)

@@ -8,7 +8,6 @@ import * as StoredFormat from "../../src/services/StoredFormat.ts"
 import type { History } from "../record/History.ts"
 import * as JournalFile from "./JournalFile.ts"
 import * as TestReport from "../plan/TestReport.ts"
-import { format } from "../run/Figures.ts"
 import { defaultOfMaelstrom, workloadNames } from "../workloads/Workloads.ts"
 import * as Flags from "../plan/flags/Flags.ts"
 import * as NodeFlags from "../plan/flags/NodeFlags.ts"
@@ -119,7 +118,7 @@ export const parse = (
   text: string
 ): Effect.Effect<TestReport.TestReport, CannotRun | Schema.SchemaError> => {
   const problem = Option.match(decodeTest(text), {
-    onNone: () => StoredFormat.refusalOfText(format, text),
+    onNone: () => StoredFormat.refusalOfText(TestReport.format, text),
     onSome: ({ test }) => `it belongs to the test "${test}", which only Vitest can run and check`
   })
   return problem === undefined ? decode(text) : Effect.fail(cannotRun(`${file}: ${problem}`))

@@ -4,14 +4,15 @@
  * The folder `<store>/sweeps/<time>-<challenge>/` contains the record in `sweep.json`, and a line for each failing seed
  * in `failing.jsonl`.
  */
-import { DateTime, Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
-import { makeFolders, textOf } from "../../src/services/Files.ts"
+import { Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
+import { textOf } from "../../src/services/Files.ts"
 import * as StoredFormat from "../../src/services/StoredFormat.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { TestPlan } from "../plan/TestPlan.ts"
 import { Build } from "../plan/Version.ts"
 import * as SeedSet from "../plan/SeedSet.ts"
 import * as Tally from "../search/Tally.ts"
+import { makeUnique } from "./RunFolder.ts"
 
 /**
  * - `id`: a unique name.
@@ -40,7 +41,8 @@ export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
 
 export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
 
-const format: StoredFormat.StoredFormat = { name: "sweep", version: 2, since: "0.3.0" }
+/** Up to version 2, the plan repeated the seed of its options. */
+const format: StoredFormat.StoredFormat = { name: "sweep", version: 3, since: "0.3.0" }
 
 const Line = fromText(StoredFormat.versioned(format, SweepRecord))
 /** The record as one line of JSON. */
@@ -50,13 +52,8 @@ const folderName = "sweeps"
 const fileName = "sweep.json"
 const failingName = "failing.jsonl"
 
-export const makeFolder = Effect.fn("SweepRecord.makeFolder")(function* (store: string, { began, plan }: SweepRecord) {
-  const path = yield* Path.Path
-  const time = DateTime.formatIso(DateTime.makeUnsafe(began)).replaceAll(/[-:]/g, "")
-  const folder = path.join(store, folderName, `${time}-${plan.challenge ?? plan.workload}`)
-  yield* makeFolders(folder)
-  return folder
-})
+export const makeFolder = (store: string, { plan }: SweepRecord) =>
+  Effect.flatMap(Path.Path, (path) => makeUnique(path.join(store, folderName), plan.challenge ?? plan.workload))
 
 /** Replaces the record in its folder atomically, so that readers never see a partial record. */
 export const save = Effect.fn("SweepRecord.save")(function* (folder: string, record: SweepRecord) {

@@ -18,7 +18,6 @@ const plan: TestPlan = {
   challenge: "3c",
   workload: "broadcast",
   nodes: { kind: "layer", strategy: "replicated" },
-  seed: 0,
   options: TestOptions.make({ timeLimit: "5 seconds", rate: 10, nemesis: ["partition"] }),
   limits: null,
   strict: false

@@ -1,10 +1,10 @@
 /** The shell command that repeats a single run, even if it was one of many. */
-import { Console, Effect, Path, Stdio } from "effect"
+import { Console, Effect, Path, Stdio, Struct } from "effect"
 import { runner } from "../../plan/PackageManager.ts"
 import { toArguments } from "../../plan/Scenario.ts"
 import { scenarioOf } from "../../plan/ScenarioPlan.ts"
 import { forCluster } from "../../plan/flags/TestFlags.ts"
-import { subject, type TestPlan, withSeed } from "../../plan/TestPlan.ts"
+import { isSimulated, subject, type TestPlan } from "../../plan/TestPlan.ts"
 import { quoted } from "../../plan/Text.ts"
 import * as ProgramFlags from "../flags/ProgramFlags.ts"
 import * as Arguments from "../../plan/flags/Arguments.ts"
@@ -17,28 +17,45 @@ export const command = Effect.fnUntraced(function* (plan: TestPlan) {
   if (typed[0] !== "test") {
     return quoted([...program(path, process.cwd()), ...typed])
   }
-  const out = Arguments.values(typed).get("--out")?.slice(-1) ?? []
-  const args = [...(yield* argumentsOf(plan)), ...out.flatMap((folder) => ["--out", folder])]
+  const args = [...(yield* argumentsOf(plan)), ...outOf(typed)]
   return quoted([...program(path, process.cwd()), ...commandLine(args, plan)])
 })
+
+/** The command that searches for a failure of a plan's nodes, with a strict judge and many seeds. */
+export const search = Effect.fnUntraced(function* (plan: TestPlan) {
+  const path = yield* Path.Path
+  const typed = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
+  const args = (yield* argumentsOf(plan)).filter((word) => word !== "--strict")
+  // Each run of processes takes its whole time limit.
+  const seeds = isSimulated(plan.nodes) ? "1..100" : "1..10"
+  const words = ["test", ...args, ...outOf(typed), "--strict", "--seeds", seeds, ...trailing(plan)]
+  return quoted([...program(path, process.cwd()), ...words])
+})
+
+const outOf = (typed: ReadonlyArray<string>): ReadonlyArray<string> =>
+  (Arguments.values(typed).get("--out")?.slice(-1) ?? []).flatMap((folder) => ["--out", folder])
 
 /** The arguments of `glomers test` that give a plan, without its seed and the arguments of its program. */
 export const argumentsOf = Effect.fnUntraced(function* (plan: TestPlan) {
   const { nodes } = plan
-  const scenario = yield* scenarioOf(withSeed(plan, 0))
+  const { challenge, flags } = yield* scenarioOf(plan)
+  const scenario = { challenge, flags: Struct.omit(flags, ["seed"]) }
   return nodes.kind === "cluster"
     ? [...toArguments(forCluster(scenario)), "--transport", nodes.server, "--cluster", nodes.cluster]
     : [...toArguments(scenario), ...("bin" in nodes ? ProgramFlags.flagsOf(nodes) : [])]
 })
 
 /** The whole command line for one seed. */
-export const commandLine = (args: ReadonlyArray<string>, { nodes, seed }: TestPlan): ReadonlyArray<string> => [
+export const commandLine = (args: ReadonlyArray<string>, plan: TestPlan): ReadonlyArray<string> => [
   "test",
   ...args,
   "--seed",
-  String(seed),
-  ...("args" in nodes && nodes.args.length > 0 ? ["--", ...nodes.args] : [])
+  plan.options.seed,
+  ...trailing(plan)
 ]
+
+const trailing = ({ nodes }: TestPlan): ReadonlyArray<string> =>
+  "args" in nodes && nodes.args.length > 0 ? ["--", ...nodes.args] : []
 
 /** The words that start this program from `folder`, in the same way as it was started. */
 export const program = (path: Path.Path, folder: string): ReadonlyArray<string> => {
@@ -58,7 +75,7 @@ export const during = <A, E, R>(run: Effect.Effect<A, E, R>, plan: TestPlan, { j
   const note = Effect.gen(function* () {
     // Shorter runs print the command with their result.
     yield* Effect.sleep("10 seconds")
-    const text = `${subject(plan)}, seed ${plan.seed} is still running; to repeat it: ${yield* command(plan)}`
+    const text = `${subject(plan)}, seed ${plan.options.seed} is still running; to repeat it: ${yield* command(plan)}`
     yield* ProgressLine.clear
     yield* json ? Console.error(text) : Console.log(text)
     return yield* Effect.never

@@ -56,7 +56,7 @@ export const request = Effect.fn("TestInput.request")(function* (input: PlanInpu
     challenge: areArguments ? undefined : operands[0],
     program: yield* ProgramFlags.nodes(input, areArguments ? input.challenge : trailing),
     seed: Option.match(input.seeds, {
-      onNone: () => Option.getOrElse(input.seed, () => 0),
+      onNone: () => Option.getOrUndefined(input.seed),
       onSome: ({ first }) => first
     }),
     isSearch: Option.isSome(input.seeds),

@@ -26,9 +26,9 @@ import { withPrograms } from "./withPrograms.ts"
  */
 export const run = Effect.fn("TestRun.run")(
   function* (plan: TestPlan, output: Output, progress?: SubscriptionRef.SubscriptionRef<Progress>) {
-    const { nodes, seed, workload } = plan
+    const { nodes, workload } = plan
     const beganMillis = yield* Clock.currentTimeMillis
-    const makeFolder = RunFolder.makeFolder(output.directory, workload, seed)
+    const makeFolder = RunFolder.makeFolder(output.directory, workload, plan.options.seed)
     // Processes write their logs while they run.
     const begun = nodes.kind === "process" ? yield* makeFolder : undefined
     const logDirectory = begun === undefined ? undefined : yield* RunFolder.nodeLogs(begun)

@@ -4,21 +4,50 @@
  * Unlike `glomers sweep`, it makes a full report of every run, and can run processes.
  */
 import { Array, Clock, Console, Effect, Iterable, Option } from "effect"
-import { append, getOrInsert } from "../../data/MultiMap.ts"
+import { getOrInsert } from "../../data/MultiMap.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as FailureText from "../../plan/FailureText.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import { counted } from "../../plan/Text.ts"
-import { type TestPlan, type TestPlans, withSeed } from "../../plan/TestPlan.ts"
-import { idle, problemsOf, verdict } from "../../plan/TestReport.ts"
+import { seedOf, type TestPlan, type TestPlans, withSeed } from "../../plan/TestPlan.ts"
+import { idle, problemsOf, type RunFailed } from "../../plan/TestReport.ts"
 import * as Guide from "../../search/Guide.ts"
 import { type Seeds, size } from "../../plan/SeedSet.ts"
-import type { Output } from "../output/Output.ts"
+import { type Output, remark } from "../output/Output.ts"
 import * as RepeatCommand from "../output/RepeatCommand.ts"
-import { fromRun, isHopeless, isJudged, isValid, jsonLine, type Outcome, requireValid } from "../../plan/Outcome.ts"
+import { fromRun, isBlocked, isJudged, jsonLine, noVerdict, type Outcome } from "../../plan/Outcome.ts"
 import * as ThreadPool from "../threads/ThreadPool.ts"
+import { Invalid } from "../../plan/CannotRun.ts"
+import * as Confidence from "../../search/Confidence.ts"
+import * as Tally from "../../search/Tally.ts"
 
-/** Runs each plan with all seeds. Fails with `Invalid` if any run is not valid. */
+/** The runs of one plan so far, in constant space. */
+interface SoFar {
+  readonly tally: Tally.Tally
+  /** The plan with the lowest seed whose run was judged and is not valid. */
+  readonly invalid?: TestPlan | undefined
+  /** The first failure of a node, or the failure of a node that blocked its thread. */
+  readonly failure?: RunFailed | undefined
+}
+
+const add = ({ failure, invalid, tally }: SoFar, plan: TestPlan, outcome: Outcome): SoFar => {
+  const isLowest = invalid === undefined || seedOf(plan) < seedOf(invalid)
+  return {
+    tally: Tally.add(tally, Tally.of(outcome)),
+    invalid: isJudged(outcome) && !outcome.valid && isLowest ? plan : invalid,
+    failure: !isJudged(outcome) && (failure === undefined || isBlocked(outcome)) ? outcome : failure
+  }
+}
+
+/** Why the remaining seeds of a plan are skipped; undefined if they are run. */
+const reasonToGiveUp = ({ failure, tally }: SoFar): string | undefined => {
+  if (failure !== undefined && isBlocked(failure)) {
+    return `${failure.node} never waits`
+  }
+  return Tally.isHopeless(tally) ? `none of the first ${tally.runs} runs came to a verdict` : undefined
+}
+
+/** Runs each plan with all seeds. Fails with `Invalid` if any run is not valid, and with `CannotRun` if none is judged. */
 export const runSeeds = Effect.fnUntraced(function* (
   plans: ReadonlyArray<TestPlan>,
   seeds: Seeds,
@@ -26,12 +55,13 @@ export const runSeeds = Effect.fnUntraced(function* (
   json: boolean
 ) {
   const beganMillis = yield* Clock.currentTimeMillis
-  const done = new Map<string, Array<Outcome>>()
-  const all = withSeeds(plans, seeds, (plan) => isHopeless(done.get(subjectOf(plan)) ?? []))
+  const done = new Map<string, SoFar>(plans.map((plan) => [subjectOf(plan), { tally: Tally.none }]))
+  const soFar = (plan: TestPlan): SoFar => done.get(subjectOf(plan))!
+  const all = withSeeds(plans, seeds, (plan) => reasonToGiveUp(soFar(plan)) !== undefined)
   const { run, size: cores } = yield* ThreadPool.makeFor(all.length)
   const runOne = Effect.fnUntraced(function* (plan: TestPlan) {
     const outcome = yield* fromRun(RepeatCommand.during(run(plan, output), plan, { json }))
-    append(done, subjectOf(plan), outcome)
+    done.set(subjectOf(plan), add(soFar(plan), plan, outcome))
     yield* Console.log(json ? jsonLine(outcome) : describe(outcome, yield* RepeatCommand.command(plan)))
     return outcome
   })
@@ -40,7 +70,7 @@ export const runSeeds = Effect.fnUntraced(function* (
     for (const plans of Iterable.chunksOf(all, runsOfRound)) {
       const runs = plans.map((plan) => {
         const needsLatencies = plan.options.changePoints === undefined
-        const guide = getOrInsert(guides, subjectOf(plan), () => Guide.make(String(plan.seed), needsLatencies))
+        const guide = getOrInsert(guides, subjectOf(plan), () => Guide.make(plan.options.seed, needsLatencies))
         return { plan, guided: guide.next(plan.options) }
       })
       const outcomes = yield* Effect.forEach(runs, ({ guided, plan }) => runOne({ ...plan, options: guided.options }), {
@@ -59,20 +89,23 @@ export const runSeeds = Effect.fnUntraced(function* (
     })
     yield* Effect.all(Array.replicate(work, cores), { concurrency: cores, discard: true })
   }
-  const outcomes = [...done.values()].flat()
+  const total = [...done.values()].map(({ tally }) => tally).reduce(Tally.add)
   if (!json) {
     const seconds = ((yield* Clock.currentTimeMillis) - beganMillis) / 1000
-    yield* Console.log(totals(outcomes, seconds))
+    const hasPriorities = plans.some(
+      (plan) => plan.options.changePoints !== undefined && isAnyJudged(soFar(plan).tally)
+    )
+    const lines = [...totals(done, total, seconds), ...(yield* confidence(done))]
+    yield* Console.log([...lines, ...(hasPriorities ? [Tally.withoutLatencies] : [])].join("\n"))
   }
-  for (const [subject, alike] of done) {
-    const left = size([seeds]) - alike.length
-    if (left > 0) {
-      yield* Console.error(
-        `glomers: ${subject}: ${alike.length} runs failed alike, so the other ${left} were not tried`
-      )
-    }
+  for (const [subject, runs] of done) {
+    const left = size([seeds]) - runs.tally.runs
+    yield* remark(left > 0 ? [`${subject}: ${reasonToGiveUp(runs)}, so ${counted(left, "seed")} remained untried`] : [])
   }
-  return yield* requireValid(outcomes)
+  if (!isAnyJudged(total)) {
+    return yield* noVerdict(soFar(plans[0]!).failure!)
+  }
+  return yield* total.valid === total.runs ? Effect.void : new Invalid()
 }, Effect.scoped)
 
 /**
@@ -114,7 +147,7 @@ const describe = (outcome: Outcome, command: string): string => {
   const figures = ReportTable.figures(outcome).map(({ name, text }) => `${name} ${text}`)
   const line = [
     ReportTable.title(outcome),
-    verdict(outcome),
+    ReportTable.verdictWithWarnings(outcome),
     ...figures,
     `${(outcome.wallMillis / 1000).toFixed(2)} s`,
     ...Option.toArray(Option.fromUndefinedOr(idle(outcome)))
@@ -134,45 +167,31 @@ const describe = (outcome: Outcome, command: string): string => {
 }
 
 /** The number of valid runs and the range of each figure, by challenge, and a last line for all runs. */
-const totals = (outcomes: ReadonlyArray<Outcome>, seconds: number): string => {
-  const groups = Map.groupBy(outcomes, subjectOf)
-  const judged = outcomes.filter(isJudged)
-  const failed = outcomes.length - judged.length
-  const unknown = judged.filter((report) => verdict(report) === "unknown").length
-  return [
-    ...[...groups].map(([subject, alike]) => [`${subject}: ${countLine(alike)}`, ...ranges(alike)].join(", ")),
-    [
-      `in all: ${countLine(outcomes)}`,
-      `${judged.length - validCount(outcomes) - unknown} not valid`,
-      ...(unknown > 0 ? [`${unknown} unknown`] : []),
-      ...(failed > 0 ? [`${failed} could not run`] : []),
-      `${seconds.toFixed(1)} s`
-    ].join(", "),
-    ...[...Map.groupBy(judged, subjectOf)].map(
-      ([subject, alike]) => `${groups.size > 1 ? `${subject}: ` : ""}${certainty(validCount(alike), alike.length)}`
-    ),
-    ...(judged.some(({ options }) => options?.changePoints !== undefined) ? [priorities] : [])
-  ].join("\n")
-}
+const totals = (done: ReadonlyMap<string, SoFar>, total: Tally.Tally, seconds: number): ReadonlyArray<string> => [
+  ...[...done].map(([subject, { tally }]) => [`${subject}: ${countLine(tally)}`, ...Tally.ranges(tally)].join(", ")),
+  [
+    `in all: ${countLine(total)}`,
+    `${total.runs - total.unjudged - total.valid - total.unknown} not valid`,
+    ...(total.unknown > 0 ? [`${total.unknown} unknown`] : []),
+    ...(total.unjudged > 0 ? [`${total.unjudged} could not run`] : []),
+    `${seconds.toFixed(1)} s`
+  ].join(", ")
+]
 
-/** The confidence from valid runs: `n` runs miss a bug that shows in a share `p` with probability `(1 - p) ** n`. */
-export const certainty = (valid: number, runs: number): string => {
-  const needed = Math.max(1, Math.ceil(Math.log(0.01) / Math.log(valid / runs)))
-  return valid === runs
-    ? `With 99 % confidence, any remaining bug shows in less than ${(100 * (1 - 0.01 ** (1 / valid))).toPrecision(2)} % of runs.`
-    : `After a fix, ${counted(needed, "passing seed")} in a row will confirm it with 99 % confidence.`
-}
+/** What the judged runs of each challenge say about how often a bug shows. */
+const confidence = (done: ReadonlyMap<string, SoFar>) =>
+  Effect.forEach(
+    [...done].filter(([, { tally }]) => isAnyJudged(tally)),
+    Effect.fnUntraced(function* ([subject, { invalid, tally }]) {
+      const judged = tally.runs - tally.unjudged
+      const text =
+        invalid === undefined
+          ? Confidence.afterSuccess(judged)
+          : Confidence.afterFailures(judged - tally.valid, judged, yield* RepeatCommand.command(invalid))
+      return done.size > 1 ? `${subject}: ${text}` : text
+    })
+  )
 
-/** Explains why runs under `--search pct` have no latencies in their figures. */
-export const priorities =
-  "These runs had no latencies, only a random order of messages. For latencies, use --search random."
+const isAnyJudged = ({ runs, unjudged }: Tally.Tally): boolean => unjudged < runs
 
-const validCount = (outcomes: ReadonlyArray<Outcome>): number => outcomes.filter(isValid).length
-
-const countLine = (outcomes: ReadonlyArray<Outcome>): string => `${validCount(outcomes)} of ${outcomes.length} valid`
-
-const ranges = (outcomes: ReadonlyArray<Outcome>): ReadonlyArray<string> =>
-  [...Map.groupBy(outcomes.filter(isJudged).flatMap(ReportTable.figures), ({ name }) => name)].map(([name, alike]) => {
-    const values = alike.map(({ value }) => value)
-    return `${name} ${ReportTable.number(Math.min(...values))} to ${ReportTable.number(Math.max(...values))}`
-  })
+const countLine = ({ runs, valid }: Tally.Tally): string => `${valid} of ${runs} valid`

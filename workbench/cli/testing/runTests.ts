@@ -2,7 +2,7 @@
 import { Console, Effect, FileSystem, Option, Path, Stream, Struct } from "effect"
 import * as FailureText from "../../plan/FailureText.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
-import { subject, type TestPlan, type TestPlans } from "../../plan/TestPlan.ts"
+import { isSimulated, subject, type TestPlan, type TestPlans } from "../../plan/TestPlan.ts"
 import type { TestReport } from "../../plan/TestReport.ts"
 import { quoted } from "../../plan/Text.ts"
 import { ignored } from "../../plan/flags/TestFlags.ts"
@@ -17,11 +17,13 @@ import * as ThreadPool from "../threads/ThreadPool.ts"
 import { runSeeds, withSeeds } from "./runSeeds.ts"
 import * as TestInput from "./TestInput.ts"
 import type * as TestRequest from "../../plan/TestRequest.ts"
+import * as RunFolder from "../../stored-runs/RunFolder.ts"
+import * as Heap from "../process/Heap.ts"
 
 /**
  * Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. With
  * `untilShrunk`, it stops at the first invalid run and shrinks it. `plan` returns the plans of a request, each with the
- * first seed.
+ * first seed or its usual seed.
  */
 export const runTests = Effect.fn("runTests")(function* <R = never>(
   input: TestInput.TestInput,
@@ -75,12 +77,15 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
   }
   // With --seeds, only invalid runs create a folder.
   yield* output.keep === "all" ? prepareFolder(output.directory) : Effect.void
+  const hasSeeds = Option.isSome(input.seeds) || Option.isSome(input.testCount)
   const run = (plans: ReadonlyArray<TestPlan>) =>
     Option.isSome(input.seeds) && !untilShrunk
       ? runSeeds(plans, seeds, output, input.json)
-      : runAndPrint(withSeeds(plans, seeds), output, {
+      : runAndPrint(hasSeeds ? withSeeds(plans, seeds) : plans, output, {
           json: input.json,
-          untilInvalid: untilShrunk || Option.isSome(input.testCount)
+          untilInvalid: untilShrunk || Option.isSome(input.testCount),
+          hasSeeds,
+          suggestsSearch: !untilShrunk
         })
   if (!input.watch) {
     return yield* run(plans)
@@ -90,65 +95,93 @@ export const runTests = Effect.fn("runTests")(function* <R = never>(
     : yield* cannotRun("--watch requires --bin")
 })
 
+interface Printing {
+  readonly json: boolean
+  /** Stops at the first run that is not valid. */
+  readonly untilInvalid?: boolean
+  /** Whether the command line stands for several seeds, so that it does not repeat a single run. */
+  readonly hasSeeds?: boolean
+  /** Whether a single valid run of a program ends with the command that searches for failures. */
+  readonly suggestsSearch?: boolean
+}
+
 /**
- * Runs tests one after another, with `untilInvalid` up to the first invalid run. Prints the details of each and a table
- * of all, or only a line of JSON per run. Fails with `Invalid` if any run is not valid, and with `CannotRun` if no run
- * has a verdict.
+ * Runs tests one after another. Prints the details of each and a table of all, or only a line of JSON per run. Fails
+ * with `Invalid` if any run is not valid, and with `CannotRun` if no run has a verdict.
  */
 export const runAndPrint = Effect.fn("runAndPrint")(function* (
   plans: TestPlans,
   output: Output,
-  { json, untilInvalid = false }: { readonly json: boolean; readonly untilInvalid?: boolean }
+  { hasSeeds = false, json, suggestsSearch = false, untilInvalid = false }: Printing
 ) {
-  const program = RepeatCommand.program(yield* Path.Path, process.cwd())
+  const path = yield* Path.Path
+  const program = RepeatCommand.program(path, process.cwd())
+  const latest = path.join(output.directory, RunFolder.latest)
+  const isSingle = plans.length === 1
   const outcomes: Array<Outcome.Outcome> = []
   /** Whether the only remark about a run is that a fault had no effect. These remarks are printed below the table. */
   const isNoted = (outcome: Outcome.Outcome): outcome is TestReport =>
-    plans.length > 1 && Outcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
+    !isSingle && Outcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
+  /** The path of a single run is printed once, below the table. Commands refer to the run by its link. */
+  const linked = (outcome: Outcome.Outcome): Outcome.Outcome =>
+    isSingle && Outcome.isJudged(outcome) && outcome.stored !== undefined ? { ...outcome, stored: latest } : outcome
   for (const plan of plans) {
-    // A program that never waits can only be stopped on a thread of its own.
-    const run = plan.nodes.kind === "guest" ? runOnThread : TestRun.run
+    // Only on a thread of its own can a program that never waits be stopped, and a heap run out without an abort.
+    const run = plan.nodes.kind === "guest" || Heap.mayRunOutIn(plan) ? runOnThread : TestRun.run
     const test = json
       ? run(plan, output)
       : ProgressLine.showing(subject(plan), ProgressLine.ofTest, (progress) => run(plan, output, progress))
-    const noted = RepeatCommand.during(test, plan, { json })
-    const outcome = yield* plans.length === 1
+    const noted = hasSeeds ? RepeatCommand.during(test, plan, { json }) : test
+    const outcome = yield* isSingle
       ? Effect.catchTag(noted, "RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
       : Outcome.fromRun(noted)
-    const text = json ? Outcome.jsonLine(outcome) : isNoted(outcome) ? "" : Outcome.details(outcome, program)
+    const text = json ? Outcome.jsonLine(outcome) : isNoted(outcome) ? "" : Outcome.details(linked(outcome), program)
     if (text !== "") {
       yield* Console.log(json ? text : `${text}\n`)
     }
     outcomes.push(outcome)
-    if (untilInvalid && !Outcome.isValid(outcome)) {
+    if ((untilInvalid && !Outcome.isValid(outcome)) || Outcome.isBlocked(outcome)) {
       break
     }
   }
   if (!json) {
-    yield* Console.log(ReportTable.table(outcomes))
+    const [first] = plans
     const noted = outcomes.filter(isNoted)
-    yield* noted.length === 0 ? Effect.void : Console.log(`\n${FailureText.idleNote(noted)}`)
-    if (outcomes.length < plans.length) {
-      yield* Console.log(`\n${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`)
-    }
-    yield* printStored(outcomes, output, program)
+    const isSearchNext = suggestsSearch && isSingle && "bin" in first!.nodes && outcomes.every(Outcome.isValid)
+    const paragraphs = [
+      ReportTable.table(outcomes),
+      FailureText.idleNote(noted),
+      outcomes.length < plans.length
+        ? `${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`
+        : "",
+      whereStored(outcomes, output.directory, latest, program),
+      isSingle ? "" : countLine(outcomes, first!),
+      isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : ""
+    ]
+    yield* Console.log(paragraphs.filter((text) => text !== "").join("\n\n"))
   }
   return yield* Outcome.requireValid(outcomes)
 })
 
-/** Prints the folder of the results, and the command that opens the first invalid run, or else the last run. */
-const printStored = Effect.fnUntraced(function* (
+/** The folder of the results, and the command that opens the first invalid run, or else the last run. */
+const whereStored = (
   outcomes: ReadonlyArray<Outcome.Outcome>,
-  { directory }: Output,
+  directory: string,
+  latest: string,
   program: ReadonlyArray<string>
-) {
+): string => {
   const stored = outcomes.filter(Outcome.isJudged).filter((report) => report.stored !== undefined)
   const shown = stored.find((report) => !report.valid) ?? stored.at(-1)
-  if (shown?.stored !== undefined) {
-    yield* Console.log(`\nThe results are in ${stored.length === 1 ? shown.stored : directory}.`)
-    yield* Console.log(`To look at a run in a browser: ${quoted([...program, "open", shown.stored])}`)
-  }
-})
+  return shown?.stored === undefined
+    ? ""
+    : `The results are in ${stored.length === 1 ? shown.stored : directory}.\n` +
+        `To look at a run in a browser: ${quoted([...program, "open", shown === stored.at(-1) ? latest : shown.stored])}`
+}
+
+/** The last line after several runs: how they were run, and how many are valid. */
+const countLine = (outcomes: ReadonlyArray<Outcome.Outcome>, { nodes }: TestPlan): string =>
+  `${isSimulated(nodes) ? "Simulated" : "Run in real time"} by glomers, without Maelstrom: ` +
+  `${outcomes.filter(Outcome.isValid).length} of ${outcomes.length} valid`
 
 const runOnThread = (...test: Parameters<ThreadPool.ThreadPool["run"]>) =>
   Effect.scoped(Effect.flatMap(ThreadPool.make(1), (pool) => pool.run(...test)))

@@ -23,6 +23,7 @@ import { TriedFuture } from "../../search/tryFuture.ts"
 import { Failure } from "../../search/TurningPoint.ts"
 import { Seeds, size as sizeOf } from "../../plan/SeedSet.ts"
 import { Counted } from "../../search/Tally.ts"
+import * as Heap from "../process/Heap.ts"
 
 /** Starts a thread for each core of this machine, but no more than there are tests to run. */
 export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
@@ -41,11 +42,11 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
     plan: TestPlan,
     runs: number,
     make: (client: Thread["client"]) => Effect.Effect<A, E | RpcClientError>
-  ): Effect.Effect<A, Exclude<E, RpcClientError> | RunFailed> =>
+  ): Effect.Effect<A, Exclude<E, RpcClientError> | CannotRun | RunFailed> =>
     Effect.gen(function* () {
       const thread = yield* Pool.get(threads)
       const result = Effect.catchIf(make(thread.client), isClientError, (error) =>
-        thread.isOutOfMemory() && thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Effect.die(error)
+        thread.isOutOfMemory() ? Effect.fail(outOfMemory(plan, thread)) : Effect.die(error)
       )
       if (plan.nodes.kind === "process") {
         return yield* result
@@ -57,7 +58,7 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
       }
       const value = yield* Effect.raceFirst(
         untilEnd,
-        Effect.mapError(stuck(thread), (failed) => RunFailed.because(plan, failed))
+        Effect.mapError(stuck(thread), (failed) => RunFailed.because(plan, failed, true))
       )
       thread.starts += runs * plan.options.nodeCount
       yield* thread.starts > maxStarts ? Pool.invalidate(threads, thread) : Effect.void
@@ -82,6 +83,10 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
       orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) })))
   }
 })
+
+/** Blames the node that was computing when the heap ran out, or else the size of the run. */
+const outOfMemory = (plan: TestPlan, thread: Pick<Watched, "watched">): CannotRun | RunFailed =>
+  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOutInRun
 
 const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
 
@@ -142,18 +147,30 @@ const ownFile = (): string => realpathSync(process.argv[1] ?? "")
 
 /**
  * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
- * which could not even react to Ctrl-C itself.
+ * which could not even react to Ctrl-C itself, and with `CannotRun` if the thread's heap runs out.
  */
-export const continueOnThread: Effect.Effect<never, NodeFailed> = Effect.gen(function* () {
+export const continueOnThread = Effect.fnUntraced(function* ({
+  readsInput
+}: {
+  readonly readsInput: boolean
+}): Effect.fn.Return<never, CannotRun | NodeFailed> {
   const watched = newCounts()
   const worker = startThread({
     argv: process.argv.slice(2),
-    stdin: true,
+    stdin: readsInput,
     workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY }
   })
-  process.stdin.pipe(worker.stdin!)
-  const ended = Effect.callback<never, NodeFailed>((resume) => {
-    worker.on("error", (error) => resume(isOutOfMemory(error) ? Effect.fail(tooLarge({ watched })) : Effect.die(error)))
+  if (readsInput) {
+    process.stdin.pipe(worker.stdin!)
+  }
+  const ended = Effect.callback<never, CannotRun | NodeFailed>((resume) => {
+    worker.on("error", (error) => {
+      // The exit that follows an error has code 1, which would mean an invalid run.
+      worker.removeAllListeners("exit")
+      resume(
+        isOutOfMemory(error) ? Effect.fail(watched[0]! > 0 ? tooLarge({ watched }) : Heap.ranOut) : Effect.die(error)
+      )
+    })
     worker.on("exit", async (code) => {
       await Promise.all([finished(worker.stdout), finished(worker.stderr)])
       // An exiting process drops unwritten output.

@@ -8,7 +8,7 @@ import * as PageFile from "../../pages/files/PageFile.ts"
 import type { ClientBinding } from "../../record/History.ts"
 import { runner } from "../../plan/PackageManager.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
-import { format } from "../../run/Figures.ts"
+import { format } from "../../plan/TestReport.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 

@@ -1,14 +1,11 @@
 /** `it.simulate`: runs a workload with faults on a cluster in simulated time, one seed after another. */
-import { Effect, Schema } from "effect"
-import { Results } from "../../checkers/Composite.ts"
-import { Evidence } from "../../explain/Evidence.ts"
+import { Effect } from "effect"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import { figuresOf } from "../../run/Figures.ts"
 import type { Nodes } from "../../run/Simulation.ts"
-import { TestOptions } from "../../run/TestOptions.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
-import { problemsOf } from "../../plan/TestReport.ts"
+import * as TestReport from "../../plan/TestReport.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
@@ -62,20 +59,26 @@ export const run = Effect.fnUntraced(function* (
     return
   }
   const title = `${workload.name}, seed ${seed}`
+  const subject = { challenge: null, workload: workload.name, strategy: null, strict: settings.strict ?? false }
+  const report = {
+    ...TestReport.make({ ...subject, seed: TestReport.seedFrom(seed) }, judged),
+    options: judged.options
+  }
   const stored = yield* FailedTest.store(judged.record, {
     kind: workload.name,
     seed,
     title,
-    verdict: result.results.validity === "unknown" ? "unknown" : "invalid",
+    verdict: TestReport.verdict(report),
     isValid: false,
     again,
     figures: ReportTable.keyFigures(figuresOf(workload, result.results), []),
     anomalies,
     warnings,
     options: judged.options,
-    results: resultsOf(judged, settings)
+    // As `glomers test` stores it, so that `glomers check` can read runs of Maelstrom's workloads.
+    results: TestReport.toJsonOf(workload, report)
   })
-  const proofs = problemsOf({ anomalies, warnings, strict: settings.strict }).flatMap(EvidenceText.lines)
+  const proofs = TestReport.problemsOf(report).flatMap(EvidenceText.lines)
   const failsAgain = Effect.map(JudgedTest.run(nodes, settings), (other) => !other.result.valid)
   const switches = yield* Switches.explain(
     judged.options.fibers,
@@ -92,29 +95,3 @@ const failure = (lines: ReadonlyArray<string>): Error => {
   error.stack = String(error)
   return error
 }
-
-/** The results as `glomers test` stores them, so that `glomers check` can read runs of Maelstrom's workloads. */
-const resultsOf = (
-  { anomalies, options, result, warnings, workload }: JudgedTest.JudgedTest,
-  { seed, strict = false }: JudgedTest.Settings
-) => ({
-  challenge: null,
-  workload: workload.name,
-  strategy: null,
-  seed: Number(seed),
-  valid: result.valid,
-  wallMillis: 0,
-  limits: result.limits,
-  strict,
-  ...encode(workload)({ results: result.results, anomalies, warnings, options })
-})
-
-const encode = ({ results }: JudgedTest.JudgedTest["workload"]) =>
-  Schema.encodeSync(
-    Schema.Struct({
-      results: Results(results),
-      anomalies: Schema.Array(Evidence),
-      warnings: Schema.Array(Evidence),
-      options: TestOptions
-    })
-  )

@@ -22,8 +22,6 @@ const judged = (valid: boolean): TestReport => ({
   commit: "0123456789abcdef0123456789abcdef01234567"
 })
 
-const times = <A>(count: number, outcome: (index: number) => A) => Array.from({ length: count }, (_, i) => outcome(i))
-
 /** A run in simulated time that lost a value, and for which a smallest run with as many faults was found. */
 const lost = (faults: number): TestReport => {
   const smallest = { name: "lost", nodes: 2, operations: 1, faults, tried: 9, isMinimal: true, steps: [] }
@@ -72,17 +70,6 @@ describe("the outcome of a run", () => {
 })
 
 describe("the outcomes of several runs", () => {
-  it("are hopeless once five runs have failed the same way, regardless of node and message", () => {
-    const alike = times(5, (i) => failed(`printed a line that is not JSON: ${i}`, `n${i}`))
-    assert.isFalse(Outcome.isHopeless(alike.slice(1)))
-    assert.isTrue(Outcome.isHopeless(alike))
-  })
-
-  it("are not hopeless if runs fail in different ways, or if one run reached a verdict", () => {
-    assert.isFalse(Outcome.isHopeless([...times(9, () => failed("exited with code 1")), failed("exited with code 2")]))
-    assert.isFalse(Outcome.isHopeless([judged(false), ...times(9, () => failed("exited with code 1"))]))
-  })
-
   it.effect.each([
     { what: "all valid", outcomes: [judged(true), judged(true)], end: "" },
     { what: "one invalid", outcomes: [judged(true), judged(false)], end: "Invalid" },

@@ -215,7 +215,7 @@ const crashingAt = (seconds: number): TestPlan => {
   ] as const
   const options = TestOptions.make({ nodeCount: 1, concurrency: 1, rate: 50, timeLimit: "2 seconds", interventions })
   const flood = { kind: "layer", strategy: "flood" } as const
-  return { challenge: "3b", workload: "broadcast", nodes: flood, seed: 0, options, limits: null, strict: false }
+  return { challenge: "3b", workload: "broadcast", nodes: flood, options, limits: null, strict: false }
 }
 
 describe("a value that its node returned before it lost it", () => {

@@ -28,6 +28,15 @@ const inTemporaryDirectory = <A, E, R>(use: (directory: string) => Effect.Effect
   )
 
 layer(NodeServices.layer)("the store", (it) => {
+  it.effect("gives runs of one seed that begin in the same millisecond folders of their own", () =>
+    inTemporaryDirectory(
+      Effect.fnUntraced(function* (directory) {
+        const runs = Array.from({ length: 20 }, () => RunFolder.makeFolder(directory, "echo", 7))
+        assert.strictEqual(new Set(yield* Effect.all(runs, { concurrency: "unbounded" })).size, 20)
+      })
+    )
+  )
+
   it.effect("keeps a run's results, history, messages and logs in a folder named by workload, time and seed", () =>
     inTemporaryDirectory(
       Effect.fnUntraced(function* (directory) {

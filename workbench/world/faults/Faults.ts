@@ -18,7 +18,8 @@ import { accurate, type ClockSetting } from "../time/VirtualTime.ts"
 import { isOfMessage, type Action, type Intervention, type NodeAction, ofNodes, type Skew } from "./Intervention.ts"
 import { applyGrudge, type Grudge, linksOf } from "./Targets.ts"
 
-export interface Cluster<E> {
+/** The parts of a cluster that faults strike. */
+export interface Parts<E> {
   readonly nodes: ReadonlyArray<RunningNode>
   readonly network: Network
   /** Restarts a crashed node and initialises it. */
@@ -44,7 +45,7 @@ export type Faults<E> = ReturnType<typeof make<E>>
  * the history, and `asked` is the value of the entry for the request.
  */
 export const make = <E>(
-  { absent = new Map(), network, nodes, restartNode }: Cluster<E>,
+  { absent = new Map(), network, nodes, restartNode }: Parts<E>,
   record: (entry: Entry) => { readonly time: number }
 ) => {
   /** For each part of a node, the name of its latest fault. */

@@ -110,7 +110,8 @@ const parseOfMessage = (what: OfMessage["what"], words: ReadonlyArray<string>): 
 const parseAction = ([time = "", what, ...names]: ReadonlyArray<string>): Option.Option<Action | Skew> => {
   if (what === "skew") {
     const [name, ahead = "", drift = "0"] = names
-    const isFit = isNumber(time) && names.length <= 3 && [ahead, drift].every((text) => isNumber(text.replace("-", "")))
+    const isFit =
+      isNumber(time) && names.length <= 3 && [ahead, drift].every((text) => isNumber(text.replace(/^-/, "")))
     const clock = { aheadMillis: Number(ahead), driftPpm: Number(drift) }
     return isFit ? Option.some({ what, seconds: Number(time), nodes: [NodeId.make(name!)], ...clock }) : Option.none()
   }
@@ -120,7 +121,8 @@ const parseAction = ([time = "", what, ...names]: ReadonlyArray<string>): Option
     : Option.none()
 }
 
-const isNumber = (text: string): boolean => /^\d{1,9}(\.\d+)?$/.test(text)
+/** Accepts exponents, since numbers below a millionth are printed with them. */
+const isNumber = (text: string): boolean => /^\d+(\.\d+)?(e[+-]?\d+)?$/.test(text) && Number(text) <= 1e9
 
 /** How many nodes the actions on links may name. All other actions name one node. */
 const counts: { readonly [what: string]: ReadonlyArray<number> } = { cut: [1, 2], drop: [2], heal: [0, 1, 2] }

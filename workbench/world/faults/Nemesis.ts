@@ -15,14 +15,14 @@ import type { Entry } from "../clients/Recorder.ts"
 import * as Faults from "./Faults.ts"
 import type { Intervention, NodeAction } from "./Intervention.ts"
 import {
-  cutsLinks,
   drawPartition,
   drawSize,
   type NodeTarget,
   nodeTargets,
+  nodeTargetsOf,
   type PartitionKind,
   partitionKinds,
-  strikes,
+  partitionsOf,
   type Target,
   targets
 } from "./Targets.ts"
@@ -140,7 +140,9 @@ export const withFaults = <E>(options: Settings, faults: Faults.Faults<E>): Repe
     Effect.sleep(Seeds.delay(random, (next) => next.nextDoubleUnsafe() * maxSeconds * 1000))
 
   const perform = (action: Effect.Effect<Faults.Done, E> | undefined) =>
-    turn.withPermit(Effect.map(action ?? Effect.succeed([]), (interventions) => void done.push(...interventions)))
+    turn.withPermit(
+      Effect.map(action ?? Effect.succeed([]), (interventions) => interventions.forEach((each) => done.push(each)))
+    )
 
   const flipFlop = Effect.fnUntraced(function* ({ longer, start, stop }: Fault<E>) {
     const endNanos = (yield* nowNanos) + toNanos(limit)
@@ -183,15 +185,6 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
   const asked = new Set(options.kinds)
   const ids = nodes.map(({ id }) => id)
 
-  const given = <T extends Target>(possible: ReadonlyArray<T>, usual: ReadonlyArray<T>): ReadonlyArray<T> => {
-    const chosen = possible.filter((target) => options.targets?.includes(target))
-    return chosen.length > 0 ? chosen : usual
-  }
-  const striking = <T>(all: ReadonlyArray<T>, strikes: (one: T, count: number) => boolean): ReadonlyArray<T> => {
-    const some = options.alwaysStrikes ? all.filter((one) => strikes(one, nodes.length)) : []
-    return some.length > 0 ? some : all
-  }
-
   const partition = (kinds: ReadonlyArray<PartitionKind>): Fault<E> => ({
     start: Effect.suspend(() => {
       const kind = Draw.pick(random, kinds)
@@ -217,7 +210,7 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
     undo: NodeAction | undefined,
     strike: (draw: (canStrike: (node: RunningNode) => boolean) => ReadonlyArray<NodeId>) => Faults.Strike
   ): Fault<E> => {
-    const targets = striking(given(targetsOf[name === "deploy" ? "crash" : name], [usual]), strikes)
+    const targets = nodeTargetsOf(options, targetsOf[name === "deploy" ? "crash" : name], usual, nodes.length)
     const start = Effect.suspend(() => {
       const target = targets.length === 1 ? targets[0]! : Draw.pick(random, targets)
       const chosen = strike((canStrike) => {
@@ -273,12 +266,9 @@ const faultsOf = <E>(options: Settings, faults: Faults.Faults<E>): ReadonlyArray
     })
   }
 
-  const partitions: ReadonlyArray<PartitionKind> = [
-    ...(asked.has("partition") ? given(targetsOf.partition, partitionKinds) : []),
-    ...(asked.has("partition-one-way") ? (["one-way"] as const) : [])
-  ]
+  const partitions = partitionsOf(options, nodes.length)
   return [
-    ...(partitions.length > 0 ? [partition(striking(partitions, cutsLinks))] : []),
+    ...(partitions.length > 0 ? [partition(partitions)] : []),
     ...Object.entries(all).flatMap(([kind, fault]) => (asked.has(kind as Kind) ? [fault] : []))
   ]
 }

@@ -27,8 +27,7 @@ export const nodeTargets = ["one", "minority-third", "minority", "majority", "al
 export type NodeTarget = (typeof nodeTargets)[number]
 
 /** Whether a target strikes any node in a cluster of this size. */
-export const strikes = (target: NodeTarget, count: number): boolean =>
-  target !== "minority-third" || minorityThird(count) > 0
+const strikes = (target: NodeTarget, count: number): boolean => target !== "minority-third" || minorityThird(count) > 0
 
 /** The largest number below a third. */
 const minorityThird = (count: number): number => Math.floor((count - 1) / 3)
@@ -56,6 +55,50 @@ export const partitionKinds = ["one", "minority-third", "majority", "majorities-
  * - `one-way`: halves as in `majority`, but only one direction is cut. Jepsen has no such partition.
  */
 export type PartitionKind = (typeof partitionKinds)[number] | "one-way"
+
+/** The settings of a nemesis that decide what its faults strike, see `Nemesis.Settings`. */
+export interface Aim {
+  readonly kinds: ReadonlyArray<string>
+  readonly targets?: ReadonlyArray<Target> | null
+  readonly alwaysStrikes?: boolean
+}
+
+/** The kinds of partition from which a nemesis draws in a cluster of `count` nodes. */
+export const partitionsOf = (aim: Aim, count: number): ReadonlyArray<PartitionKind> => {
+  const asked: ReadonlyArray<PartitionKind> = [
+    ...(aim.kinds.includes("partition") ? given(aim, partitionKinds, partitionKinds) : []),
+    ...(aim.kinds.includes("partition-one-way") ? (["one-way"] as const) : [])
+  ]
+  return striking(aim, asked, (kind) => cutsLinks(kind, count))
+}
+
+/** The targets from which a nemesis draws for a fault of nodes that accepts the `possible` targets. */
+export const nodeTargetsOf = (
+  aim: Aim,
+  possible: ReadonlyArray<NodeTarget>,
+  usual: NodeTarget,
+  count: number
+): ReadonlyArray<NodeTarget> => striking(aim, given(aim, possible, [usual]), (target) => strikes(target, count))
+
+const given = <T extends Target>(aim: Aim, possible: ReadonlyArray<T>, usual: ReadonlyArray<T>): ReadonlyArray<T> => {
+  const chosen = possible.filter((target) => aim.targets?.includes(target))
+  return chosen.length > 0 ? chosen : usual
+}
+
+const striking = <T>(aim: Aim, all: ReadonlyArray<T>, hasEffect: (one: T) => boolean): ReadonlyArray<T> => {
+  const some = aim.alwaysStrikes ? all.filter(hasEffect) : []
+  return some.length > 0 ? some : all
+}
+
+/**
+ * Whether a nemesis with this source of chance begins with a partition that cuts a link. The nemesis first draws how
+ * long the partition lasts, and then its kind.
+ */
+export const beginsWithCut = (aim: Aim, count: number, random: Random.Random): boolean => {
+  const kinds = partitionsOf(aim, count)
+  random.nextDoubleUnsafe()
+  return kinds.length > 0 && cutsLinks(Draw.pick(random, kinds), count)
+}
 
 /** For each node, the nodes from which it receives nothing. */
 export interface Grudge {

@@ -17,7 +17,7 @@ export interface Measurement {
   readonly availability: number | null
   /** The challenges whose limits are met. */
   readonly within: ReadonlyArray<string>
-  /** Whether no other valid run has both fewer messages and a lower median latency, see `ParetoFrontier`. */
+  /** Whether no other correct run has both fewer messages and a lower median latency, see `ParetoFrontier`. */
   readonly frontier: boolean
 }
 
@@ -53,8 +53,11 @@ export const compare = (
     .map((figures) => Object.assign(figures, { frontier: best.has(figures.strategy) }))
 }
 
+/** Whether a run has no bug. A comparison also ranks correct strategies that miss a limit. */
+export const isCorrect = (verdict: VerdictWord): boolean => verdict === "valid" || verdict === "over limit"
+
 const pointOf = ({ latencyMillis, messagesPerOperation, strategy, verdict }: OwnMeasurement) =>
-  verdict === "valid" && latencyMillis !== null && messagesPerOperation !== null
+  isCorrect(verdict) && latencyMillis !== null && messagesPerOperation !== null
     ? [{ name: strategy, messages: messagesPerOperation, latency: latencyMillis.median }]
     : []
 

@@ -4,8 +4,9 @@ import { GridComponent, LegendComponent, TitleComponent } from "echarts/componen
 import * as ECharts from "echarts/core"
 import { LabelLayout } from "echarts/features"
 import { SVGRenderer } from "echarts/renderers"
-import type { Measurement } from "./Measurement.ts"
+import { isCorrect, type Measurement } from "./Measurement.ts"
 import type { PublishedResult } from "../../../plan/PublishedResults.ts"
+import { minOf } from "../../../data/Extremes.ts"
 
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, TitleComponent, LabelLayout, SVGRenderer])
 
@@ -68,7 +69,7 @@ interface Point {
 }
 
 const pointOf = ({ frontier, latencyMillis, messagesPerOperation, strategy: name, verdict }: Measurement) => {
-  const kind = frontier ? "frontier" : verdict === "valid" ? "valid" : "invalid"
+  const kind = frontier ? "frontier" : isCorrect(verdict) ? "valid" : "invalid"
   return latencyMillis === null || messagesPerOperation === null
     ? []
     : [{ name, kind, at: [messagesPerOperation, latencyMillis.median] as const }]
@@ -77,7 +78,7 @@ const pointOf = ({ frontier, latencyMillis, messagesPerOperation, strategy: name
 /** The start of an axis: below the smallest positive figure. */
 const lowEnd = (figures: ReadonlyArray<number>): number => {
   const positive = figures.filter((figure) => figure > 0)
-  return positive.length === 0 ? 1 : roundDown(Math.min(...positive) * 0.6)
+  return positive.length === 0 ? 1 : roundDown(minOf(positive) * 0.6)
 }
 
 const roundDown = (figure: number): number => {

@@ -7,7 +7,7 @@ export const parameters = {
   challenge: Argument.String("challenge").pipe(
     Argument.withDescription("A challenge's id, such as 3d, or a number, such as 3 for all of its parts")
   ),
-  seed: CommonFlags.seed("Seed of all random choices").pipe(Flag.withDefault(0)),
+  seed: CommonFlags.seed("Seed of all random choices (default: as for glomers test)").pipe(Flag.optional),
   ...severalProgramFlags,
   ...testFlags,
   json: CommonFlags.json("strategy"),

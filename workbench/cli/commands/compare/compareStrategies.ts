@@ -5,12 +5,12 @@ import { promisedModels, withSamples } from "../../../plan/Challenges.ts"
 import { publishedResults } from "../../../plan/PublishedResults.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import type { Nodes, ProgramNodes, TestPlan } from "../../../plan/TestPlan.ts"
-import type { TestReport } from "../../../plan/TestReport.ts"
+import { type TestReport, withLimits } from "../../../plan/TestReport.ts"
 import * as Text from "../../../plan/Text.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import { nodesOf } from "../../flags/ProgramFlags.ts"
-import { silenceOf } from "../../../plan/TestRequest.ts"
-import { nodeSettings, problemOf, testFlags, testOptions, type TestFlags } from "../../../plan/flags/TestFlags.ts"
+import { planFor } from "../../../plan/TestRequest.ts"
+import { nodeSettings, testFlags, type TestFlags } from "../../../plan/flags/TestFlags.ts"
 import { type Output, prepareFolder, remark } from "../../output/Output.ts"
 import { CannotRun, cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
@@ -18,10 +18,11 @@ import * as Measurement from "./Measurement.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
-/** Prints the comparison. Fails with `Invalid` if a run is not valid, unless its strategy is a published design. */
+/** Prints the comparison. Fails with `Invalid` if a run is not correct, unless its strategy is a published design. */
 export const compareStrategies = Effect.fn("compareStrategies")(function* (input: Input<typeof parameters>) {
   const programs = yield* Effect.forEach(new Set(input.bin), (bin) => nodesOf(bin, [], input.simulated))
-  const plan = yield* makePlan({ id: input.challenge, flags: input, seed: input.seed, programs })
+  const seed = Option.getOrUndefined(input.seed)
+  const plan = yield* makePlan({ id: input.challenge, flags: input, seed, programs })
   if (Option.isSome(input.out)) {
     yield* prepareFolder((yield* Path.Path).dirname(input.out.value))
   }
@@ -36,14 +37,14 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
   if (Option.isSome(input.out)) {
     const published = plan.official ? (publishedResults[plan.setting.id] ?? []) : []
     const setting = plan.setting.id === input.challenge ? "" : ` at the setting of ${plan.setting.id}`
-    const title = `Challenge ${input.challenge}${setting}, seed ${input.seed}`
+    const title = `Challenge ${input.challenge}${setting}, seed ${measurements[0]!.seed}`
     const { svg } = yield* Effect.promise(() => import("./Plane.ts"))
     const fileSystem = yield* FileSystem.FileSystem
     const image = svg(title, measurements, published)
     yield* Effect.mapError(fileSystem.writeFileString(input.out.value, image), CannotRun.because)
   }
   const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))
-  return yield* measurements.every(({ strategy, verdict }) => verdict === "valid" || published.has(strategy))
+  return yield* measurements.every(({ strategy, verdict }) => Measurement.isCorrect(verdict) || published.has(strategy))
     ? Effect.void
     : new Invalid()
 })
@@ -54,7 +55,12 @@ export const measure = Effect.fnUntraced(function* <E, R>(
 ) {
   const results = yield* Effect.forEach(
     contestants,
-    ({ name, plan }) => Effect.map(run(plan), (report): Measurement.Result => ({ name, report })),
+    // Limits are applied afterwards: many strategies miss them by design, and such runs are not worth storing.
+    ({ name, plan }) =>
+      Effect.map(run({ ...plan, limits: null }), (report): Measurement.Result => ({
+        name,
+        report: withLimits(report, plan.limits ?? {})
+      })),
     { concurrency: "unbounded" }
   )
   return Measurement.compare(results, limits)
@@ -103,7 +109,7 @@ interface Comparison {
   /** A challenge's id, or a number that stands for several challenges. */
   readonly id: string
   readonly flags: TestFlags
-  readonly seed: number
+  readonly seed: number | undefined
   readonly programs?: ReadonlyArray<ProgramNodes>
 }
 
@@ -119,31 +125,20 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
     const known = challenges.map((challenge) => challenge.id).join(", ")
     return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number such as 3`)
   }
-  const options = testOptions(flags, setting.flags, seed)
-  const hasProcesses = programs.some(({ kind }) => kind === "process")
-  const problem = problemOf(flags, options, hasProcesses)
-  if (problem !== undefined) {
-    return yield* cannotRun(problem)
-  }
   const entries = distinct(chosen)
   yield* remark(
     entries.flatMap(({ challenge, strategy }) => ChallengeLookup.remarks(challenge, strategy, flags.durability))
   )
-  const contestant = (name: string, challenge: Challenge, nodes: Nodes, strategy?: Strategy) => {
-    const models = Option.isSome(flags.consistencyModels)
-      ? undefined
-      : promisedModels(setting, options.nodeCount, strategy)
-    const plan: TestPlan = {
-      challenge: challenge.id,
-      workload: setting.workload,
-      nodes,
-      seed,
-      options: { ...options, ...(models && { consistencyModels: models }), ...silenceOf(nodes, flags) },
-      limits: null,
-      strict: flags.strict
-    }
+  const request = { ...flags, challenge: setting.id, seed, nodeNames: Option.none() }
+  const contestant = Effect.fnUntraced(function* (name: string, id: string, nodes: Nodes, strategy?: Strategy) {
+    const usual = yield* planFor(request, { challenge: setting, strategy, workload: setting.workload, nodes })
+    // Each strategy is judged by its own guarantees, as under `--strict`.
+    const models = Option.isNone(flags.consistencyModels) && promisedModels(setting, usual.options.nodeCount, strategy)
+    const options = { ...usual.options, ...(models && { consistencyModels: models }) }
+    // Several challenges have different limits, so none of them decides the verdict.
+    const plan: TestPlan = { ...usual, challenge: id, options, limits: chosen.length === 1 ? usual.limits : null }
     return { name, plan, isPublished: strategy?.isPublished === true }
-  }
+  })
   const official = Record.keys(testFlags).every((name) => !isGiven(flags[name]))
   return {
     /** The challenge whose official flags are used, unless overridden. */
@@ -157,15 +152,15 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
       )
     ),
     /** Strategies, prefixed with the id of their challenge if their name is ambiguous, and programs. */
-    contestants: [
+    contestants: yield* Effect.all([
       ...entries.map(({ challenge, strategy }) => {
         const { name } = strategy
         const isAmbiguous = entries.filter((other) => other.strategy.name === name).length > 1
         const nodes = { kind: "layer", strategy: name, ...nodeSettings(flags) } as const
-        return contestant(isAmbiguous ? `${challenge.id}/${name}` : name, challenge, nodes, strategy)
+        return contestant(isAmbiguous ? `${challenge.id}/${name}` : name, challenge.id, nodes, strategy)
       }),
-      ...programs.map((nodes) => contestant(nodes.bin, setting, nodes))
-    ]
+      ...programs.map((nodes) => contestant(nodes.bin, setting.id, nodes))
+    ])
   }
 })
 

@@ -1,12 +1,11 @@
 /** Explores a challenge's strategy, and stores the first failing run. */
-import { Console, Duration, Effect, Option, Stdio } from "effect"
+import { Console, Duration, Effect, Option, Record, Stdio } from "effect"
 import * as Script from "../../../run/Script.ts"
-import * as TestOptions from "../../../run/TestOptions.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import * as ProgramFlags from "../../flags/ProgramFlags.ts"
 import { prepareFolder } from "../../output/Output.ts"
-import type { LayerNodes, TestPlan } from "../../../plan/TestPlan.ts"
+import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as Arguments from "../../../plan/flags/Arguments.ts"
 import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { type Explored, explorePlan } from "../../../search/explorePlan.ts"
@@ -17,6 +16,8 @@ import { runAndPrint } from "../../testing/runTests.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import * as ScenarioPlan from "../../../plan/ScenarioPlan.ts"
+import * as FiberOrder from "../../../world/time/FiberOrder.ts"
 
 export interface ExploreInput extends Input<typeof parameters> {}
 
@@ -119,32 +120,27 @@ export const planOf = Effect.fnUntraced(function* ({ challenge: id, operations: 
   const { challenge, strategy } = chosen!
   const workload = workloads[challenge.workload]
   const nodeCount = Option.getOrElse(input.nodes, () => Math.min(2, challenge.flags.nodeCount))
-  const own: LayerNodes = {
-    kind: "layer",
-    strategy: strategy.name,
-    durability: input.crashes > 0 ? "synced" : "memory"
-  }
-  const options = TestOptions.make({
-    nodeCount,
-    concurrency: nodeCount,
-    rate: 100,
-    timeLimit: `${1 + count / 10} seconds`,
+  const flags = {
+    "node-count": String(nodeCount),
+    concurrency: "1n",
+    rate: "100",
+    "time-limit": String(1 + count / 10),
+    // The search decides when messages arrive and which faults strike.
     network: "ideal",
-    ...(challenge.flags.consistencyModels !== undefined && { consistencyModels: [challenge.flags.consistencyModels] }),
-    finalReads: true,
-    seed: String(input.seed)
-  })
-  const plan = {
-    challenge: id,
-    workload: challenge.workload,
-    nodes: program ?? own,
-    seed: input.seed,
-    options,
-    limits: null,
-    strict: true
+    latency: "0",
+    nemesis: "",
+    availability: "0",
+    "consistency-models": challenge.flags.consistencyModels ?? "strict-serializable",
+    strict: "true",
+    seed: String(input.seed),
+    ...Record.getSomes({ fibers: Option.fromUndefinedOr(FiberOrder.fromEnvironment()) })
   }
+  const ofNodes = { strategy: strategy.name, durability: input.crashes > 0 ? "synced" : "memory" }
+  const own = yield* ScenarioPlan.planOf({ challenge: id, flags: { ...flags, ...ofNodes } })
+  const plan = program === undefined ? own : yield* ScenarioPlan.planOf({ challenge: id, flags }, program)
+  const { options } = plan
   // The operations do not depend on the nodes, unless clients base requests on the nodes' replies.
-  const { history } = yield* Effect.mapError(execute({ ...plan, nodes: own }), CannotRun.because)
+  const { history } = yield* Effect.mapError(execute(own), CannotRun.because)
   const writing = Script.ofHistory(history, options).filter(
     (operation) => workload.written?.(Script.invocation(operation)).length !== 0
   )

@@ -1,12 +1,11 @@
 /** `glomers grade`: tests programs with the same seeds, and prints a row for each with its first failure. */
 import { Console, Effect, FileSystem, Option, Path } from "effect"
-import { find } from "../../../../src/challenges/registry.ts"
 import * as PageData from "../../../pages/data/PageData.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
 import * as Outcome from "../../../plan/Outcome.ts"
 import { limitNames } from "../../../plan/ReportTable.ts"
 import { size } from "../../../plan/SeedSet.ts"
-import { withSeed } from "../../../plan/TestPlan.ts"
+import { type ProgramNodes, withSeed } from "../../../plan/TestPlan.ts"
 import { problemsOf, verdict } from "../../../plan/TestReport.ts"
 import * as TestRequest from "../../../plan/TestRequest.ts"
 import * as Text from "../../../plan/Text.ts"
@@ -16,6 +15,8 @@ import { prepareFolder } from "../../output/Output.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
+import * as Tally from "../../../search/Tally.ts"
 
 /** How a program did, as printed by `--json`. */
 interface Grade {
@@ -30,8 +31,16 @@ interface Grade {
   readonly report: string | null
 }
 
+/** Stands for any program when the flags are checked. A program in simulated time accepts the most flags. */
+const anyProgram: ProgramNodes = { kind: "guest", bin: "", args: [], digest: "" }
+
 /** Prints the grades. The exit code is 0 even if programs fail: finding that out is what the command is for. */
 export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<typeof parameters>) {
+  const [chosen] = yield* ChallengeLookup.choose(input.challenge, { "glomers grade": true })
+  const { challenge } = chosen!
+  const request = { ...input, seed: input.seeds.first, isSearch: true, nodeNames: Option.none() }
+  // A mistake in the flags is the teacher's, so it ends the command before any program is blamed.
+  yield* TestRequest.plans({ ...request, program: anyProgram })
   yield* prepareFolder(input.out)
   const programs = [...new Set(input.programs)]
   const names = distinctParts(programs, (yield* Path.Path).sep)
@@ -40,27 +49,24 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
   const others = yield* Effect.mapError(fileSystem.makeTempDirectoryScoped(), CannotRun.because)
 
   const gradeOf = Effect.fnUntraced(function* (program: string, name: string) {
-    const [plan] = yield* TestRequest.plans({
-      ...input,
-      program: yield* nodesOf(program, [], input.simulated),
-      seed: input.seeds.first,
-      isSearch: true,
-      nodeNames: Option.none()
-    })
-    const outcomes: Array<Outcome.Outcome> = []
-    for (let { first: seed } = input.seeds; seed <= input.seeds.last && !Outcome.isHopeless(outcomes); seed++) {
+    const [plan] = yield* TestRequest.plans({ ...request, program: yield* nodesOf(program, [], input.simulated) })
+    let tally = Tally.none
+    let failed: Outcome.Outcome | undefined
+    for (let { first: seed } = input.seeds; seed <= input.seeds.last && !Tally.isHopeless(tally); seed++) {
       // One report is enough to learn from.
-      const directory = outcomes.every(Outcome.isValid) ? `${input.out}/${name}` : others
-      const output = { directory, keep: "invalid", shrink: false } as const
-      outcomes.push(yield* Outcome.fromRun(run(withSeed(plan!, seed), output)))
+      const directory = failed === undefined ? `${input.out}/${name}` : others
+      const outcome = yield* Outcome.fromRun(run(withSeed(plan!, seed), { directory, keep: "invalid", shrink: false }))
+      tally = Tally.add(tally, Tally.of(outcome))
+      failed ??= Outcome.isValid(outcome) ? undefined : outcome
+      if (Outcome.isBlocked(outcome)) {
+        break
+      }
     }
-    const failed = outcomes.find((outcome) => !Outcome.isValid(outcome))
-    const challenge = find(plan!.challenge ?? "")
-    const isTemplate = challenge !== undefined && (yield* isUntouched(program, challenge))
+    const isTemplate = yield* isUntouched(program, challenge)
     const stored = failed !== undefined && Outcome.isJudged(failed) ? failed.stored : undefined
     return {
-      valid: outcomes.filter(Outcome.isValid).length,
-      unknown: outcomes.filter(Outcome.isUnknown).length,
+      valid: tally.valid,
+      unknown: tally.unknown,
       problem: failed === undefined ? null : isTemplate ? "untouched template" : problemOf(failed),
       report: stored === undefined ? null : `${stored}/${PageData.fileName}`
     }

@@ -127,7 +127,7 @@ export interface MaelstromLog {
 export const empty: MaelstromLog = { phase: "starting", operations: 0, tail: [] }
 
 export const add = ({ operations, phase, tail }: MaelstromLog, line: string): MaelstromLog => ({
-  phase: phases.find(({ begins }) => line.includes(begins))?.name ?? phase,
+  phase: phaseBegunBy(line) ?? phase,
   operations: operations + (line.includes("\t:invoke\t") ? 1 : 0),
   tail: [...tail.slice(1 - tailLength), line]
 })
@@ -137,6 +137,15 @@ export const lastWords = ({ tail }: MaelstromLog): ReadonlyArray<string> => {
   const lines = tail.filter((line) => line.trim() !== "" && !/^\s+at /.test(line))
   const exception = lines.findLastIndex((line) => line.includes(exceptionFollows))
   return exception === -1 ? lines.slice(-shownLines) : lines.slice(exception + 1).slice(0, shownLines)
+}
+
+/**
+ * The phase that a line of the log announces. Before the run, Jepsen prints the whole test, in which its generator
+ * quotes the message about recovery. Only a logged message follows the name of its logger.
+ */
+const phaseBegunBy = (line: string): string | undefined => {
+  const [, message = ""] = /^[A-Z]+ +\[[^\]]*\] .*? - \S+ (.*)/.exec(line) ?? []
+  return phases.find(({ begins }) => message.startsWith(begins))?.name
 }
 
 // Jepsen's log messages.

@@ -13,8 +13,8 @@ import * as ProgramFlags from "../../flags/ProgramFlags.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import { load } from "./StoredRuns.ts"
 import { Refusal, Store } from "./Store.ts"
-import { fromArguments, type Scenario } from "../../../plan/Scenario.ts"
-import { plansOf } from "../../../plan/ScenarioPlan.ts"
+import { fromArguments, type Scenario, toArguments } from "../../../plan/Scenario.ts"
+import { plansOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
 import { ignoredFlags, nameOf } from "../../../plan/flags/TestFlags.ts"
 import { explicit } from "../../../plan/flags/Arguments.ts"
 import { pathInStore } from "../../output/Output.ts"
@@ -62,7 +62,7 @@ const makeQueue = Effect.gen(function* () {
       const tested = "bin" in plan.nodes ? plan.nodes.bin : plan.nodes.strategy
       const test: LiveTest = {
         id,
-        title: `${subject(plan)}, ${tested}, seed ${plan.seed}`,
+        title: `${subject(plan)}, ${tested}, seed ${plan.options.seed}`,
         command,
         state: "waiting",
         progress: notStarted,
@@ -125,13 +125,17 @@ export const api = (isLocal: boolean) =>
       const add = Effect.gen(function* () {
         const asked = yield* HttpServerRequest.schemaBodyJson(NewTest)
         const program = asked.programOf === undefined ? undefined : yield* programOf(asked.programOf)
-        const plans = yield* plansOf(scenarioOf(asked.arguments), program)
+        const scenario = scenarioOf(asked.arguments)
+        const plans = yield* plansOf(scenario, program)
         const behind =
           program === undefined
             ? []
             : [...ProgramFlags.flagsOf(program), ...(program.args.length === 0 ? [] : ["--", ...program.args])]
-        const command = `glomers ${quoted(["test", ...asked.arguments, ...behind])}`
-        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(plans, (plan) => queue.add(plan, command)))
+        const command = (plan: TestPlan) => {
+          const seed = "seed" in scenario.flags ? [] : toArguments({ challenge: "", flags: seedFlag(plan) })
+          return `glomers ${quoted(["test", ...asked.arguments, ...seed, ...behind])}`
+        }
+        return HttpServerResponse.jsonUnsafe(yield* Effect.forEach(plans, (plan) => queue.add(plan, command(plan))))
       }).pipe(
         Effect.catchTag("CannotRun", ({ text }) => Refusal.invalid(text)),
         Effect.catchTag(["SchemaError", "HttpServerError"], ({ message }) => Refusal.invalid(message))

@@ -36,7 +36,7 @@ export const make = Effect.fn("FailureExamples.make")(function* (
   const print = (text: string) => (isSilent ? Effect.void : Effect.andThen(ProgressLine.clear, Console.log(text)))
   const commandOf = (seed: number) =>
     quoted([...RepeatCommand.program(path, process.cwd()), ...RepeatCommand.commandLine(args, withSeed(plan, seed))])
-  const titleOf = (seed: number) => ReportTable.titleOfPlan({ ...plan, seed })
+  const titleOf = (seed: number) => ReportTable.titleOfPlan(plan, seed)
 
   const runAgain = Effect.fnUntraced(function* (seed: number, findings: ReadonlyArray<string>) {
     const { run } = yield* thread

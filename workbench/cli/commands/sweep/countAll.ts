@@ -9,6 +9,7 @@ import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../search/Tally.ts"
 import type { Batch, RangeResult, Workers } from "../../threads/Workers.ts"
+import { minOf } from "../../../data/Extremes.ts"
 
 export interface Watcher<E, R> {
   /** The record has changed. */
@@ -113,7 +114,7 @@ const countResults = (
   return {
     record: {
       ...record,
-      sizes: isNew && speeds.length > 0 ? SeedSet.grownSizes(sizes, next, Math.min(...speeds), seeds) : sizes,
+      sizes: isNew && speeds.length > 0 ? SeedSet.grownSizes(sizes, next, minOf(speeds), seeds) : sizes,
       done,
       tally: Tally.add(record.tally, added)
     },

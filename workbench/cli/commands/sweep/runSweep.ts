@@ -15,7 +15,6 @@ import * as TestInput from "../../testing/TestInput.ts"
 import * as SeedSet from "../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../search/Tally.ts"
-import { priorities } from "../../testing/runSeeds.ts"
 import * as FailureExamples from "./FailureExamples.ts"
 import * as Workers from "../../threads/Workers.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
@@ -121,11 +120,11 @@ const run = Effect.fnUntraced(
         shown: examples.shown,
         failed: examples.add,
         counted: (record) =>
-          isHopeless(record)
+          Tally.isHopeless(record.tally, enoughRuns)
             ? cannotRun(`none of the first ${record.tally.runs} runs came to a verdict`)
             : SubscriptionRef.set(progress, record)
       })
-    const title = ReportTable.titleOfPlan({ ...record.plan, seed: null })
+    const title = ReportTable.titleOfPlan(record.plan, null)
     const counted = yield* ProgressLine.showing(title, { initial: record, describe: progress }, count, json).pipe(
       Effect.onInterrupt(() => Console.error("glomers: to continue, repeat the command with --resume"))
     )
@@ -140,8 +139,8 @@ const run = Effect.fnUntraced(
   Effect.mapError(CannotRun.because)
 )
 
-/** Whether nodes failed in every run so far; more runs would show nothing new. */
-const isHopeless = ({ tally }: SweepRecord.SweepRecord): boolean => tally.runs >= 50 && tally.unjudged === tally.runs
+/** After this many runs without a verdict, more runs would show nothing new. Simulated runs cost little. */
+const enoughRuns = 50
 
 const print = (folder: string, record: SweepRecord.SweepRecord, json: boolean) =>
   Console.log(
@@ -185,9 +184,9 @@ const summary = ({ millis, plan, tally }: SweepRecord.SweepRecord): string => {
     return [name, `${minimum}`, `${median}`, `${p95}`, `${p99}`, `${maximum}`]
   })
   return [
-    `${ReportTable.titleOfPlan({ ...plan, seed: null })}: ${counts.join(", ")}`,
+    `${ReportTable.titleOfPlan(plan, null)}: ${counts.join(", ")}`,
     ...tableOf(["found", "runs", "share", "faults in force", "seeds such as"], findingRows),
-    ...(plan.options.changePoints === undefined ? [] : [priorities]),
+    ...(plan.options.changePoints === undefined ? [] : [Tally.withoutLatencies]),
     ...tableOf(["figure of a run", "least", "median", "95 %", "99 %", "most"], figureRows)
   ].join("\n\n")
 }

@@ -1,15 +1,16 @@
 /** `glomers test`: tests local nodes, or with `--transport` a running cluster on NATS. */
-import { Duration, Effect, Option, Schedule } from "effect"
+import { Effect, Option, Schedule } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as Settings from "../../../nats/Settings.ts"
 import type { ClusterNodes, TestPlan } from "../../../plan/TestPlan.ts"
 import * as NatsFlags from "../../flags/NatsFlags.ts"
-import { excluding, nameOf, problemOf, testOptions } from "../../../plan/flags/TestFlags.ts"
+import { excluding, nameOf } from "../../../plan/flags/TestFlags.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
-import type { Request } from "../../../plan/TestRequest.ts"
+import { planFor, type Request } from "../../../plan/TestRequest.ts"
 import type { TestInput } from "../../testing/TestInput.ts"
 import { runTests } from "../../testing/runTests.ts"
+import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 
 /** Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. */
 export const testHereOrOnCluster = Effect.fn("glomers.test")(function* (input: TestInput) {
@@ -44,17 +45,11 @@ export const plan = (
   const { nodes, strategy } = record
   const challenge = find(record.challenge)
   const flag = refused(input)
-  const seed = Option.getOrElse(input.seed, () => 0)
-  const options = {
-    ...testOptions(input, challenge?.flags ?? {}, seed, Option.some(nodes)),
-    // The network is real, so latencies are not simulated.
-    latency: Duration.zero
-  }
   const runs = `the cluster ${cluster} runs ${record.challenge} ${strategy} on ${nodes.length} nodes`
   if (Option.isSome(input.seeds)) {
     return cannotRun("a cluster runs one test at a time: use --seed and --test-count instead of --seeds")
   }
-  const machineFault = options.nemesis.find((kind) => kind === "clock" || kind === "disk")
+  const machineFault = Option.getOrUndefined(input.nemesis)?.find((kind) => kind === "clock" || kind === "disk")
   if (machineFault !== undefined) {
     return cannotRun(`--nemesis ${machineFault} requires simulated time, so it cannot be used on a cluster`)
   }
@@ -73,19 +68,15 @@ export const plan = (
   if (Option.exists(input.nodeCount, (count) => count !== nodes.length)) {
     return cannotRun(`${runs}; remove --node-count`)
   }
-  const problem = problemOf(input, options, true)
-  return problem === undefined
-    ? Effect.succeed({
-        challenge: challenge.id,
-        workload: Option.getOrElse(input.workload, () => challenge.workload),
-        nodes: { kind: "cluster", server, cluster, strategy },
-        seed,
-        options,
-        // The limits assume other numbers of nodes and simulated latencies.
-        limits: null,
-        strict: input.strict
-      })
-    : cannotRun(problem)
+  return planFor(
+    { ...input, challenge: challenge.id, seed: Option.getOrUndefined(input.seed), nodeNames: Option.some(nodes) },
+    {
+      challenge,
+      strategy: findStrategy(challenge, strategy),
+      workload: Option.getOrElse(input.workload, () => challenge.workload),
+      nodes: { kind: "cluster", server, cluster, strategy }
+    }
+  )
 }
 
 /** The first given flag that is fixed by the cluster or requires a simulation. */

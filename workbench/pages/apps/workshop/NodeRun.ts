@@ -10,7 +10,7 @@ import { cannotRun } from "../../../plan/CannotRun.ts"
 import { execute, Programs, reportOf, watched } from "../../../plan/execute.ts"
 import { findSmallest } from "../../../search/findSmallest.ts"
 import { type Scenario, toCommand, withProgram } from "../../../plan/Scenario.ts"
-import { planOf, scenarioOf } from "../../../plan/ScenarioPlan.ts"
+import { planOf, scenarioOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
 import { counted } from "../../../plan/Text.ts"
 import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
@@ -19,7 +19,6 @@ import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as Wasi from "../../../world/guests/Wasi.ts"
 import * as SimulatedTest from "../../../run/SimulatedTest.ts"
-import { figures } from "../../../run/Figures.ts"
 import { notStarted, type Progress, type TestRecord } from "../../../run/TestProgram.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 
@@ -123,13 +122,7 @@ export const smallest = (test: Test) =>
 const judge = (plan: TestPlan, record: TestRecord): TestReport.TestReport => {
   const report = reportOf(plan, record)
   const limit = plan.nodes.kind === "guest" ? tasks[plan.challenge ?? ""]?.mostMessages : undefined
-  if (limit === undefined) {
-    return report
-  }
-  const measured = figures(plan.workload, report.results).serverMessagesPerOperation ?? Number.POSITIVE_INFINITY
-  const ok = measured < limit
-  const limits = [{ id: "serverMessagesPerOperation", limit, measured, ok } as const]
-  return { ...report, valid: report.valid && ok, limits }
+  return limit === undefined ? report : TestReport.withLimits(report, { serverMessagesPerOperation: limit })
 }
 
 const judgedOf = (
@@ -140,7 +133,8 @@ const judgedOf = (
   pinpoint?: TurningPoint.TurningPoint
 ): Judged => {
   const setting = { ...record, ...plan.options }
-  const again = toCommand(plan.nodes.kind === "guest" ? withProgram(scenario, plan.nodes.bin) : scenario)
+  const seeded = { ...scenario, flags: { ...scenario.flags, ...seedFlag(plan) } }
+  const again = toCommand(plan.nodes.kind === "guest" ? withProgram(seeded, plan.nodes.bin) : seeded)
   const surroundings = { ...ReportPage.example(report, record), again, files: [], ...(pinpoint && { pinpoint }) }
   const data = RunData.make(ReportPage.summary(report, surroundings), setting)
   const logged = Object.values(record.logs).flat().join("\n")

@@ -6,6 +6,7 @@ import * as RepeatNote from "../../../cli/output/RepeatCommand.ts"
 import * as Scenario from "../../../plan/Scenario.ts"
 import * as ScenarioPlan from "../../../plan/ScenarioPlan.ts"
 import type { ProgramNodes } from "../../../plan/TestPlan.ts"
+import { withSeed } from "../../../plan/TestPlan.ts"
 
 /** The plan of arguments of `glomers test`. */
 const planOf = (line: string, program?: ProgramNodes) =>
@@ -90,7 +91,7 @@ it.effect.each([
   ({ again, line, nodes }) =>
     Effect.gen(function* () {
       const plan = yield* nodes.kind === "process" ? planOf("--workload echo", nodes) : planOf("1 --nodes n0")
-      const command = yield* RepeatNote.command({ ...plan, nodes, seed: 7 })
+      const command = yield* RepeatNote.command(withSeed({ ...plan, nodes }, 7))
       assert.isTrue(command.endsWith(` ${again}`), command)
     }).pipe(Effect.provide(typed(line)))
 )

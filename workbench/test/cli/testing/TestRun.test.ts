@@ -12,7 +12,6 @@ const plan: TestPlan = {
   challenge: "3b",
   workload: "broadcast",
   nodes: { kind: "layer", strategy: "flood" },
-  seed: 0,
   options: TestOptions.make({ nodeCount: 5, concurrency: 5, nemesis: ["partition"], timeLimit: "20 seconds" }),
   limits: null,
   strict: false

@@ -50,7 +50,6 @@ export const problems = (plan: TestPlan, node: NodeLayer, setting?: InProcessTes
 /** The same plan with another seed. */
 export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
   ...plan,
-  seed,
   options: { ...plan.options, seed: String(seed) }
 })
 

@@ -20,7 +20,6 @@ export const firstFailure = Effect.fn("firstFailure")(function* ({ nodes, option
       challenge: null,
       workload,
       nodes: { kind: "guest", bin: "", args: [], digest: "" },
-      seed,
       options,
       limits: null,
       strict: false

@@ -24,6 +24,16 @@ describe("MaelstromLog", () => {
     assert.strictEqual(stages.at(-1)?.operations, 2)
   })
 
+  it("takes no phase from the description of the test, which quotes the messages of its generator", () => {
+    const before = [
+      `${prefix} test runner - jepsen.core Running test:`,
+      ' :generator ({:type :log, :value "Waiting for recovery..."} {:type :sleep, :value 10})'
+    ]
+    assert.strictEqual(logOf(before).phase, "starting")
+    const logged = `${prefix} worker nemesis - jepsen.generator.interpreter Waiting for recovery...`
+    assert.strictEqual(logOf([...before, logged]).phase, "waiting for recovery")
+  })
+
   it("keeps the last twelve lines as the final output", () => {
     const lines = Array.from({ length: 1000 }, (_, i) => `line ${i}`)
     assert.deepStrictEqual(MaelstromLog.lastWords(logOf([...lines, ""])), lines.slice(-12))

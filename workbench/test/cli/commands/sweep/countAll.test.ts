@@ -15,7 +15,6 @@ const record: SweepRecord.SweepRecord = {
     challenge: "1",
     workload: "echo",
     nodes: { kind: "layer", strategy: "echo" },
-    seed: 0,
     options: TestOptions.make({}),
     limits: null,
     strict: false

@@ -144,10 +144,11 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const out = yield* temporaryDirectory
         const idle = ["test", "6b", "--time-limit", "1", "--nemesis-targets", "minority-third", "--out", out]
         const { stdout } = yield* invoke([...idle, "--test-count", "2"])
-        const [table, note, place] = stdout.trim().split("\n\n")
+        const [table, note, place, count] = stdout.trim().split("\n\n")
         assert.match(table!, /^challenge  strategy .*\n.*\n6b .* 0 *\n6b .* 1 *$/)
-        assert.match(note!, /^In 6b partition had no effect \(--strict .*\)\.$/)
-        assert.match(place!, new RegExp(`^The results are in ${out}\\.\nTo look .*: .* open ${out}/.*-seed-1$`))
+        assert.match(note!, /^In 6b partition had no effect/)
+        assert.match(place!, new RegExp(`^The results are in ${out}\\.\nTo look .*: .* open ${out}/latest$`))
+        assert.strictEqual(count, "Simulated by glomers, without Maelstrom: 2 of 2 valid")
       })
     )
 

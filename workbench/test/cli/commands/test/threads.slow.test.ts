@@ -97,7 +97,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.match(
           stderr,
           new RegExp(
-            `^glomers: 1: ${rows} runs failed alike, so the other ${400 - rows} were not tried\n` +
+            `^glomers: 1: none of the first ${rows} runs came to a verdict, so ${400 - rows} seeds remained untried\n` +
               "glomers: no run came to a verdict: n0 exited with code 3.*\n$"
           )
         )

@@ -1,0 +1,33 @@
+/**
+ * The limit of the JavaScript heap.
+ *
+ * If the heap of the main thread runs out, V8 aborts the process. On a worker thread, it is an error that can be
+ * reported. A thread takes a third of a second to start, so only work that may come near the limit moves to one.
+ */
+import { Duration } from "effect"
+import { getHeapStatistics } from "node:v8"
+import { isMainThread } from "node:worker_threads"
+import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
+import type { TestPlan } from "../../plan/TestPlan.ts"
+
+/** Whether work of about this many bytes may exhaust the heap of the main thread. Estimates may be low by a factor of 4. */
+export const mayRunOut = (bytes: number): boolean =>
+  isMainThread && 4 * bytes > getHeapStatistics().heap_size_limit - youngBytes
+
+/** The limit includes the young generation, which holds nothing that lives long. It has at most this size. */
+const youngBytes = 192 * 2 ** 20
+
+/** Whether a run may exhaust the heap, by its operations and by the gossip between all pairs of its nodes. */
+export const mayRunOutIn = ({ nodes, options: { nodeCount, rate, timeLimit } }: TestPlan): boolean =>
+  // A thread has no connection to a cluster.
+  nodes.kind !== "cluster" &&
+  mayRunOut(Duration.toSeconds(timeLimit) * (rate * (3000 + 500 * nodeCount) + 1000 * nodeCount ** 2))
+
+export const ranOutInRun: CannotRun = cannotRun(
+  "the JavaScript heap ran out, since a run keeps all its operations and messages: " +
+    "lower --time-limit or --rate, or give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>"
+)
+
+export const ranOut: CannotRun = cannotRun(
+  "the JavaScript heap ran out: give Node a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>"
+)
