@@ -1,13 +1,14 @@
 /** JSON: schemas of the values that a message may contain, and a parser that does not round long integers. */
 import { Schema } from "effect"
+import { isPlain } from "./JsonText.ts"
 import { maxJsonDepth, maxValueDepth } from "./Limits.ts"
 
 /**
  * A JSON value with at most `levels` nested arrays and objects.
  *
  * Effect's own `Schema.Json` is a declaration. Its schema compiler does not compile a schema that contains one, and it
- * looks for cycles. With this schema, decoding and encoding a transaction takes a sixth of the time. `toCodecJson`
- * would add such a declaration to `Unknown`, but not to `Any`.
+ * looks for cycles. That makes a transaction several times slower to decode. `toCodecJson` would add such a
+ * declaration to `Unknown`, but not to `Any`.
  */
 const nested = (levels: number) =>
   Schema.Any.check(
@@ -48,29 +49,20 @@ const hasInexactNumber = (value: unknown, levels: number): boolean =>
       levels > 0 &&
       itemsOf(value).some((item) => hasInexactNumber(item, levels - 1))
 
-const inexactNumber = "Expected numbers within the range of a double"
+const inexactNumber = "Expected numbers within the range of a double, and before Node 21 within its precision"
 
 /** The contents of an array or a plain object. For any other object, a value that is not JSON. */
-const itemsOf = (value: object): ReadonlyArray<unknown> => {
-  if (Array.isArray(value)) {
-    return value
-  }
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null ? Object.values(value) : [undefined]
-}
+const itemsOf = (value: object): ReadonlyArray<unknown> =>
+  Array.isArray(value) ? value : isPlain(value) ? Object.values(value) : [undefined]
 
-/**
- * A value that a client asks a node to store or return. `JSON.stringify` overflows the stack at some thousand levels,
- * so a value with more than 1,000 is rejected on arrival.
- */
+/** A value that a client asks a node to store or return. It survives the way to a peer, a store or a disk, and back. */
 export const Value = nested(maxValueDepth)
 
-/** Any JSON value. It may be deeper than `Value` because nodes and services wrap client values. */
+/** JSON from a node or a service, which may wrap a {@link Value}. Never use it for a value from a client. */
 export const Json = nested(maxJsonDepth)
 
 /**
- * A list of JSON values, for replies with thousands of them. Unlike `Schema.Array(Json)` it does not copy the list, and
- * checks it in half the time.
+ * A list of JSON values, for replies with thousands of them. Unlike `Schema.Array(Json)` it does not copy the list.
  */
 export const LongList = Schema.Any.check(
   Schema.makeFilter((value) => Array.isArray(value) && areJson(value, maxJsonDepth), {
@@ -95,14 +87,21 @@ export const keyOf = (value: Schema.Json): Key =>
 
 /** The JSON text of a value, with the fields of each object sorted by name. */
 export const canonicalText = (value: Schema.Json): string => {
-  if (typeof value !== "object" || value === null || JSON.isRawJSON?.(value)) {
+  if (typeof value !== "object" || value === null || isRawNumber(value)) {
     return JSON.stringify(value)
   }
+  // Loops, because `map` would overflow the stack within `maxJsonDepth`.
+  const parts: Array<string> = []
   if (isList(value)) {
-    return `[${value.map(canonicalText).join(",")}]`
+    for (const item of value) {
+      parts.push(canonicalText(item))
+    }
+    return `[${parts.join(",")}]`
   }
-  const fields = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))
-  return `{${fields.map(([name, field]) => `${JSON.stringify(name)}:${canonicalText(field)}`).join(",")}}`
+  for (const name of Object.keys(value).toSorted()) {
+    parts.push(`${JSON.stringify(name)}:${canonicalText(value[name]!)}`)
+  }
+  return `{${parts.join(",")}}`
 }
 
 /** A number as the JSON text that it was parsed from. */
@@ -110,40 +109,47 @@ export interface RawNumber {
   readonly rawJSON: string
 }
 
-declare global {
-  interface JSON {
-    parse(
-      text: string,
-      reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown
-    ): unknown
-    rawJSON(text: string): RawNumber
-    isRawJSON(value: unknown): value is RawNumber
-  }
-}
+/** Whether a value is a {@link RawNumber}, and not an object with a field of that name. */
+export const isRawNumber = (value: unknown): value is RawNumber => json.isRawJSON?.(value) ?? false
 
 /**
- * `JSON.parse` with integers of any size. Throws a `SyntaxError` as `JSON.parse` does.
+ * `JSON.parse` that rounds no integer, so that two values never become one. Throws a `SyntaxError` as `JSON.parse`
+ * does. It is the inverse of `JSON.stringify`.
  *
- * `JSON.parse` silently rounds integers of more than 53 bits, so two values could become one. Here they are raw JSON
- * (https://github.com/tc39/proposal-json-parse-with-source): `JSON.stringify` writes them back unchanged, each is equal
- * only to itself, and a schema that expects a number rejects them. Node 20 does not expose the source text of a number;
- * there they become NaN, which every schema rejects.
+ * An integer of more than 53 bits is a plain number if that number is written with the same digits, as 10^16 is. Any
+ * other is raw JSON (https://github.com/tc39/proposal-json-parse-with-source), which `JSON.stringify` writes back
+ * unchanged. Node 20 has no raw JSON. There it becomes infinite, which every schema of a value rejects.
  */
 export const parseJson = (text: string): unknown => {
   // A reviver makes parsing several times slower, and hardly any text contains such a number.
-  const parsed: unknown = mayContainLongInteger.test(text) ? JSON.parse(text, revive) : JSON.parse(text)
-  return parsed
+  if (!mayContainLongInteger.test(text)) {
+    return json.parse(text)
+  }
+  const { rawJSON } = json
+  return rawJSON === undefined
+    ? json.parse(withoutRoundedIntegers(text))
+    : json.parse(text, (_key, value, { source }) =>
+        typeof value === "number" && !Number.isSafeInteger(value) && isRounded(source) ? rawJSON(source) : value
+      )
 }
 
 /** One `\d` per digit: V8 takes five times as long for a quantifier. */
 const mayContainLongInteger = new RegExp("\\d".repeat(16))
 
-const revive = (_key: string, value: unknown, context?: { readonly source?: string }): unknown => {
-  if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) {
-    return value
-  }
-  if (context?.source === undefined) {
-    return Number.NaN
-  }
-  return /^-?\d+$/.test(context.source) ? JSON.rawJSON(context.source) : value
+const isRounded = (source: string): boolean => /^-?\d+$/.test(source) && String(Number(source)) !== source
+
+/** Replaces each integer that a double would round by one that is out of its range. */
+const withoutRoundedIntegers = (text: string): string => {
+  let isInString = false
+  return text.replaceAll(/\\.|"|(?<![\d.eE+-])-?[1-9]\d{15,}(?![\d.eE])/g, (token) => {
+    isInString = isInString !== (token === '"')
+    return !isInString && isRounded(token) ? "1e999" : token
+  })
+}
+
+/** `JSON` with the additions of Node 21, which TypeScript does not declare yet. */
+const json = JSON as unknown as {
+  parse(text: string, reviver?: (key: string, value: unknown, context: { readonly source: string }) => unknown): unknown
+  readonly rawJSON?: (text: string) => RawNumber
+  readonly isRawJSON?: (value: unknown) => boolean
 }

@@ -3,8 +3,17 @@
  * once, and the node goes on. A limit that only one strategy needs is defined beside that strategy.
  */
 
-/** The characters in the JSON text of a message, a request as well as a reply. */
+/** The characters in the JSON text of any message, such as a reply. */
 export const maxLineLength: number = 64 << 20
+
+/**
+ * The characters in a client's request. Its values still fit into a line when a node passes them on, even if each is a
+ * number such as `1e20`, which grows to 21 digits.
+ */
+export const maxRequestLength: number = 32 << 20
+
+/** The JSON values in a client's request, at all levels. A parsed value takes far more memory than its text. */
+export const maxRequestValues: number = 1_000_000
 
 /** The nested arrays and objects in a client's value. `JSON.stringify` overflows the stack at some thousand levels. */
 export const maxValueDepth: number = 1_000
@@ -18,5 +27,5 @@ export const maxOperations: number = 100_000
 /** The appends in a transaction, for a strategy that reserves a position for each. */
 export const maxAppends: number = 1_000
 
-/** The requests that wait in one queue, such as for a store that does not answer. Further requests are refused. */
+/** The requests that wait in one queue, such as for a store that does not answer. */
 export const maxQueuedRequests: number = 10_000

@@ -26,8 +26,7 @@ const Reserved = Schema.Struct({
 export type Body = typeof Reserved.Type & Payload
 
 /**
- * Checks the reserved keys and returns the object itself. Decoding every key here, only for the RPC to decode it again,
- * would cost a node a fifth of its throughput.
+ * Checks the reserved keys and returns the object itself. The RPC decodes the other keys, so they are not copied here.
  */
 export const Body = Schema.declare<Body>((u): u is Body => isReserved(u), {
   expected: "an object with a string type, and integers for msg_id and in_reply_to where present"

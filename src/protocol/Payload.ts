@@ -1,7 +1,7 @@
 /**
  * Payloads as JSON, as in Effect's own rpc: a schema may contain dates, options or bigints, which JSON does not have.
  */
-import { Function, Schema } from "effect"
+import { Function, Predicate, Schema } from "effect"
 
 /** The body of a message without the reserved keys. */
 export interface Payload {
@@ -16,13 +16,9 @@ export const encoder = Function.memoize((schema: Schema.Codec<unknown, unknown>)
   const encode = Schema.encodeUnknownSync(toJson(schema))
   return (payload) => {
     const json = encode(payload)
-    if (isPayload(json)) {
-      return json
+    if (Predicate.isObject(json)) {
+      return json as Payload
     }
     throw new TypeError(`expected an object as payload, got ${JSON.stringify(json)}`)
   }
 })
-
-/** Whether a JSON value is an object. */
-export const isPayload = (json: unknown): json is Payload =>
-  typeof json === "object" && json !== null && !Array.isArray(json)

@@ -86,11 +86,18 @@ const standardErrors = [
 ] as const
 
 /** Every standard error as data for documentation: its code, its name in Maelstrom, and its meaning. */
-export const catalogue = () =>
+export const catalogue = (): Array<{
+  code: (typeof table)[keyof typeof table][0]
+  name: string
+  definite: boolean
+  meaning: string
+}> =>
   standardErrors.map((Standard) => {
-    const { _tag, code, definite } = new Standard({ text: "" })
-    const name = _tag.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter}`).toLowerCase()
-    return { code, name, definite, meaning: Standard.meaning }
+    const [code, definite, meaning] = table[tagOf(Standard)]
+    const name = tagOf(Standard)
+      .replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter}`)
+      .toLowerCase()
+    return { code, name, definite, meaning }
   })
 
 /** Any error that can be the answer to a request. */
@@ -108,13 +115,15 @@ export const ErrorBody = Schema.StructWithRest(
 )
 export type ErrorBody = typeof ErrorBody.Type
 
-/** Made on first use: creating an instance of each error would take a third of a node's start. */
-let byCode: ReadonlyMap<number, (typeof standardErrors)[number]> | undefined
+const tagOf = (Standard: (typeof standardErrors)[number]): keyof typeof table => Standard.fields._tag.schema.literal
+
+const byCode: ReadonlyMap<number, (typeof standardErrors)[number]> = new Map(
+  standardErrors.map((Standard) => [table[tagOf(Standard)][0], Standard])
+)
 
 /** Converts an error body to its error. Keys that are neither reserved nor code and text become `details`. */
 export const fromBody = (body: ErrorBody): RpcError => {
   const { code, text = "", type: _type, msg_id: _msgId, in_reply_to: _inReplyTo, ...details } = body
-  byCode ??= new Map(standardErrors.map((Standard) => [new Standard({ text: "" }).code, Standard]))
   const Standard = byCode.get(code)
   return Standard === undefined ? new CustomError({ code, text, details }) : new Standard({ text, details })
 }

@@ -4,44 +4,51 @@
  * From Maelstrom's `doc/services.md`. Our nodes use them through `services/Kv.ts`.
  */
 import { Schema } from "effect"
-import { Json } from "./Json.ts"
+import { Json, Value } from "./Json.ts"
 import * as Rpc from "./Rpc.ts"
 import * as Rpcs from "./Rpcs.ts"
 
-/** A key-value store: the calls of `lin-kv`, `seq-kv` and `lww-kv`, and of the `lin-kv` workload. */
-export const KeyValue = Rpcs.make(
-  Rpc.make(
-    "read",
-    { request: { key: Json }, reply: { value: Json } },
-    {
-      description: "Asks for the value of a key. Error 20 if the key does not exist.",
-      request: { key: "sum" },
-      reply: { value: 12 }
-    }
-  ),
-  Rpc.make(
-    "write",
-    { request: { key: Json, value: Json } },
-    { description: "Sets the value of a key, whether or not the key exists.", request: { key: "sum", value: 12 } }
-  ),
-  Rpc.make(
-    "cas",
-    {
-      request: {
-        key: Json,
-        from: Json,
-        to: Json,
-        create_if_not_exists: Schema.optionalKey(Schema.NullOr(Schema.Boolean))
+/** The calls of a key-value store whose requests have keys and values of this schema. */
+const keyValueCalls = (value: Schema.Codec<Schema.Json>) =>
+  Rpcs.make(
+    Rpc.make(
+      "read",
+      { request: { key: value }, reply: { value: Json } },
+      {
+        description: "Asks for the value of a key. Error 20 if the key does not exist.",
+        request: { key: "sum" },
+        reply: { value: 12 }
       }
-    },
-    {
-      description:
-        "Compare and set: sets the value to `to` if it is `from`. Error 22 if it is not; error 20 if the key does not " +
-        "exist, unless create_if_not_exists is true.",
-      request: { key: "sum", from: 12, to: 15, create_if_not_exists: true }
-    }
+    ),
+    Rpc.make(
+      "write",
+      { request: { key: value, value } },
+      { description: "Sets the value of a key, whether or not the key exists.", request: { key: "sum", value: 12 } }
+    ),
+    Rpc.make(
+      "cas",
+      {
+        request: {
+          key: value,
+          from: value,
+          to: value,
+          create_if_not_exists: Schema.optionalKey(Schema.NullOr(Schema.Boolean))
+        }
+      },
+      {
+        description:
+          "Compare and set: sets the value to `to` if it is `from`. Error 22 if it is not; error 20 if the key does not " +
+          "exist, unless create_if_not_exists is true.",
+        request: { key: "sum", from: 12, to: 15, create_if_not_exists: true }
+      }
+    )
   )
-)
+
+/** A key-value store for nodes: the calls of `lin-kv`, `seq-kv` and `lww-kv`. */
+export const KeyValue = keyValueCalls(Json)
+
+/** The same calls from clients, as in the `lin-kv` workload. A node can wrap their values, in a command for example. */
+export const ClientKeyValue = keyValueCalls(Value)
 
 /** The call of the timestamp oracle. */
 export const Timestamp = Rpc.make(

@@ -6,6 +6,7 @@
  */
 import { Schema } from "effect"
 import { Json, LongList, Value } from "./Json.ts"
+import { maxOperations } from "./Limits.ts"
 import { NodeId } from "./NodeId.ts"
 import * as Rpc from "./Rpc.ts"
 import * as Rpcs from "./Rpcs.ts"
@@ -141,6 +142,14 @@ export const Kafka = Rpcs.make(
   )
 )
 
+/** The operations of a requested transaction. */
+const transactionOf = <S extends Schema.Top>(operation: S): Schema.$Array<S> => {
+  const message = `Expected a list of at most ${maxOperations} operations`
+  return Schema.Array(operation)
+    .annotate({ message })
+    .check(Schema.makeFilter(({ length }) => length <= maxOperations, { message }))
+}
+
 const Write = Schema.Tuple([Schema.Literal("w"), Value, Value])
 
 /** A micro-operation as requested: `["r", key, null]` or `["w", key, value]`. */
@@ -155,7 +164,7 @@ export type CompletedMicroOperation = typeof CompletedMicroOperation.Type
 export const Txn = Rpcs.make(
   Rpc.make(
     "txn",
-    { request: { txn: Schema.Array(MicroOperation) }, reply: { txn: Schema.Array(CompletedMicroOperation) } },
+    { request: { txn: transactionOf(MicroOperation) }, reply: { txn: Schema.Array(CompletedMicroOperation) } },
     {
       description:
         'Executes reads ["r", key, null] and writes ["w", key, value] in order, as one transaction. The reply is the ' +
@@ -195,7 +204,7 @@ export type CompletedListOperation = typeof CompletedListOperation.Type
 export const ListAppend = Rpcs.make(
   Rpc.make(
     "txn",
-    { request: { txn: Schema.Array(ListOperation) }, reply: { txn: Schema.Array(CompletedListOperation) } },
+    { request: { txn: transactionOf(ListOperation) }, reply: { txn: Schema.Array(CompletedListOperation) } },
     {
       description:
         'Executes reads ["r", key, null] and appends ["append", key, element] in order, as one transaction. The reply ' +

@@ -39,3 +39,7 @@ export const wordsOf = (error: unknown): string | undefined => {
   const [name, meaning] = known ?? [code, words]
   return meaning === undefined ? undefined : `${meaning} (${name})`
 }
+
+/** The code of an error of the operating system, such as `ENOENT`. Empty for any other error. */
+export const codeOf = (error: unknown): string =>
+  Predicate.hasProperty(error, "code") && Predicate.isString(error.code) ? error.code : ""

@@ -1,97 +1,137 @@
 /** Server side of a node: dispatches messages to their handlers and answers with the result. */
-import { Cause, Effect, Exit, FiberSet, Option, Schema } from "effect"
-import { explain } from "../protocol/Text.ts"
+import { Cause, Effect, Exit, FiberSet, Option, Ref, Schema, type Scope } from "effect"
+import { isLongerThan } from "../protocol/JsonText.ts"
+import { maxLineLength } from "../protocol/Limits.ts"
+import * as Line from "../protocol/Line.ts"
 import type { Message } from "../protocol/Message.ts"
 import type { AnyOneWay, Receiver } from "../protocol/OneWay.ts"
 import { encoder, type Payload, toJson } from "../protocol/Payload.ts"
 import type { AnyRpc } from "../protocol/Rpc.ts"
 import { Crash, MalformedRequest, NotSupported, type RpcError, toBody } from "../protocol/RpcError.ts"
 import type { Handler } from "../protocol/Rpcs.ts"
+import { explain } from "../protocol/Text.ts"
 import * as Tracing from "./Tracing.ts"
-import type { Transport } from "./Transport.ts"
+import type { Connection } from "./transport/Connection.ts"
 
 /** The registered handlers of a node, and the fibers in which they run. */
-export interface Handlers extends Effect.Success<ReturnType<typeof make>> {}
+export interface Handlers {
+  /** Registers the handler of an RPC: the implementation of `RpcServer`. */
+  handle<R extends AnyRpc, Env = never>(rpc: R, handler: Handler<R, Env>): Effect.Effect<void, never, Env>
+
+  /** Registers the receiver of a one-way message: the implementation of `Node.receive`. */
+  receive<M extends AnyOneWay, Env = never>(oneWay: M, receiver: Receiver<M, Env>): Effect.Effect<void, never, Env>
+
+  /** Whether a receiver is registered for one-way messages of this type. */
+  receives(type: string): boolean
+
+  /**
+   * Starts the handler of a message with the call, as a transport expects, and does not wait for it. The returned
+   * effect does what remains, such as refusing a type without a handler. It is usually `Effect.void`.
+   */
+  dispatchUnsafe(message: Message): Effect.Effect<void>
+
+  /** Completes when no handler is running. */
+  readonly awaitIdle: Effect.Effect<void>
+
+  /** Interrupts all running handlers. Their requests are answered with `Crash`, so no caller waits for a timeout. */
+  readonly interruptAll: Effect.Effect<void>
+}
 
 /** Makes an empty registry. Closing the scope interrupts all running handlers. */
-export const make = Effect.fnUntraced(function* (transport: Transport["Service"]) {
+export const make = Effect.fnUntraced(function* (
+  transport: Connection
+): Effect.fn.Return<Handlers, never, Scope.Scope> {
   const running = yield* FiberSet.make<unknown, unknown>()
-  const byType = new Map<string, (message: Message) => Effect.Effect<void>>()
-  const oneWays = new Set<string>()
+  const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
 
   /** Runs `handler` for each message of a type, and then `finish`, which is not interrupted. */
   const register = Effect.fnUntraced(function* <A, Env>(
-    type: string,
+    { isOneWay, type }: { readonly type: string; readonly isOneWay: boolean },
     handler: (message: Message) => Effect.Effect<A, RpcError, Env>,
     finish: (message: Message, exit: Exit.Exit<A, RpcError>) => Effect.Effect<void>
   ) {
-    if (byType.has(type)) {
-      return yield* Effect.die(new Error(`a second handler for ${type}`))
-    }
-    const run = yield* FiberSet.runtime(running)<Env>()
-    byType.set(type, (message) => {
+    const runFork = Effect.runForkWith(yield* Effect.context<Env>())
+    const start = (message: Message): Effect.Effect<void> => {
       const work = handler(message)
-      // `Effect.succeed` and `Effect.fail` need no fiber. With a fiber, an echo takes a third more CPU time.
+      // Most handlers do not suspend. `Effect.succeed` needs no fiber, and a fiber that has ended needs no tracking.
       if (Exit.isExit(work)) {
         return finish(message, work as Exit.Exit<A, RpcError>)
       }
-      run(Effect.onExit(work, (exit) => finish(message, exit)))
+      const fiber = runFork(Effect.onExit(work, (exit) => finish(message, exit)))
+      if (fiber.pollUnsafe() === undefined) {
+        FiberSet.addUnsafe(running, fiber)
+      }
       return Effect.void
-    })
+    }
+    const before = yield* Ref.getAndUpdate(routes, (all) =>
+      all.has(type) ? all : new Map(all).set(type, { start, isOneWay })
+    )
+    if (before.has(type)) {
+      return yield* Effect.die(new Error(`a second handler for ${type}`))
+    }
   })
 
   return {
-    /** Registers the handler of an RPC: the implementation of `RpcServer`. */
     handle: Effect.fnUntraced(function* <R extends AnyRpc, Env = never>(rpc: R, handler: Handler<R, Env>) {
-      const encode = encoder(rpc.reply)
       const traced = (yield* Tracing.isOn) ? withSpan(rpc, handler) : handler
-      yield* register(rpc.type, decoding(rpc.request, traced), (request, exit) => {
-        if (Exit.isFailure(exit)) {
-          return fail(transport, request, exit.cause)
-        }
-        let payload: Payload
-        try {
-          payload = encode(exit.value)
-        } catch (defect) {
-          return crash(transport, request, Cause.die(defect))
-        }
-        const message = replyTo(request, rpc.replyType, payload)
-        // Most replies can be sent without waiting, and then need no further effect.
-        return message === undefined || transport.sendUnsafe(message) ? Effect.void : transport.send(message)
-      })
+      yield* register({ type: rpc.type, isOneWay: false }, decoding(rpc.request, traced), answering(transport, rpc))
     }),
 
-    /** Registers the receiver of a one-way message: the implementation of `Node.receive`. */
-    receive: Effect.fnUntraced(function* <M extends AnyOneWay, Env = never>(oneWay: M, receiver: Receiver<M, Env>) {
+    receive: <M extends AnyOneWay, Env = never>(oneWay: M, receiver: Receiver<M, Env>) => {
       const receive = decoding(oneWay.payload, receiver)
       /** A message with an id expects a reply, which a one-way message never gets. */
       const receiveRequest = (message: Message) => Effect.andThen(logUnanswered(message), receive(message))
-      yield* register(
-        oneWay.type,
+      return register(
+        { type: oneWay.type, isOneWay: true },
         (message) => (message.body.msg_id === undefined ? receive(message) : receiveRequest(message)),
         (message, exit) => (Exit.isFailure(exit) ? logFailure(message, exit.cause) : Effect.void)
       )
-      oneWays.add(oneWay.type)
-    }),
+    },
 
-    /** Whether a receiver is registered for one-way messages of this type. */
-    receives: (type: string): boolean => oneWays.has(type),
+    receives: (type) => Ref.getUnsafe(routes).get(type)?.isOneWay === true,
 
-    /**
-     * Starts the handler of a message in a fiber of its own, and does not wait for it. The returned effect has to be
-     * run: it sends a reply that is ready at once, or refuses a type without a handler with `NotSupported`.
-     */
-    dispatch: (message: Message): Effect.Effect<void> =>
-      byType.get(message.body.type)?.(message) ??
+    dispatchUnsafe: (message) =>
+      Ref.getUnsafe(routes).get(message.body.type)?.start(message) ??
       refuse(transport, message, new NotSupported({ text: `no handler for ${message.body.type}` })),
 
-    /** Completes when no handler is running. */
     awaitIdle: FiberSet.awaitEmpty(running),
 
-    /** Interrupts all running handlers. Their requests are answered with `Crash`, so no caller waits for a timeout. */
     interruptAll: FiberSet.clear(running)
   }
 })
+
+/** How the messages of one type are handled. */
+interface Route {
+  readonly start: (message: Message) => Effect.Effect<void>
+  readonly isOneWay: boolean
+}
+
+/** Answers a request with the outcome of its handler. A reply that need not wait is sent with the call. */
+const answering = (
+  transport: Connection,
+  rpc: AnyRpc
+): ((request: Message, exit: Exit.Exit<unknown, RpcError>) => Effect.Effect<void>) => {
+  const encode = encoder(rpc.reply)
+  return (request, exit) => {
+    if (Exit.isFailure(exit)) {
+      return fail(transport, request, exit.cause)
+    }
+    try {
+      // Measured before it is encoded: a short request can ask for one long value many times.
+      if (isLongerThan(exit.value, maxLineLength)) {
+        const error = Line.unwritable(Line.tooLong)
+        return Effect.andThen(
+          Effect.logError(error.text).pipe(fromHandlers(request)),
+          refuse(transport, request, error)
+        )
+      }
+      const message = replyTo(request, rpc.replyType, encode(exit.value))
+      return message === undefined || transport.sendUnsafe(message) ? Effect.void : transport.send(message)
+    } catch (defect) {
+      return crash(transport, request, Cause.die(defect))
+    }
+  }
+}
 
 /** Decodes the body of a message for `handler`. An exception of the handler becomes a defect. */
 const decoding = <P, A, E, Env>(
@@ -102,7 +142,9 @@ const decoding = <P, A, E, Env>(
   return (message) => {
     const payload = decode(message.body)
     if (Exit.isFailure(payload)) {
-      return Effect.fail(new MalformedRequest({ text: explain(Cause.squash(payload.cause)) }))
+      const [problem, excess] = [explain(Cause.squash(payload.cause)), Line.excessOf(message.body)]
+      const text = excess === undefined ? problem : `${problem}; the request is ${excess}`
+      return Effect.fail(new MalformedRequest({ text }))
     }
     try {
       return handler(payload.value, message)
@@ -131,30 +173,25 @@ const replyTo = (request: Message, type: string, payload: Payload): Message | un
     : { src: request.dest, dest: request.src, body: { ...payload, type, in_reply_to: request.body.msg_id } }
 
 /** Replies to a request, unless its sender does not expect a reply. */
-export const reply = (
-  transport: Transport["Service"],
-  request: Message,
-  type: string,
-  payload: Payload
-): Effect.Effect<void> => {
+export const reply = (transport: Connection, request: Message, type: string, payload: Payload): Effect.Effect<void> => {
   const message = replyTo(request, type, payload)
   return message === undefined ? Effect.void : transport.send(message)
 }
 
 /** Replies with an error. Logs the error if the sender does not expect a reply. */
-export const refuse = (transport: Transport["Service"], request: Message, error: RpcError): Effect.Effect<void> => {
+export const refuse = (transport: Connection, request: Message, error: RpcError): Effect.Effect<void> => {
   const { type, ...payload } = toBody(error)
   return request.body.msg_id === undefined ? logRefusal(request, error.text) : reply(transport, request, type, payload)
 }
 
 /** Replies with the error that a handler failed with, or with `Crash` if it died or was interrupted. */
-const fail = (transport: Transport["Service"], request: Message, cause: Cause.Cause<RpcError>) =>
+const fail = (transport: Connection, request: Message, cause: Cause.Cause<RpcError>) =>
   Option.match(Cause.findErrorOption(cause), {
     onSome: (error) => refuse(transport, request, error),
     onNone: () => crash(transport, request, cause)
   })
 
-const crash = (transport: Transport["Service"], request: Message, cause: Cause.Cause<unknown>) =>
+const crash = (transport: Connection, request: Message, cause: Cause.Cause<unknown>) =>
   Effect.andThen(
     Cause.hasInterruptsOnly(cause) ? Effect.void : logDefect(request, cause),
     refuse(transport, request, crashOf(cause, stopped))

@@ -9,7 +9,7 @@
  * Cassandra's gossip puts a generation, the time of a start, before its versions for the same reason. Riak gave a
  * restarted vnode a new actor id after version vectors with one id had lost writes.
  */
-import { Clock, Effect, Random, Schema } from "effect"
+import { Clock, Effect, Random, Ref, Schema } from "effect"
 import { Node } from "./Node.ts"
 
 /**
@@ -39,6 +39,16 @@ export const startedAt = (incarnation: Incarnation): number =>
 /** An incarnation that is greater than `other`, with the random bits of `own`. */
 export const above = (own: Incarnation, other: Incarnation): Incarnation =>
   (Math.floor(other / draws) + 1) * draws + (((own % draws) + draws) % draws)
+
+/**
+ * Returns an effect that generates a new id each time it runs. No other node generates the same id, nor does this node
+ * after a restart with empty memory, even if its clock was set back.
+ */
+export const idGenerator: Effect.Effect<Effect.Effect<string>, never, Node> = Effect.gen(function* () {
+  const prefix = `${(yield* Node).id}-${(yield* make).toString(36)}`
+  const count = yield* Ref.make(0)
+  return Ref.modify(count, (last) => [`${prefix}-${last + 1}`, last + 1])
+})
 
 /**
  * Returns a function that generates a new id each time. No other node generates the same id, nor does this node after a

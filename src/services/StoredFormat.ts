@@ -8,7 +8,7 @@
  * ```
  *
  * `since` is the first release that reads this version. An older release names it when it refuses the data. Data
- * without the field is from release 0.1.0 or earlier.
+ * without the field has version 0.
  *
  * A release that changes a format raises `version`, sets `since` to itself, and still reads the earlier versions.
  */

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Layer, Schema, Sink, Stdio, Stream } from "effect"
+import { Deferred, Effect, Fiber, Layer, Ref, Schema, Sink, Stdio, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { parseJson } from "../../src/protocol/Json.ts"
 import type { Body } from "../../src/protocol/Message.ts"
@@ -12,7 +12,7 @@ import * as LogRecorder from "./LogRecorder.ts"
 import { echo } from "./testChallenges.ts"
 import * as TestNode from "./TestNode.ts"
 import { bytes, open, recording, textInput } from "./TestStdio.ts"
-import { settle } from "./settle.ts"
+import { settle, withTime } from "./settle.ts"
 
 const init = `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}\n`
 
@@ -97,6 +97,24 @@ describe("a node and hostile input", () => {
     })
   )
 
+  it.effect("refuses a client's request that is longer than a line, even if its id comes last", () =>
+    Effect.gen(function* () {
+      const mebibyte = bytes("x".repeat(1 << 20))
+      const { bodies } = yield* answers(
+        textInput(init, `{"body":{"type":"echo","echo":"`).pipe(
+          Stream.concat(Stream.map(Stream.range(1, 65), () => mebibyte)),
+          Stream.concat(textInput(`","msg_id":1},"src":"c1","dest":"n1"}\n`, asks(2, "1")))
+        )
+      )
+      assert.deepStrictEqual<unknown>(idsAndTypes(bodies), [
+        [0, "init_ok"],
+        [1, 12],
+        [2, "echo_ok"]
+      ])
+      assert.include(bodies[1]!["text"], "longer than 64 Mi characters")
+    })
+  )
+
   it.effect("counts invalid lines instead of logging thousands of them", () =>
     Effect.gen(function* () {
       const { logs } = yield* answers(textInput(init, "garbage\n".repeat(5_000)))
@@ -129,6 +147,29 @@ describe("a node whose stdout is not read", () => {
       yield* TestClock.adjust("10 seconds")
       assert.isDefined(node.pollUnsafe())
       assert.isTrue(logs.entries.some(({ text }) => text.includes("stdout is not read, replies are lost")))
+    })
+  )
+
+  it.effect("stops answering within a chunk of short requests for long replies", () =>
+    Effect.gen(function* () {
+      const answered = yield* Ref.make(0)
+      const reply = { echo: "x".repeat(1 << 20) }
+      const long = Node.serve(Echo.echo, () =>
+        Effect.as(
+          Ref.update(answered, (count) => count + 1),
+          reply
+        )
+      )
+      const stdin = textInput(init, asks(1, "1").repeat(100))
+      const stdio = Stdio.layerTest({ stdin, stdout: () => Sink.forEach(() => Effect.never) })
+      const node = yield* NodeProgram.run(long).pipe(
+        Effect.provide([Layer.provide(Transport.layerStdio, stdio), LogRecorder.make().layer]),
+        Effect.forkChild
+      )
+      yield* settle
+      assert.isAtLeast(yield* Ref.get(answered), 16)
+      assert.isBelow(yield* Ref.get(answered), 40)
+      yield* withTime(Fiber.interrupt(node))
     })
   )
 

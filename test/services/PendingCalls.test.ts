@@ -3,7 +3,7 @@ import { Clock, Duration, Effect, Exit, Fiber, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { makePendingCalls } from "../../src/services/Node.ts"
+import { makePendingCalls } from "../../src/services/PendingCalls.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import { settle } from "./settle.ts"
 

@@ -3,6 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, FileSystem, Layer, PlatformError, Schema, Scope } from "effect"
 import { Storage } from "../../src/services/Storage.ts"
 import * as LogFormat from "../../src/services/storage/LogFormat.ts"
+import { withoutRawJson } from "../protocol/withoutRawJson.ts"
 import * as LogRecorder from "./LogRecorder.ts"
 
 const temporaryFolder = FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
@@ -166,6 +167,33 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       yield* replaced
       yield* log.sync
       assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2])
+    })
+  )
+
+  it.effect("replaces nothing until the effect runs, and then keeps the records that were synced meanwhile", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const { log } = yield* open(folder)
+      log.append(1)
+      const replace = log.replace(["1"])
+      log.append(2)
+      yield* log.sync
+      assert.deepStrictEqual(yield* recoveredOf(folder), [1, 2])
+      log.append(3)
+      yield* Effect.replicateEffect(replace, 2)
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2])
+      yield* log.sync
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2, 3])
+      assert.strictEqual(log.length, 3)
+    })
+  )
+
+  it.effect("opens a log with a number of 17 digits as Node 20 does, and as the number that was stored", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      yield* append(folder, 7, 1e16)
+      assert.deepStrictEqual(yield* recoveredOf(folder), [7, 1e16])
+      assert.deepStrictEqual(yield* withoutRawJson(recoveredOf(folder)), [7, 1e16])
     })
   )
 

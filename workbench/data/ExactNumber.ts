@@ -17,6 +17,17 @@ import type { RawNumber } from "../../src/protocol/Json.ts"
  */
 export type ExactNumber = RawNumber
 
+declare global {
+  interface JSON {
+    parse(
+      text: string,
+      reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown
+    ): unknown
+    rawJSON(text: string): RawNumber
+    isRawJSON(value: unknown): value is RawNumber
+  }
+}
+
 export const isExactNumber = (value: unknown): value is ExactNumber => JSON.isRawJSON(value)
 
 /** `JSON.parse` with exact numbers. Throws a `SyntaxError` like `JSON.parse`. */

@@ -5,7 +5,7 @@
 import { Clock, Deferred, Duration, Effect, Exit, Option, Queue, Schedule } from "effect"
 import type { Message } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { decodeMessage } from "../../src/services/Transport.ts"
+import { decodeMessage } from "../../src/protocol/Line.ts"
 import * as NatsCluster from "./NatsCluster.ts"
 import * as NatsFaults from "./NatsFaults.ts"
 import { Nats } from "./Nats.ts"

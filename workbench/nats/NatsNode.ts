@@ -9,6 +9,7 @@ import * as Handlers from "../../src/services/Handlers.ts"
 import { Reconnections } from "../../src/services/Kv.ts"
 import * as Node from "../../src/services/Node.ts"
 import * as NodeProgram from "../../src/services/NodeProgram.ts"
+import { makePendingCalls } from "../../src/services/PendingCalls.ts"
 import { Transport } from "../../src/services/Transport.ts"
 import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
@@ -157,12 +158,12 @@ export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: N
   // Not from the seeded `Random`: the id must differ between clients.
   const id = NodeId.make(`c${globalThis.crypto.randomUUID().slice(0, 8)}`)
   const transport = yield* NatsTransport.make(cluster, id)
-  const calls = Node.makePendingCalls()
+  const calls = makePendingCalls()
   const handlers = yield* Handlers.make(transport)
   yield* transport
     .run((message) =>
       message.body.in_reply_to === undefined ? Effect.void : calls.complete(message.body.in_reply_to, message)
     )
     .pipe(Effect.forkScoped)
-  return Node.make({ node_id: id, node_ids: [id] }, transport, handlers, calls)
+  return Node.make({ node_id: id, node_ids: [id] }, { transport, handlers, calls })
 })

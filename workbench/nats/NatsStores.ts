@@ -13,7 +13,7 @@
  */
 import { createHash } from "node:crypto"
 import { Effect, Layer, Option, Order, Predicate, Schedule, type Schema } from "effect"
-import { Json } from "../../src/protocol/Json.ts"
+import { isRawNumber, Json } from "../../src/protocol/Json.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as RpcError from "../../src/protocol/RpcError.ts"
 import { RpcServer } from "../../src/protocol/Rpcs.ts"
@@ -66,7 +66,7 @@ const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) 
     const transport = yield* NatsTransport.make(cluster, NodeId.make(name), "services")
     const handlers = yield* Handlers.make(transport)
     yield* Layer.build(Layer.provide(service, Layer.succeed(RpcServer, handlers)))
-    yield* Effect.forkScoped(transport.run(handlers.dispatch))
+    yield* Effect.forkScoped(transport.run(handlers.dispatchUnsafe))
   }
   yield* Effect.logInfo(`The services of ${cluster} are up`)
   return yield* Effect.never
@@ -182,10 +182,7 @@ const maxKeyLength = 500
 /** The JSON text of a value with sorted keys: two values have the same text if and only if they are equal. */
 const canonical = (value: Schema.Json): string =>
   JSON.stringify(value, (_key, part: unknown) =>
-    Predicate.isObject(part) && !Array.isArray(part) && !isLongInteger(part)
+    Predicate.isObject(part) && !Array.isArray(part) && !isRawNumber(part)
       ? Object.fromEntries(Object.entries(part).toSorted(([left], [right]) => Order.String(left, right)))
       : part
   )
-
-// Node 20 has no `JSON.isRawJSON`.
-const isLongInteger = (part: unknown): boolean => "isRawJSON" in JSON && JSON.isRawJSON(part)

@@ -2,10 +2,11 @@
  * Carries messages over NATS with the guarantees of Maelstrom's network: at most once, and in the order of each sender.
  */
 import { Cause, Effect, Exit, Queue, Result } from "effect"
+import * as Line from "../../src/protocol/Line.ts"
 import type { Message } from "../../src/protocol/Message.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import { excerpt, explain } from "../../src/protocol/Text.ts"
-import { decodeMessage, encodeMessage, Transport, unwritable } from "../../src/services/Transport.ts"
+import { Transport } from "../../src/services/Transport.ts"
 import { type ClusterName, subject } from "./NatsCluster.ts"
 import { Nats } from "./Nats.ts"
 import * as Parts from "./Parts.ts"
@@ -22,7 +23,7 @@ export const make = Effect.fnUntraced(function* (cluster: ClusterName, address: 
   /** Fails if the message or its address is too long. */
   const publish = (message: Message): Result.Result<void, unknown> => {
     const isRequest = message.body.msg_id !== undefined && message.body.in_reply_to === undefined
-    return Result.flatMap(encodeMessage(message), (text) =>
+    return Result.flatMap(Line.encodeMessage(message), (text) =>
       Result.try(() => Parts.publish(connection, subject(cluster, "to", message.dest), text, isRequest))
     )
   }
@@ -32,7 +33,7 @@ export const make = Effect.fnUntraced(function* (cluster: ClusterName, address: 
       onSuccess: () => Effect.void,
       onFailure: (error) => {
         if (message.body.in_reply_to !== undefined) {
-          publish(unwritable(message))
+          publish(Line.asUnwritable(message, error))
         }
         return Effect.logError("A message cannot be sent", String(error)).pipe(
           Effect.annotateLogs({ type: message.body.type, to: excerpt(message.dest) }),
@@ -50,7 +51,7 @@ export const make = Effect.fnUntraced(function* (cluster: ClusterName, address: 
           if (text === undefined) {
             continue
           }
-          const message = decodeMessage(text)
+          const message = Line.decode(text)
           if (Exit.isSuccess(message)) {
             const rest = onMessage(message.value)
             if (rest !== Effect.void) {

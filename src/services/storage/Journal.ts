@@ -1,5 +1,5 @@
 /** Journals: logs of the changes to a node's state, from which the node recovers the state after a crash. */
-import { Effect, FiberSet, MutableRef, Option, type Schema, type Scope } from "effect"
+import { Effect, Fiber, FiberSet, MutableRef, Option, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "../Storage.ts"
@@ -88,58 +88,61 @@ const minLength = 1_000
 const logFailedCheckpoint = ({ text }: StorageError): Effect.Effect<void> =>
   Effect.logWarning("Could not write a checkpoint", text)
 
+/** The journal of a replicated state machine. It is written within the machine's steps, so its writes are functions. */
+export interface CheckpointedJournal<A> {
+  /** Appends a record, without I/O. */
+  appendUnsafe(record: A): void
+
+  /**
+   * Starts to replace all records with the given ones, and logs a failure. After a failure the next `sync` writes a new
+   * checkpoint: the state may include something that was never appended, such as a snapshot from another node.
+   */
+  checkpointUnsafe(records: Iterable<A>): void
+
+  /** Whether the journal has more than this many records, and the last checkpoint is on the disk. */
+  isLongerThan(length: number): boolean
+
+  /** Completes when everything appended or checkpointed before is on the disk. */
+  readonly sync: Effect.Effect<void, StorageError>
+
+  readonly append: (record: A) => void
+  checkpoint(records: Iterable<A>): Effect.Effect<void, StorageError>
+}
+
 /**
  * Opens the journal of a replicated state machine until the scope closes, and returns the records that it held, in
  * order. A checkpoint of the state periodically replaces the records. Fails if the disk fails, or if `isOurs` finds a
- * record of another cluster. After a checkpoint has failed, `renew` must call `checkpoint` with the current state.
+ * record of another cluster. After a checkpoint has failed, `renew` must start another with the current state.
  */
 export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* <A>(
   name: string,
   record: Schema.Codec<A, Schema.Json>,
   isOurs: (record: A) => boolean,
   renew: Effect.Effect<void>
-) {
+): Effect.fn.Return<
+  { readonly journal: CheckpointedJournal<A>; readonly recovered: ReadonlyArray<A> },
+  StorageError,
+  Storage | Scope.Scope
+> {
   const { log, recovered } = yield* (yield* Storage).open(name, record)
   if (!recovered.every(isOurs)) {
     return yield* new StorageError({ text: `the log "${name}" on this disk is of a cluster of other nodes` })
   }
-  /** Completes when the last checkpoint is on the disk. Undefined after that. */
-  let pending: Effect.Effect<void, StorageError> | undefined
-  const written = Effect.suspend(() => pending ?? Effect.void)
+  const inBackground = yield* FiberSet.makeRuntime<never, void, StorageError>()
+  const lastCheckpoint = MutableRef.make(inBackground(Effect.void))
+  const written = Effect.suspend(() => Fiber.join(lastCheckpoint.current))
 
-  const inBackground = yield* FiberSet.makeRuntime()
-
-  const journal = {
-    /** Appends a record, without I/O. */
-    append: log.append,
-    appendUnsafe: log.append,
-    checkpointUnsafe: (records: Iterable<A>): void =>
-      void inBackground(Effect.catch(journal.checkpoint(records), logFailedCheckpoint)),
-
-    /**
-     * Replaces all records with the given records. The write begins with the call, whether or not the returned effect
-     * is run, so later records follow them. If it fails, the next `sync` writes a new checkpoint: the state may include
-     * something that was never appended, such as a snapshot from another node.
-     */
-    checkpoint: (records: Iterable<A>): Effect.Effect<void, StorageError> => {
-      const replaced = Effect.tap(
-        log.replace(records),
-        Effect.sync(() => {
-          pending = pending === replaced ? undefined : pending
-        })
-      )
-      pending = replaced
-      return replaced
-    },
-
-    /** Whether the journal has more than this many records, and the last checkpoint is on the disk. */
-    isLongerThan: (length: number): boolean => pending === undefined && log.length > length,
-
-    /** Completes when everything appended or checkpointed before is on the disk. */
+  const journal: CheckpointedJournal<A> = {
+    appendUnsafe: (record) => log.append(record),
+    checkpointUnsafe: (records) =>
+      void MutableRef.set(lastCheckpoint, inBackground(Effect.tapError(log.replace(records), logFailedCheckpoint))),
+    isLongerThan: (length) => lastCheckpoint.current.pollUnsafe()?._tag === "Success" && log.length > length,
     sync: Effect.andThen(
       Effect.catch(written, () => Effect.andThen(renew, written)),
       log.sync
-    )
+    ),
+    append: (record) => log.append(record),
+    checkpoint: (records) => (journal.checkpointUnsafe(records), Effect.ignore(written))
   }
   return { journal, recovered }
 })

@@ -1,9 +1,8 @@
 /** An append-only log in a file: recovers its records, appends with group commit, and replaces the file atomically. */
-import { Effect, Exit, FileSystem, Result, Schema, Scope } from "effect"
+import { Effect, FileSystem, MutableRef, Ref, Result, Schema, type Scope } from "effect"
 import { explain } from "../../protocol/Text.ts"
 import * as GroupCommit from "../GroupCommit.ts"
-import { refusal } from "../StoredFormat.ts"
-import * as LogFormat from "./LogFormat.ts"
+import * as LogWriter from "./LogWriter.ts"
 import { StorageError } from "./StorageError.ts"
 
 /** A log of one node. */
@@ -21,10 +20,10 @@ export interface StorageLog<A> {
   readonly sync: Effect.Effect<void, StorageError>
 
   /**
-   * Replaces the whole log by these records: a checkpoint. After a crash, either the old or the new log is on the disk.
-   * The replacement begins with the call, whether or not the returned effect is run, so records appended later follow
-   * it. Completes and fails like {@link sync}. After a failure the old log is still valid, and the next sync writes the
-   * records appended to it.
+   * A checkpoint: when the effect runs, these records replace all that were appended before this call. Records that
+   * were appended later follow them, however late the effect runs. After a crash, either the old or the new log is on
+   * the disk. Completes and fails like {@link sync}. After a failure the old log is still valid, and the next sync
+   * writes the records appended to it.
    */
   replace(records: Iterable<A>): Effect.Effect<void, StorageError>
 
@@ -44,7 +43,7 @@ export const check = Effect.fn("LogFile.check")(function* (path: string) {
     FileSystem.FileSystem.use((fileSystem) => fileSystem.readFile(path)),
     StorageError.because
   )
-  yield* contentsOf(path, bytes)
+  yield* LogWriter.contentsOf(path, bytes)
 })
 
 /**
@@ -56,154 +55,105 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   name: string,
   record: Schema.Codec<A, Schema.Json>
 ): Effect.fn.Return<Opened<A>, StorageError, FileSystem.FileSystem | Scope.Scope> {
-  const fileSystem = yield* FileSystem.FileSystem
-  const scope = yield* Effect.scope
   const path = `${folder}/${name}.log`
-  const orStorageError = Effect.mapError(StorageError.because)
-  const openFile = Effect.fnUntraced(function* (path: string) {
-    const own = yield* Scope.fork(scope)
-    const close = Scope.close(own, Exit.void)
-    const handle = yield* fileSystem.open(path, { flag: "a" }).pipe(
-      Scope.provide(own),
-      Effect.onError(() => close)
-    )
-    return { handle, close }
-  })
-  // A new file survives a crash only after its folder has been synced.
-  const syncFolder = Effect.scoped(Effect.flatMap(fileSystem.open(folder), ({ sync }) => sync))
+  const [writer, recovered] = yield* LogWriter.open(folder, path, (records) => decode(path, record, records))
   const encodeRecord = Schema.encodeSync(record)
   const encode = (value: A) => JSON.stringify(encodeRecord(value))
 
-  let file = yield* orStorageError(openFile(path))
-  const bytes = yield* orStorageError(fileSystem.readFile(path))
-  const { goodBytes, isSealed, records } = yield* contentsOf(path, bytes)
-  const recovered = yield* decode(path, record, records)
-  if (goodBytes < bytes.length) {
-    yield* Effect.logWarning("Cut off a torn write at the end of a log", { path, bytes: bytes.length - goodBytes })
-    yield* orStorageError(file.handle.truncate(goodBytes))
-  }
-  // The recovered records may be only in the page cache, and all later records depend on them.
-  yield* orStorageError(Effect.andThen(file.handle.sync, syncFolder))
+  // A `MutableRef`, because a state machine appends within its step.
+  const newest = MutableRef.make<Appended>({ number: 0, text: "", next: undefined })
+  const disk = yield* Ref.make<OnDisk>({ upTo: newest.current, length: recovered.length, isDurable: true })
 
-  /** The length that is certainly on the disk, without the seal at the end. */
-  let syncedBytes = goodBytes - (isSealed ? LogFormat.seal.length : 0)
-  /** The length with the seal. Undefined after a failure: anything may follow the synced part. */
-  let fileBytes: number | undefined = goodBytes
-  /** Whether the folder has been synced since the file was last replaced. */
-  let isListed = true
-  /** The records that are not on the disk. The first is number `firstPending` of all that were ever appended. */
-  const pending: Array<string> = []
-  let firstPending = 0
-  let stored = recovered.length
-
-  const settle = (end: number) => {
-    pending.splice(0, Math.max(0, end - firstPending))
-    firstPending = Math.max(firstPending, end)
-  }
-
-  /**
-   * Marks the last write as synced, before its records are acknowledged. The seal survives a crash of the process in
-   * the page cache. If it cannot be written, the next write removes the partial seal.
-   */
-  const seal = Effect.gen(function* () {
-    if (fileBytes === syncedBytes && syncedBytes > 0) {
-      fileBytes = undefined
-      yield* file.handle.writeAll(LogFormat.seal)
-      fileBytes = syncedBytes + LogFormat.seal.length
-    }
-  }).pipe(Effect.ignore)
-  yield* seal
-  // A crash in a simulation interrupts the node's operations.
-  yield* Effect.addFinalizer(() => Effect.exit(seal))
-
-  /** Writes the pending records up to `end`. Later records may be part of a replacement that waits for its turn. */
-  const write = Effect.fnUntraced(function* (end: number) {
-    if (!isListed) {
-      yield* syncFolder
-      isListed = true
-    }
-    const count = end - firstPending
-    if (count <= 0) {
-      return
-    }
-    // After a failed sync the system considers the pages clean, so another sync would succeed without writing them.
-    if (fileBytes === undefined) {
-      yield* file.handle.truncate(syncedBytes)
-    }
-    // Encoded only now: while the disk keeps failing, this would be wasted work on a growing list.
-    const texts = pending.slice(0, count)
-    const frame = LogFormat.frame(syncedBytes === 0 ? [LogFormat.header, ...texts] : texts)
-    const length = (fileBytes ?? syncedBytes) + frame.length
-    fileBytes = undefined
-    yield* file.handle.writeAll(frame)
-    yield* file.handle.sync
-    syncedBytes = length
-    fileBytes = length
-    stored += count
-    settle(end)
-    yield* seal
+  const replace = Effect.fnUntraced(function* ({ covers, texts }: Replacement) {
+    const { upTo } = yield* Ref.get(disk)
+    // Later records that are in the old file may have been acknowledged, so the new file must have them too.
+    const records = [...texts, ...textsBetween(covers, upTo)]
+    yield* writer.replace(records)
+    yield* Ref.set(disk, { upTo: later(covers, upTo), length: records.length, isDurable: false })
   })
 
-  const replaceBy = Effect.fnUntraced(function* (texts: ReadonlyArray<string>, end: number) {
-    const next = yield* openFile(`${path}.new`)
-    const whole = LogFormat.file([LogFormat.header, ...texts])
-    yield* Effect.gen(function* () {
-      yield* next.handle.truncate(0)
-      yield* next.handle.writeAll(whole)
-      yield* next.handle.sync
-      yield* fileSystem.rename(`${path}.new`, path)
-    }).pipe(Effect.onError(() => next.close))
-    const { close } = file
-    file = next
-    syncedBytes = whole.length - LogFormat.seal.length
-    fileBytes = whole.length
-    isListed = false
-    stored = texts.length
-    settle(end)
-    yield* close
+  const append = Effect.fnUntraced(function* (end: Appended) {
+    const { length, upTo } = yield* Ref.get(disk)
+    const texts = textsBetween(upTo, end)
+    yield* writer.append(texts)
+    yield* Ref.set(disk, { upTo: later(upTo, end), length: length + texts.length, isDurable: true })
   })
 
-  const commits: GroupCommit.GroupCommit<Request, void, StorageError> = yield* GroupCommit.make({
+  // The only writer of the file.
+  const commits = yield* GroupCommit.make({
     run: Effect.fnUntraced(function* (batch: ReadonlyArray<Request>) {
-      const replacement = batch.findLast(({ texts }) => texts !== undefined)
-      if (replacement?.texts !== undefined) {
-        yield* replaceBy(replacement.texts, replacement.end)
+      const replacement = batch.findLast((request) => request.replacement !== undefined)?.replacement
+      if (replacement !== undefined) {
+        yield* replace(replacement)
       }
-      yield* write(batch.at(-1)!.end)
+      yield* append(batch.map(({ end }) => end).reduce(later))
       return batch.map(() => undefined)
-    }, orStorageError)
+    }, Effect.mapError(StorageError.because))
   })
 
   const log: StorageLog<A> = {
-    append: (value) => void pending.push(encode(value)),
-    sync: Effect.suspend(() =>
-      pending.length === 0 && isListed ? Effect.void : commits.submit({ end: firstPending + pending.length })
+    append: (value) => {
+      const appended = { number: newest.current.number + 1, text: encode(value), next: undefined }
+      MutableRef.getAndSet(newest, appended).next = appended
+    },
+    sync: Effect.flatMap(Ref.get(disk), ({ isDurable, upTo }) =>
+      upTo === newest.current && isDurable ? Effect.void : commits.submit({ end: newest.current })
     ),
     replace: (values) =>
-      // Submitted with the call: records appended after it are not part of the replacement.
-      commits.submitUnsafe({ texts: Array.from(values, encode), end: firstPending + pending.length }),
+      commits.submit({
+        end: newest.current,
+        replacement: { texts: Array.from(values, encode), covers: newest.current }
+      }),
     get length() {
-      return stored + pending.length
+      const { length, upTo } = Ref.getUnsafe(disk)
+      return length + newest.current.number - upTo.number
     }
   }
   return { recovered, log }
 })
 
-const contentsOf = (path: string, bytes: Uint8Array): Effect.Effect<LogFormat.Contents, StorageError> =>
-  Result.match(LogFormat.read(bytes), {
-    onSuccess: (contents) => {
-      const problem = contents.format && refusal(LogFormat.format, contents.format)
-      return problem === undefined
-        ? Effect.succeed(contents)
-        : Effect.fail(new StorageError({ text: `${path}: ${problem}` }))
-    },
-    onFailure: ({ byte, record }) =>
-      Effect.fail(
-        new StorageError({
-          text: `${path} is damaged: record ${record}, at byte ${byte}, is bad, and it is no torn write`
-        })
-      )
-  })
+/**
+ * A record in the list of all appended records. It refers only to later records, so it becomes garbage once it is on
+ * the disk and no replacement still has to copy it.
+ */
+interface Appended {
+  readonly number: number
+  readonly text: string
+  next: Appended | undefined
+}
+
+/** The content of the file. */
+interface OnDisk {
+  /** The last appended record that the file has, or that a replacement in it covers. */
+  readonly upTo: Appended
+  /** The number of records in the file. */
+  readonly length: number
+  /** False while a crash could undo a replacement. */
+  readonly isDurable: boolean
+}
+
+/** A request to store all records up to `end`. Later records may depend on a replacement that waits for its turn. */
+interface Request {
+  readonly end: Appended
+  readonly replacement?: Replacement
+}
+
+/** The records that take the place of all up to `covers`. */
+interface Replacement {
+  readonly texts: ReadonlyArray<string>
+  readonly covers: Appended
+}
+
+const later = (one: Appended, other: Appended): Appended => (one.number < other.number ? other : one)
+
+/** The records after `start`, up to and including `end`. */
+const textsBetween = (start: Appended, end: Appended): ReadonlyArray<string> => {
+  const texts: Array<string> = []
+  for (let record = start.next; record !== undefined && record.number <= end.number; record = record.next) {
+    texts.push(record.text)
+  }
+  return texts
+}
 
 const decode = <A>(
   path: string,
@@ -218,10 +168,4 @@ const decode = <A>(
     })
   )
   return Effect.fromResult(Result.all(decoded))
-}
-
-/** A request to store all appended records up to `end`, or `texts` in their place. */
-interface Request {
-  readonly end: number
-  readonly texts?: ReadonlyArray<string>
 }

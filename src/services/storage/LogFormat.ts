@@ -6,8 +6,8 @@
  * 0d4cbb29 []
  * ```
  *
- * The first item of a file is its {@link header}, which is written with the first records. Logs of release 0.1.0 have
- * none, and get a header when they are replaced.
+ * The first item of a file is its {@link header}, which is written with the first records. A log without a header is
+ * read all the same, and gets one when it is replaced.
  *
  * A write starts only after the previous write is on the disk, so a crash can tear only the last write of a file. Any
  * part of it may be on the disk, and none of its records was acknowledged. A bad frame with no good frame after it is

@@ -5,6 +5,7 @@ import { spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import { vi } from "vitest"
 import { lock } from "../../../src/services/storage/lock.ts"
+import * as LockOwner from "../../../src/services/storage/LockOwner.ts"
 
 /** A process id above the highest that Linux assigns. */
 const gone = "99999999"
@@ -39,6 +40,27 @@ const startOwner = Effect.fnUntraced(function* (folder: string, prefix: Readonly
   )
   return { outcome: String(output).trim(), pid: child.pid!, signal, kill }
 })
+
+/** A folder with the socket of a killed owner, which refuses connections. `change` makes it another owner's. */
+const folderWithDeadSocket = Effect.fnUntraced(function* (change: Partial<LockOwner.LockOwner> = {}) {
+  const { fileSystem, folder } = yield* folderWith()
+  yield* (yield* startOwner(folder)).kill
+  const owners = `${folder}/lock.owner`
+  const [name] = yield* fileSystem.readDirectory(owners)
+  const changed = LockOwner.nameOf({ ...LockOwner.fromName(name!), ...change }).replace(/\.+$/, "")
+  yield* fileSystem.rename(`${owners}/${name}`, `${owners}/${changed}`)
+  return { folder, entries: fileSystem.readDirectory(owners) }
+})
+
+/** Runs an effect as Node before 20.16 does, which cannot use sockets here. */
+const withoutSockets = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
+  Effect.acquireUseRelease(
+    Effect.sync(() => vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)),
+    () => effect,
+    (spy) => Effect.sync(() => spy.mockRestore())
+  )
+
+const isLinux = process.platform === "linux"
 
 layer(NodeFileSystem.layer)("the lock of a folder", (it) => {
   it.effect("writes a process id that release 0.2.0 reads, and leaves nothing behind", () =>
@@ -106,11 +128,7 @@ layer(NodeFileSystem.layer)("the lock of a folder", (it) => {
   it.effect("compares process ids on a disk without sockets", () =>
     Effect.gen(function* () {
       const { fileSystem, folder } = yield* folderWith()
-      const spy = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined as never)
-      yield* Effect.ensuring(
-        lock(folder),
-        Effect.sync(() => spy.mockRestore())
-      )
+      yield* withoutSockets(lock(folder))
       const [own] = yield* fileSystem.readDirectory(`${folder}/lock.owner`)
       const running = `${folder}/lock.owner/${process.ppid}-a`
       yield* fileSystem.rename(`${folder}/lock.owner/${own}`, running)
@@ -120,7 +138,54 @@ layer(NodeFileSystem.layer)("the lock of a folder", (it) => {
     })
   )
 
-  it.effect.runIf(process.platform === "linux")(
+  it.effect.runIf(isLinux)("leaves the lock to a running owner whose socket refuses through another mount", () =>
+    Effect.gen(function* () {
+      const { entries, folder } = yield* folderWithDeadSocket({ pid: process.ppid, socketSpace: "other" })
+      const before = yield* entries
+      assert.include((yield* Effect.flip(lock(folder))).text, `is in use by process ${process.ppid}`)
+      assert.deepStrictEqual(yield* entries, before)
+    })
+  )
+
+  it.effect.runIf(isLinux)("says what to remove if it can neither reach the owner's socket nor see its id", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* folderWithDeadSocket({ pidSpace: "other", socketSpace: "other" })
+      const advice = `if that process has ended, remove ${folder}/lock.owner`
+      assert.include((yield* Effect.flip(lock(folder))).text, advice)
+      assert.include((yield* Effect.flip(withoutSockets(lock(folder)))).text, advice)
+    })
+  )
+
+  it.effect.runIf(isLinux)("takes over from a killed owner even without sockets", () =>
+    Effect.gen(function* () {
+      const { entries, folder } = yield* folderWithDeadSocket()
+      yield* withoutSockets(lock(folder))
+      assert.deepStrictEqual(
+        (yield* entries).map((name) => LockOwner.fromName(name).pid),
+        [process.pid]
+      )
+    })
+  )
+
+  it.effect.runIf(isLinux)(
+    "takes over on a local disk from a killed owner whose entry has only an id and a nonce",
+    () =>
+      Effect.gen(function* () {
+        const { entries, folder } = yield* folderWithDeadSocket({ pidSpace: "", socketSpace: "" })
+        const fs = process.getBuiltinModule("node:fs")
+        const ext4 = vi.spyOn(fs, "statfsSync").mockReturnValue({ ...fs.statfsSync(folder), type: 0xef53 })
+        yield* Effect.ensuring(
+          lock(folder),
+          Effect.sync(() => ext4.mockRestore())
+        )
+        assert.deepStrictEqual(
+          (yield* entries).map((name) => LockOwner.fromName(name).pid),
+          [process.pid]
+        )
+      })
+  )
+
+  it.effect.runIf(isLinux)(
     "refuses a deep folder while its owner is paused, and gives it to one of many successors after a kill",
     () =>
       Effect.gen(function* () {

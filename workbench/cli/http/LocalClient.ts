@@ -4,7 +4,7 @@ import { parseJson } from "../../../src/protocol/Json.ts"
 import type { Body, Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
-import { makePendingCalls } from "../../../src/services/Node.ts"
+import { makePendingCalls } from "../../../src/services/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/Transport.ts"
 

@@ -2,14 +2,14 @@
  * Serves the requests of a node's workload over HTTP: `POST /send` with the fields of the request as JSON returns the
  * fields of the reply.
  */
-import { Array, ByteSize, Context, Effect, Layer, Result, Schema, Struct } from "effect"
+import { Array, ByteSize, Context, Effect, Layer, Predicate, Result, Schema, Struct } from "effect"
 import { HttpIncomingMessage, HttpRouter, HttpServerResponse, type HttpServerRequest } from "effect/http"
 import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, HttpApiSwagger, OpenApi } from "effect/http-api"
 import type { Challenge } from "../../../src/challenges/Challenge.ts"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import { payloadOf } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { isPayload, type Payload, toJson } from "../../../src/protocol/Payload.ts"
+import { type Payload, toJson } from "../../../src/protocol/Payload.ts"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { MalformedRequest, NotSupported, catalogue, toBody, type RpcError } from "../../../src/protocol/RpcError.ts"
 import type { Transport } from "../../../src/services/Transport.ts"
@@ -137,8 +137,8 @@ const answer = (client: LocalClient.LocalClient, type: string, request: HttpServ
 /** The fields of a request; none without a body. Clients may not set the reserved keys of a message. */
 const parse = (text: string): Result.Result<Payload, MalformedRequest> => {
   const parsed = Result.try(() => (text === "" ? {} : parseJson(text)))
-  return Result.isSuccess(parsed) && isPayload(parsed.success)
-    ? Result.succeed(payloadOf(parsed.success))
+  return Result.isSuccess(parsed) && Predicate.isObject(parsed.success)
+    ? Result.succeed(payloadOf(parsed.success as Payload))
     : Result.fail(new MalformedRequest({ text: "expected a JSON object" }))
 }
 

@@ -1,16 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer, Schedule, Schema } from "effect"
+import { Effect, Fiber, Layer, Option, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import * as Rpc from "../../../src/protocol/Rpc.ts"
-import type { RpcError } from "../../../src/protocol/RpcError.ts"
-import { LwwKv } from "../../../src/services/Kv.ts"
-import { Node } from "../../../src/services/Node.ts"
-import * as Policy from "../../../src/services/Policy.ts"
-import { counters, increment, sentOf } from "../../../test/services/counters.ts"
-import * as TestStore from "../../../test/services/TestStore.ts"
-import type { TestPeer } from "../../../src/services/Transport.ts"
-import * as Simulation from "../../run/Simulation.ts"
-import { settle } from "../../../test/services/settle.ts"
+import type { RpcError } from "../../src/protocol/RpcError.ts"
+import { LinKv } from "../../src/services/Kv.ts"
+import * as Policy from "../../src/services/Policy.ts"
+import { counters, increment, sentOf } from "./counters.ts"
+import * as TestStore from "./TestStore.ts"
+import type { TestPeer } from "../../src/services/Transport.ts"
+import { settle } from "./settle.ts"
 
 describe("Kv.update", () => {
   it.effect("stores the next value and returns it", () =>
@@ -139,34 +136,28 @@ describe("Kv.update", () => {
   )
 })
 
-const Creations = Rpc.make("creations", { reply: { values: Schema.Array(Schema.Int) } })
+describe("a stored value with a field that the schema does not know", () => {
+  const setUp = Effect.gen(function* () {
+    const kv = yield* LinKv
+    yield* kv.collection({ key: Schema.String, value: Schema.Json }).write("k", { n: 1, note: "" })
+    return kv.collection({ key: Schema.String, value: Schema.Struct({ n: Schema.Int }) })
+  }).pipe(Effect.provide(LinKv.layerMemory))
 
-/** Creates keys in `lww-kv` by every operation that can, and reads them. */
-const creator = Layer.effectDiscard(
-  Effect.gen(function* () {
-    const kv = (yield* LwwKv).collection({ key: Schema.String, value: Schema.Int })
-    yield* (yield* Node).handle(
-      Creations,
-      Effect.fnUntraced(function* () {
-        const updated = yield* kv.update("updated", increment)
-        yield* kv.createIfNotExists("created", 5)
-        // The service has replicas, which exchange their values now and then.
-        const created = yield* Effect.retry(kv.read("created"), { times: 20 })
-        return { values: [updated, created] }
-      })
-    )
-  })
-)
+  it.effect("is updated at the first attempt", () =>
+    Effect.gen(function* () {
+      const counts = yield* setUp
+      const next = Option.match({ onNone: () => ({ n: 0 }), onSome: ({ n }: { n: number }) => ({ n: n + 1 }) })
+      assert.deepStrictEqual(yield* counts.update("k", next, Schedule.recurs(0)), { n: 2 })
+    })
+  )
 
-describe("LwwKv", () => {
-  const alone = Layer.provide(creator, LwwKv.layerMemory)
-  for (const [where, node] of Object.entries({ "by the service": creator, "in memory": alone })) {
-    it.effect(`creates keys: ${where}`, () =>
-      Simulation.run(node, { size: 1 }, ({ nodes: [node] }) =>
-        Effect.gen(function* () {
-          assert.deepStrictEqual(yield* node.call(Creations, {}), { values: [1, 5] })
-        })
-      )
-    )
-  }
+  it.effect("is replaced by a compare-and-set from the value that was read, but only once", () =>
+    Effect.gen(function* () {
+      const counts = yield* setUp
+      const read = yield* counts.read("k")
+      yield* counts.cas("k", read, { n: 2 })
+      assert.strictEqual((yield* Effect.flip(counts.cas("k", read, { n: 3 })))._tag, "PreconditionFailed")
+      assert.deepStrictEqual(yield* counts.read("k"), { n: 2 })
+    })
+  )
 })

@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Schema } from "effect"
-import * as Rpc from "../../../src/protocol/Rpc.ts"
-import { LinKv, LinTso } from "../../../src/services/Kv.ts"
-import { Node } from "../../../src/services/Node.ts"
-import * as NodeProgram from "../../../src/services/NodeProgram.ts"
-import { TestTransport } from "../../../src/services/Transport.ts"
-import { Transport } from "../../../src/services/Transport.ts"
-import * as Simulation from "../../run/Simulation.ts"
-import { increment } from "../../../test/services/counters.ts"
+import { parseJson } from "../../src/protocol/Json.ts"
+import * as Rpc from "../../src/protocol/Rpc.ts"
+import { LinKv, LinTso } from "../../src/services/Kv.ts"
+import { Node } from "../../src/services/Node.ts"
+import * as NodeProgram from "../../src/services/NodeProgram.ts"
+import { TestTransport, Transport } from "../../src/services/Transport.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { increment } from "./counters.ts"
 
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 
@@ -20,15 +20,13 @@ const counting = Layer.effectDiscard(
 )
 
 /** The count of a second node, after a first node has counted. */
-const countTwice = (store: Layer.Layer<LinKv>) =>
-  Simulation.run(Layer.provide(counting, store), { size: 2 }, ({ journal, nodes: [one, other] }) =>
-    Effect.gen(function* () {
-      yield* one.call(Count, {})
-      const { count } = yield* other.call(Count, {})
-      assert.isFalse(journal.some(({ message }) => message.dest === "lin-kv"))
-      return count
-    })
-  )
+const countTwice = Effect.fnUntraced(function* (store: Layer.Layer<LinKv>) {
+  const cluster = yield* TestCluster.start(Layer.provide(counting, store))
+  yield* cluster.call("n0", Count, {})
+  const { count } = yield* cluster.call("n1", Count, {})
+  assert.deepStrictEqual(cluster.sent, [])
+  return count
+})
 
 describe("a store in memory", () => {
   it.effect("reads, writes, creates, and compares by value", () =>
@@ -63,6 +61,16 @@ describe("a store in memory", () => {
       yield* store.cas("a", { list: [1] }, written)
       written.list.push(4)
       assert.deepStrictEqual(yield* store.read("a"), { list: [1, 2] })
+    }).pipe(Effect.provide(LinKv.layerMemory))
+  )
+
+  it.effect("ignores the order of fields, and tells a long integer from an object that looks like one", () =>
+    Effect.gen(function* () {
+      const store = (yield* LinKv).collection({ key: Schema.Json, value: Schema.Json })
+      yield* store.write({ a: 1, b: 2 }, { c: 3, d: 4 })
+      yield* store.cas({ b: 2, a: 1 }, { d: 4, c: 3 }, 5)
+      yield* store.write(parseJson("9007199254740993") as Schema.Json, 6)
+      assert.deepStrictEqual(yield* store.readOption({ rawJSON: "9007199254740993" }), Option.none())
     }).pipe(Effect.provide(LinKv.layerMemory))
   )
 

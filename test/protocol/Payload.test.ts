@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { DateTime, Duration, Effect, Layer, Option, Schema } from "effect"
-import * as OneWay from "../../../src/protocol/OneWay.ts"
-import * as Rpc from "../../../src/protocol/Rpc.ts"
-import { Node } from "../../../src/services/Node.ts"
-import * as Simulation from "../../run/Simulation.ts"
+import * as OneWay from "../../src/protocol/OneWay.ts"
+import * as Rpc from "../../src/protocol/Rpc.ts"
+import { Node } from "../../src/services/Node.ts"
+import * as TestCluster from "../services/TestCluster.ts"
 
 /** Values that JSON does not have. */
 const fields = {
@@ -52,13 +52,11 @@ const passing = Layer.effectDiscard(
 
 describe("payloads", () => {
   it.effect("may contain any value that a schema can describe, from clients and between nodes", () =>
-    Simulation.run(passing, { size: 2 }, ({ nodes: [one, other] }) =>
-      Effect.gen(function* () {
-        const sent = { ...payload, big: 7n }
-        assert.deepStrictEqual(yield* one.call(Pass, sent), sent)
-        yield* Effect.sleep("1 second")
-        assert.deepStrictEqual(yield* other.call(Received, {}), sent)
-      })
-    )
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(passing)
+      const sent = { ...payload, big: 7n }
+      assert.deepStrictEqual(yield* cluster.call("n0", Pass, sent), sent)
+      assert.deepStrictEqual(yield* cluster.call("n1", Received, {}), sent)
+    })
   )
 })

@@ -1,0 +1,128 @@
+/** Measures JSON without building it: the size of a text before it is parsed, and of a value before it is written. */
+import { maxJsonDepth } from "./Limits.ts"
+
+/** The size of a JSON text. */
+export interface Size {
+  /** The most arrays and objects that are nested in each other. */
+  readonly depth: number
+  /** The values at all levels, including the outermost. */
+  readonly values: number
+}
+
+/** The size of a text. It means nothing if the text is not JSON. */
+export const sizeOf = (text: string): Size => {
+  let [level, depth, values] = [0, 0, 1]
+  let previous = ""
+  for (let at = 0; at < text.length; at++) {
+    const character = text.charAt(at)
+    if (character === '"') {
+      at = endOfString(text, at)
+    } else if (character === "[" || character === "{") {
+      depth = Math.max(depth, ++level)
+      values += 1
+    } else if (character === "]" || character === "}") {
+      level -= 1
+      values -= previous === "[" || previous === "{" ? 1 : 0
+    } else if (character === ",") {
+      values += 1
+    }
+    previous = character > " " ? character : previous
+  }
+  return { depth, values }
+}
+
+const endOfString = (text: string, start: number): number => {
+  let at = start + 1
+  while (at < text.length && text[at] !== '"') {
+    at += text[at] === "\\" ? 2 : 1
+  }
+  return at
+}
+
+/**
+ * The first two levels of a JSON text, with `[]` in place of every deeper array or object and of every long string. For
+ * a message, that is the envelope and the short fields of the body. It is made piece by piece, in constant memory.
+ */
+export interface Outline {
+  readonly text: string
+  readonly level: number
+  /** The beginning of the string in which the last piece ended. */
+  readonly string: string | undefined
+  readonly isEscaped: boolean
+}
+
+/** The outline of no text. */
+export const emptyOutline: Outline = { text: "", level: 0, string: undefined, isEscaped: false }
+
+/** Continues an outline with the next piece of its text. An outline that gets long is cut off, and is then not JSON. */
+export const outline = (before: Outline, piece: string): Outline => {
+  let { isEscaped, level, string, text } = before
+  for (let at = 0; at < piece.length && text.length < maxOutlineLength; at++) {
+    const character = piece.charAt(at)
+    if (string !== undefined && (isEscaped || character !== '"')) {
+      isEscaped = !isEscaped && character === "\\"
+      string += level <= 2 && string.length < maxStringLength ? character : ""
+    } else if (string !== undefined) {
+      text += level > 2 ? "" : string.length < maxStringLength ? `"${string}"` : "[]"
+      string = undefined
+    } else if (character === '"') {
+      string = ""
+    } else if (character === "[" || character === "{") {
+      level += 1
+      text += level <= 2 ? character : level === 3 ? "[]" : ""
+    } else {
+      text += level <= 2 && character > " " ? character : ""
+      level -= character === "]" || character === "}" ? 1 : 0
+    }
+  }
+  return { text, level, string, isEscaped }
+}
+
+const maxStringLength = 1_000
+
+const maxOutlineLength = 100_000
+
+/**
+ * Whether the JSON text of a value has more than `limit` characters. Stops at the limit, so it is quick even for a
+ * value that refers to one long string a million times. Objects of classes, such as dates, count as empty, and a
+ * value that contains itself is longer than any limit.
+ */
+export const isLongerThan = (value: unknown, limit: number): boolean =>
+  roomAfter(value, limit, maxLengthOf) < 0 && roomAfter(value, limit, exactLengthOf) < 0
+
+/** An upper bound that needs no text: a character takes at most six as an escape, and a number at most 25. */
+const maxLengthOf = (primitive: unknown): number => (typeof primitive === "string" ? 6 * primitive.length + 2 : 25)
+
+const exactLengthOf = (primitive: unknown): number =>
+  typeof primitive === "string" ? JSON.stringify(primitive).length : String(primitive).length
+
+/** The characters that are left of `room` after a value. Any negative number if the value does not fit. */
+const roomAfter = (value: unknown, room: number, lengthOf: (primitive: unknown) => number, depth = 0): number => {
+  if (typeof value !== "object" || value === null) {
+    return room - lengthOf(value)
+  }
+  if (depth > endlessDepth) {
+    return -1
+  }
+  // The opening bracket. Each item is followed by a comma or by the closing bracket.
+  let left = room - 1
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length && left >= 0; at++) {
+      left = roomAfter(value[at], left - 1, lengthOf, depth + 1)
+    }
+  } else if (isPlain(value)) {
+    for (const key in value) {
+      left = left < 0 ? left : roomAfter(value[key], left - lengthOf(key) - 2, lengthOf, depth + 1)
+    }
+  }
+  return left === room - 1 ? left - 1 : left
+}
+
+/** Deeper than any JSON that a schema accepts, and still within the stack. */
+const endlessDepth = maxJsonDepth + 100
+
+/** Whether an object is of no class. */
+export const isPlain = (value: object): value is { readonly [key: string]: unknown } => {
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === null
+}

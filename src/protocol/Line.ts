@@ -1,0 +1,99 @@
+/** Messages as lines of JSON text, within the {@link Limits}. */
+import { Exit, Predicate, Record, Result, Schema } from "effect"
+import { parseJson } from "./Json.ts"
+import * as JsonText from "./JsonText.ts"
+import * as Limits from "./Limits.ts"
+import { type Body, Message } from "./Message.ts"
+import { Crash, toBody } from "./RpcError.ts"
+
+/** The text of a line, or only its outline if it is longer than `Limits.maxLineLength`. */
+export type Line = string | JsonText.Outline
+
+/** Adds the next piece of input to a line. */
+export const append = (line: Line, piece: string): Line => {
+  if (typeof line !== "string") {
+    return JsonText.outline(line, piece)
+  }
+  return line.length + piece.length > Limits.maxLineLength ? JsonText.outline(outlineOf(line), piece) : line + piece
+}
+
+/**
+ * Decodes a line that a node receives. A client's request that is past a limit is not parsed, because that could fill
+ * the heap. It is decoded from its outline, with a symbol in place of each large field. No schema accepts a symbol, so
+ * the client gets an error, which {@link excessOf} explains.
+ */
+export const decode = (line: Line): Exit.Exit<Message, unknown> => {
+  const excess = typeof line === "string" ? excessOfText(line) : tooLong
+  if (typeof line === "string" && excess === undefined) {
+    return decodeMessage(line)
+  }
+  const outline = decodeMessage((typeof line === "string" ? outlineOf(line) : line).text)
+  if (Exit.isFailure(outline) || !isClient(outline.value.src)) {
+    return typeof line === "string" && Exit.isSuccess(outline) ? decodeMessage(line) : Exit.fail(excess)
+  }
+  const body = Record.map(outline.value.body, (field) => (Array.isArray(field) ? Symbol(excess) : field))
+  return Exit.succeed({ ...outline.value, body: body as Body })
+}
+
+/** The limit because of which {@link decode} has left out fields of a body. */
+export const excessOf = (body: Body): string | undefined =>
+  Object.values<unknown>(body).find(Predicate.isSymbol)?.description
+
+/** Parses, then decodes: that is faster than `Schema.fromJsonString`, and happens for every message. */
+export const decodeMessage = (text: string): Exit.Exit<Message, unknown> => {
+  if (text.length > Limits.maxLineLength) {
+    return Exit.fail(tooLong)
+  }
+  // Cheaper than the exception of the parser, for a flood of garbage.
+  if (!beginsObject.test(text)) {
+    return Exit.fail("not a JSON object")
+  }
+  const json = Result.try(() => parseJson(text))
+  return Result.isSuccess(json) ? decodeJson(json.success) : Exit.fail("not JSON")
+}
+
+/** Fails if the receiver would drop the text because of its length, or if the body is not JSON. */
+export const encodeMessage = (message: Message): Result.Result<string, unknown> => {
+  const text = Result.try(() => JSON.stringify(message))
+  return Result.isSuccess(text) && text.success.length > Limits.maxLineLength ? Result.fail(tooLong) : text
+}
+
+/** The error in place of a reply that cannot be sent. It is indefinite, because the request has been executed. */
+export const unwritable = (reason: unknown): Crash =>
+  new Crash({ text: `the answer cannot be written${Predicate.isString(reason) ? `: it is ${reason}` : ""}` })
+
+/** A reply with {@link unwritable} in place of its body. */
+export const asUnwritable = ({ body: { in_reply_to }, ...envelope }: Message, reason: unknown): Message => ({
+  ...envelope,
+  body: { ...toBody(unwritable(reason)), ...(in_reply_to !== undefined && { in_reply_to }) }
+})
+
+/** Why a line past `Limits.maxLineLength` is refused. */
+export const tooLong: string = `longer than ${Limits.maxLineLength >> 20} Mi characters`
+
+const excessOfText = (text: string): string | undefined => {
+  // Nearly all lines are too short to pass any limit.
+  if (text.length <= 2 * Limits.maxJsonDepth) {
+    return undefined
+  }
+  if (text.length > Limits.maxRequestLength) {
+    return `longer than ${Limits.maxRequestLength >> 20} Mi characters`
+  }
+  const { depth, values } = JsonText.sizeOf(text)
+  // The envelope and the body are two further levels.
+  if (depth > Limits.maxJsonDepth + 2) {
+    return `deeper than ${Limits.maxJsonDepth} levels`
+  }
+  return values > Limits.maxRequestValues ? `larger than ${Limits.maxRequestValues} values` : undefined
+}
+
+/**
+ * Maelstrom names its clients `c1`, `c2`, and so on. Nodes and services may send more, as they wrap clients' values.
+ */
+const isClient = (id: string): boolean => id.startsWith("c")
+
+const outlineOf = (text: string): JsonText.Outline => JsonText.outline(JsonText.emptyOutline, text)
+
+const decodeJson = Schema.decodeUnknownExit(Message)
+
+const beginsObject = /^\s*\{/

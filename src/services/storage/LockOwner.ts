@@ -1,0 +1,162 @@
+/**
+ * The owner of a folder's lock, and how another process learns whether it still runs.
+ *
+ * The owner's entry is a Unix socket on which it listens. Unlike a process id, a socket also works between containers.
+ * But the kernel finds a socket by its inode, so it refuses a connection through another mount (NFS, FUSE, an overlay)
+ * even while the owner listens. The entry's name therefore says where a refusal, and where the id, proves anything.
+ *
+ * Without sockets (simulated disks, systems other than Linux, Node before 20.16) the entry is a file, and only the id
+ * is compared. Node's modules are looked up on use, because browsers load this file too.
+ */
+import { Effect, FileSystem, Hash, type PlatformError, type Scope } from "effect"
+import { codeOf } from "../Files.ts"
+
+export interface LockOwner {
+  readonly pid: number
+  /** Makes the name of the entry unique. */
+  readonly nonce: string
+  /** Processes with the same value see the same process ids. Empty if unknown. */
+  readonly pidSpace: string
+  /** Processes with the same value reach the same sockets in the folder. Empty if unknown. */
+  readonly socketSpace: string
+}
+
+/** What is known about an owner. `IdExists` may also mean that another program has got its id. */
+export type Status = "Listens" | "IdExists" | "Ended" | "Unknown"
+
+/** This process, as an owner of the folder. */
+export const current = Effect.fnUntraced(function* (
+  folder: string
+): Effect.fn.Return<LockOwner, never, FileSystem.FileSystem> {
+  const fileSystem = yield* FileSystem.FileSystem
+  const boot = fileSystem.readFileString("/proc/sys/kernel/random/boot_id")
+  const pidSpace = Effect.map(Effect.all([boot, fileSystem.readLink("/proc/self/ns/pid")]), digest)
+  const socketSpace = Effect.gen(function* () {
+    const { type } = yield* Effect.try(() => process.getBuiltinModule("node:fs").statfsSync(folder))
+    // All mounts of a local file system share its inodes, and no process of an earlier boot still runs on it.
+    return localFileSystems.get(type) ?? digest([yield* boot, (yield* fileSystem.stat(folder)).dev])
+  })
+  return {
+    pid: process.pid,
+    // Not from the seeded `Random`: it must differ between processes.
+    nonce: globalThis.crypto.randomUUID(),
+    pidSpace: yield* Effect.orElseSucceed(pidSpace, () => ""),
+    socketSpace: yield* Effect.orElseSucceed(socketSpace, () => "")
+  }
+})
+
+/** The name of an owner's entry. It begins with the process id. */
+export const nameOf = ({ nonce, pid, pidSpace, socketSpace }: LockOwner): string =>
+  `${pid}-${nonce}.${pidSpace}.${socketSpace}`
+
+/** The inverse of {@link nameOf}. A name may end after the nonce. */
+export const fromName = (name: string): LockOwner => {
+  const [start = "", pidSpace = "", socketSpace = ""] = name.split(".")
+  return { pid: Number.parseInt(start), nonce: start.slice(start.indexOf("-") + 1), pidSpace, socketSpace }
+}
+
+/** Creates this process's entry in a directory. If it is a socket, the process listens until the scope closes. */
+export const makeEntry = (
+  directory: string,
+  name: string
+): Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Scope.Scope> =>
+  Effect.acquireRelease(listen(directory, name), (server) => Effect.sync(() => server.close())).pipe(
+    Effect.asVoid,
+    Effect.catch(() =>
+      FileSystem.FileSystem.use((fileSystem) => fileSystem.writeFileString(`${directory}/${name}`, ""))
+    )
+  )
+
+/** Examines the owner of an entry, from the process `self`. */
+export const statusOf = Effect.fnUntraced(function* (
+  directory: string,
+  name: string,
+  self: LockOwner
+): Effect.fn.Return<Status, PlatformError.PlatformError, FileSystem.FileSystem> {
+  const owner = fromName(name)
+  const byId = Effect.map(isRunning(owner.pid), (exists): Status => (exists ? "IdExists" : "Ended"))
+  const fileSystem = yield* FileSystem.FileSystem
+  const { type } = yield* fileSystem.stat(`${directory}/${name}`)
+  if (type !== "Socket") {
+    return yield* byId
+  }
+  const answer = yield* connect(directory, name)
+  if (answer === "Accepted") {
+    return "Listens"
+  }
+  if (answer === "Refused" && sharesSockets(owner, self)) {
+    return "Ended"
+  }
+  // Another successor may have removed the entry meanwhile.
+  if (!(yield* fileSystem.exists(`${directory}/${name}`))) {
+    return "Ended"
+  }
+  return owner.pidSpace !== "" && owner.pidSpace === self.pidSpace ? yield* byId : "Unknown"
+})
+
+/** Whether another process with this id exists, even one of another user. Id 0 would address the process group. */
+export const isRunning = (pid: number): Effect.Effect<boolean> =>
+  Effect.try(() => pid > 0 && pid !== process.pid && process.kill(pid, 0)).pipe(
+    Effect.catch(({ cause }) => Effect.succeed(codeOf(cause) === "EPERM"))
+  )
+
+/** An owner that does not name its space is taken to share a local file system. */
+const sharesSockets = (owner: LockOwner, self: LockOwner): boolean =>
+  owner.socketSpace === ""
+    ? [...localFileSystems.values()].includes(self.socketSpace)
+    : owner.socketSpace === self.socketSpace
+
+/** File systems that one kernel mounts at a time, by their numbers in statfs(2). */
+const localFileSystems: ReadonlyMap<number, string> = new Map([
+  [0xef53, "ext"],
+  [0x58465342, "xfs"],
+  [0x9123683e, "btrfs"],
+  [0x2fc12fc1, "zfs"],
+  [0xf2f52010, "f2fs"],
+  [0x01021994, "tmpfs"],
+  [0x794c7630, "overlay"]
+])
+
+/** Short, because the name is part of a socket's path. */
+const digest = (parts: ReadonlyArray<unknown>): string => (Hash.string(parts.join(" ")) >>> 0).toString(36)
+
+const listen = (directory: string, name: string): Effect.Effect<{ close(): void }, unknown> =>
+  withSocketPath(directory, name, (path) =>
+    Effect.callback((resume) => {
+      const server = process.getBuiltinModule("node:net").createServer((socket) => socket.destroy())
+      server.on("error", (error) => resume(Effect.fail(error)))
+      server.listen({ path, exclusive: true, backlog: 1 }, () => resume(Effect.succeed(server.unref())))
+    })
+  )
+
+/** The queue of a paused owner fills up. That is `EAGAIN`, and shows that it listens. */
+const connect = (directory: string, name: string): Effect.Effect<"Accepted" | "Refused" | "Impossible"> =>
+  withSocketPath(directory, name, (path) =>
+    Effect.callback<unknown, Error>((resume) => {
+      const socket = process
+        .getBuiltinModule("node:net")
+        .connect(path, () => resume(Effect.sync(() => socket.destroy())))
+      socket.on("error", (error) => resume(Effect.fail(error)))
+    })
+  ).pipe(
+    Effect.match({
+      onSuccess: () => "Accepted",
+      onFailure: (error) =>
+        codeOf(error) === "EAGAIN" ? "Accepted" : codeOf(error) === "ECONNREFUSED" ? "Refused" : "Impossible"
+    })
+  )
+
+/**
+ * The path of a socket has at most 107 bytes, and Node 20 silently cuts a longer one. A path through a descriptor of
+ * the directory is always short.
+ */
+const withSocketPath = <A>(
+  directory: string,
+  name: string,
+  use: (path: string) => Effect.Effect<A, unknown>
+): Effect.Effect<A, unknown> =>
+  Effect.acquireUseRelease(
+    Effect.try(() => process.getBuiltinModule("node:fs").openSync(directory, "r")),
+    (fd) => use(`/proc/self/fd/${fd}/${name}`),
+    (fd) => Effect.sync(() => process.getBuiltinModule("node:fs").closeSync(fd))
+  )

@@ -1,0 +1,161 @@
+/** The file of a log, in the format of `LogFormat`: reads it once, then appends frames to it, or replaces it. */
+import { Effect, Exit, FileSystem, type PlatformError, Ref, Result, type Schema, Scope } from "effect"
+import { refusal } from "../StoredFormat.ts"
+import * as LogFormat from "./LogFormat.ts"
+import { StorageError } from "./StorageError.ts"
+
+/** Writes records, each given as JSON text. Only one operation may run at a time. */
+export interface LogWriter {
+  /** Writes records after the others, and syncs them. After a failure the same records may be appended again. */
+  append(records: ReadonlyArray<string>): Effect.Effect<void, PlatformError.PlatformError>
+
+  /**
+   * Replaces the file atomically. After a failure the old file is still in use. A crash may bring the old file back
+   * until the next `append` has succeeded, which may be empty.
+   */
+  replace(records: ReadonlyArray<string>): Effect.Effect<void, PlatformError.PlatformError>
+}
+
+interface State {
+  readonly file: OpenFile
+  /** The length that is certainly on the disk, without a seal at its end. */
+  readonly syncedBytes: number
+  /** What follows the synced part. After a failed write it may be anything. */
+  readonly tail: "Nothing" | "Seal" | "Unknown"
+  /** Whether the folder has been synced since the file got its name. Only then does the name survive a crash. */
+  readonly isListed: boolean
+}
+
+/**
+ * Opens a file until the scope closes, or creates it, and returns its records as `decode` makes them. Removes a torn
+ * write, but only from a file that `decode` accepts.
+ */
+export const open = Effect.fnUntraced(
+  function* <A>(
+    folder: string,
+    path: string,
+    decode: (records: ReadonlyArray<Schema.Json>) => Effect.Effect<A, StorageError>
+  ): Effect.fn.Return<
+    readonly [LogWriter, A],
+    StorageError | PlatformError.PlatformError,
+    FileSystem.FileSystem | Scope.Scope
+  > {
+    const fileSystem = yield* FileSystem.FileSystem
+    const scope = yield* Effect.scope
+    const syncFolder = Effect.scoped(Effect.flatMap(fileSystem.open(folder), ({ sync }) => sync))
+
+    const file = yield* openFile(fileSystem, scope, path)
+    const bytes = yield* fileSystem.readFile(path)
+    const { goodBytes, isSealed, records } = yield* contentsOf(path, bytes)
+    const recovered = yield* decode(records)
+    if (goodBytes < bytes.length) {
+      yield* Effect.logWarning("Cut off a torn write at the end of a log", { path, bytes: bytes.length - goodBytes })
+      yield* file.handle.truncate(goodBytes)
+    }
+    // The recovered records may be only in the page cache, and all later records depend on them.
+    yield* Effect.andThen(file.handle.sync, syncFolder)
+
+    const state = yield* Ref.make<State>({
+      file,
+      syncedBytes: goodBytes - (isSealed ? LogFormat.seal.length : 0),
+      tail: isSealed ? "Seal" : "Nothing",
+      isListed: true
+    })
+    yield* seal(state)
+    // A crash in a simulation interrupts the node's operations.
+    yield* Effect.addFinalizer(() => Effect.exit(seal(state)))
+
+    const writer: LogWriter = {
+      append: Effect.fnUntraced(function* (records) {
+        if (!(yield* Ref.get(state)).isListed) {
+          yield* Effect.andThen(syncFolder, patch(state, { isListed: true }))
+        }
+        if (records.length > 0) {
+          yield* Effect.andThen(writeFrame(state, records), seal(state))
+        }
+      }),
+      replace: Effect.fnUntraced(function* (records) {
+        const next = yield* openFile(fileSystem, scope, `${path}.new`)
+        const whole = LogFormat.file([LogFormat.header, ...records])
+        yield* Effect.gen(function* () {
+          yield* next.handle.truncate(0)
+          yield* next.handle.writeAll(whole)
+          yield* next.handle.sync
+          yield* fileSystem.rename(`${path}.new`, path)
+        }).pipe(Effect.onError(() => next.close))
+        const syncedBytes = whole.length - LogFormat.seal.length
+        const old = (yield* Ref.get(state)).file
+        yield* patch(state, { file: next, syncedBytes, tail: "Seal", isListed: false })
+        yield* old.close
+      })
+    }
+    return [writer, recovered]
+  },
+  Effect.catchTag("PlatformError", (error) => Effect.fail(StorageError.because(error)))
+)
+
+/** Decodes the bytes of a file. Fails if it is damaged, or of a format that this release does not know. */
+export const contentsOf = (path: string, bytes: Uint8Array): Effect.Effect<LogFormat.Contents, StorageError> =>
+  Result.match(LogFormat.read(bytes), {
+    onSuccess: (contents) => {
+      const problem = contents.format && refusal(LogFormat.format, contents.format)
+      return problem === undefined
+        ? Effect.succeed(contents)
+        : Effect.fail(new StorageError({ text: `${path}: ${problem}` }))
+    },
+    onFailure: ({ byte, record }) =>
+      Effect.fail(
+        new StorageError({
+          text: `${path} is damaged: record ${record}, at byte ${byte}, is bad, and it is no torn write`
+        })
+      )
+  })
+
+const writeFrame = Effect.fnUntraced(function* (state: Ref.Ref<State>, records: ReadonlyArray<string>) {
+  const { file, syncedBytes, tail } = yield* Ref.get(state)
+  // After a failed sync the system considers the pages clean, so another sync would succeed without writing them.
+  if (tail === "Unknown") {
+    yield* file.handle.truncate(syncedBytes)
+  }
+  const frame = LogFormat.frame(syncedBytes === 0 ? [LogFormat.header, ...records] : records)
+  yield* patch(state, { tail: "Unknown" })
+  yield* file.handle.writeAll(frame)
+  yield* file.handle.sync
+  const start = syncedBytes + (tail === "Seal" ? LogFormat.seal.length : 0)
+  yield* patch(state, { syncedBytes: start + frame.length, tail: "Nothing" })
+})
+
+/**
+ * Marks the last write as synced, before its records are acknowledged. The seal survives a crash of the process in the
+ * page cache. If it cannot be written, the next write removes the partial seal.
+ */
+const seal = Effect.fnUntraced(function* (state: Ref.Ref<State>) {
+  const { file, syncedBytes, tail } = yield* Ref.get(state)
+  if (tail === "Nothing" && syncedBytes > 0) {
+    yield* patch(state, { tail: "Unknown" })
+    yield* Effect.ignore(Effect.andThen(file.handle.writeAll(LogFormat.seal), patch(state, { tail: "Seal" })))
+  }
+})
+
+const patch = (state: Ref.Ref<State>, changes: Partial<State>): Effect.Effect<void> =>
+  Ref.update(state, (before) => ({ ...before, ...changes }))
+
+/** A file that is open for appending, until `close` runs or its scope closes. */
+interface OpenFile {
+  readonly handle: FileSystem.File
+  readonly close: Effect.Effect<void>
+}
+
+const openFile = Effect.fnUntraced(function* (
+  fileSystem: FileSystem.FileSystem,
+  parent: Scope.Scope,
+  path: string
+): Effect.fn.Return<OpenFile, PlatformError.PlatformError> {
+  const scope = yield* Scope.fork(parent)
+  const close = Scope.close(scope, Exit.void)
+  const handle = yield* fileSystem.open(path, { flag: "a" }).pipe(
+    Scope.provide(scope),
+    Effect.onError(() => close)
+  )
+  return { handle, close }
+})

@@ -1,0 +1,120 @@
+/** The transport of a node in a test, which plays its clients, the other nodes and the services. */
+import { type Cause, Context, Deferred, Effect, Queue, Ref, type Scope, Stream } from "effect"
+import { parseJson } from "../../protocol/Json.ts"
+import * as Line from "../../protocol/Line.ts"
+import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
+import { NodeId } from "../../protocol/NodeId.ts"
+import type { Connection } from "./Connection.ts"
+
+/** A message body, as tests write it. */
+export interface TestBody {
+  readonly type: string
+  readonly [key: string]: unknown
+}
+
+/** Returns the body of the reply to a message from the node, or undefined for no reply. */
+export type TestPeer = (message: Message) => Effect.Effect<TestBody | undefined>
+
+/** Services and other nodes, by name. */
+export interface TestPeers {
+  readonly [name: string]: TestPeer
+}
+
+/**
+ * The messages between a test and a node. Provided by `Transport.layerTest`. There is no network: the test acts as the
+ * clients, the other nodes and the services.
+ *
+ * ```ts
+ * const program = Effect.gen(function* () {
+ *   const test = yield* TestTransport
+ *   yield* Effect.forkScoped(NodeProgram.run(layer))
+ *   yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
+ *   yield* test.request("c1", "n0", { type: "broadcast", message: 7 })
+ *   assert.deepStrictEqual((yield* test.request("c1", "n0", { type: "read" })).messages, [7])
+ * })
+ * program.pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+ * ```
+ */
+export class TestTransport extends Context.Service<
+  TestTransport,
+  {
+    /** All messages that the node has sent. */
+    readonly sent: ReadonlyArray<Message>
+
+    /** Waits for the next message that the node sends, except messages to `peers`. */
+    readonly take: Effect.Effect<Message>
+
+    /** Delivers a message to the node. */
+    deliver(src: string, dest: string, body: TestBody): Effect.Effect<void>
+
+    /** Delivers a request with a new id, and waits for the body of its reply. A string is the JSON text of a body. */
+    request(src: string, dest: string, body: TestBody | string): Effect.Effect<Body>
+
+    /** Ends the node's input. */
+    readonly end: Effect.Effect<void>
+  }
+>()("glomers/services/TestTransport") {}
+
+/** Starts without messages. Each of `peers` replies to the messages that the node sends to it. */
+export const make = Effect.fnUntraced(function* (
+  peers: TestPeers
+): Effect.fn.Return<{ readonly connection: Connection; readonly test: TestTransport["Service"] }, never, Scope.Scope> {
+  const scope = yield* Effect.scope
+  const incoming = yield* Queue.unbounded<Message, Cause.Done>()
+  const outgoing = yield* Queue.unbounded<Message>()
+  const sent: Array<Message> = []
+  const waiting = new Map<string, Deferred.Deferred<Body>>()
+  const lastId = yield* Ref.make(1000)
+
+  const deliver: TestTransport["Service"]["deliver"] = (src, dest, body) =>
+    Effect.asVoid(
+      Queue.offer(incoming, throughJson({ src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }))
+    )
+
+  const answer = Effect.fnUntraced(function* (peer: TestPeer, message: Message) {
+    const body = yield* peer(message)
+    if (body !== undefined) {
+      yield* deliver(message.dest, message.src, { in_reply_to: message.body.msg_id, ...body })
+    }
+  })
+
+  const connection: Connection = {
+    run: (onMessage) => Stream.runForEach(Stream.fromQueue(incoming), onMessage),
+    send: Effect.fnUntraced(function* (original) {
+      const message = throughJson(original)
+      sent.push(message)
+      const peer = Object.hasOwn(peers, message.dest) ? peers[message.dest] : undefined
+      if (peer !== undefined) {
+        return yield* Effect.asVoid(Effect.forkIn(answer(peer, message), scope))
+      }
+      const request = waiting.get(`${message.dest} ${message.body.in_reply_to}`)
+      if (request !== undefined) {
+        yield* Deferred.succeed(request, message.body)
+      }
+      yield* Queue.offer(outgoing, message)
+    }),
+    sendUnsafe: () => false
+  }
+
+  const test = TestTransport.of({
+    sent,
+    take: Queue.take(outgoing),
+    deliver,
+    request: Effect.fnUntraced(function* (src, dest, body) {
+      const id = MessageId.make(yield* Ref.updateAndGet(lastId, (id) => id + 1))
+      const reply = yield* Deferred.make<Body>()
+      waiting.set(`${src} ${id}`, reply)
+      const envelope = `"src":${JSON.stringify(src)},"dest":${JSON.stringify(dest)}`
+      const message = yield* Effect.orDie(
+        Line.decode(`{${envelope},"body":${typeof body === "string" ? body : JSON.stringify(body)}}`)
+      )
+      yield* Queue.offer(incoming, { ...message, body: { ...message.body, msg_id: id } })
+      return yield* Deferred.await(reply)
+    }),
+    end: Effect.asVoid(Queue.end(incoming))
+  })
+  return { connection, test }
+})
+
+/** A copy of a message, as it arrives after being encoded and decoded. */
+const throughJson = (message: Message): Message => parseJson(JSON.stringify(message)) as Message
