@@ -1,0 +1,172 @@
+/**
+ * Replication of the leader's log (§ 3.5), in batches and without waiting for responses (§ 10.2).
+ *
+ * A leader sends new entries as if no message were ever lost. A follower that lacks the entry before them refuses them.
+ * The leader then searches for the point where the logs diverge, with one message at a time, and continues from there.
+ * Nothing here has a timer for retries: the response to the next heartbeat shows what a follower lacks.
+ */
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { invariant } from "../Machine.ts"
+import * as MessageRoom from "../MessageRoom.ts"
+import * as Progress from "./Progress.ts"
+import * as RaftLog from "./RaftLog.ts"
+import type * as RaftMessage from "./RaftMessage.ts"
+import * as Rounds from "./Rounds.ts"
+import { emit, followLeader, type Leader, send, sendAfterSync, type Server, storeEntries } from "./ServerState.ts"
+import * as Snapshots from "./Snapshots.ts"
+
+// The leader
+
+/** Sends each peer the entries, the round and the commit index that it has not been sent yet. */
+export const replicate = (server: Server, leader: Leader): void => {
+  const reached = new Set<NodeId>()
+  for (const [peer, progress] of leader.progress) {
+    if (progress.next <= server.log.base.index && Snapshots.sendPart(server, leader, peer, progress)) {
+      reached.add(peer)
+    }
+    while (sendEntries(server, leader, peer, progress)) {
+      reached.add(peer)
+    }
+    if (progress.awaitedCommit > progress.sentCommit) {
+      sendCommit(server, peer, progress)
+    }
+  }
+  if (reached.size > 0 && reached.size === leader.progress.size) {
+    Rounds.postponeHeartbeat(server, leader)
+  }
+}
+
+/** Sends the next entries, or a heartbeat if the round is new. Returns false if there was nothing to send. */
+const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Progress.Progress): boolean => {
+  const { commit, log, settings, term } = server
+  const { flow, match, next } = progress
+  const maySend =
+    (flow._tag === "Probe" && !flow.isSent) ||
+    (flow._tag === "Replicate" && next - match <= maxMessagesAhead * settings.maxItems)
+  const entries = maySend ? MessageRoom.make(settings.maxItems).take(RaftLog.from(log, next, settings.maxItems)) : []
+  if (entries.length === 0 && progress.sentRound === leader.round) {
+    return false
+  }
+  const previous = flow._tag === "Snapshot" ? RaftLog.origin : RaftLog.positionAt(log, next - 1)
+  send(server, peer, { _tag: "AppendEntries", term, previous, entries, commit, round: leader.round })
+  if (flow._tag === "Replicate") {
+    progress.next += entries.length
+  } else if (flow._tag === "Probe") {
+    progress.flow = { _tag: "Probe", isSent: true }
+  }
+  progress.sentRound = leader.round
+  progress.sentCommit = Math.max(progress.sentCommit, Math.min(commit, previous.index + entries.length))
+  return true
+}
+
+/** How many full messages a leader sends ahead of their responses. */
+const maxMessagesAhead = 8
+
+export const onAppended = (server: Server, from: NodeId, response: RaftMessage.Of<"Appended">): void => {
+  const { index, isRefused, previous, round } = response
+  const progress = Rounds.onResponse(server, from, response)
+  // Round 0 refuses a message of an earlier term. The response to a heartbeat says nothing about a snapshot.
+  if (progress === undefined || round === 0 || progress.flow._tag === "Snapshot") {
+    return
+  }
+  if (!isRefused) {
+    invariant(index <= RaftLog.lastIndex(server.log), "a follower acknowledges only entries that the leader has")
+    Progress.replicateAfter(progress, index)
+  } else if (progress.flow._tag === "Replicate" || previous === progress.next - 1) {
+    // Other messages in flight are refused for the same reason, so only the refusal of the last probe counts.
+    Progress.probeFrom(progress, Math.min(index, previous - 1) + 1)
+  }
+}
+
+/** Requests a sync of new entries: the leader's disk counts towards the majority like any other. */
+export const syncLog = (server: Server, leader: Leader): void => {
+  const index = RaftLog.lastIndex(server.log)
+  if (index > leader.syncing) {
+    leader.syncing = index
+    emit(server, { _tag: "Sync", term: server.term, index })
+  }
+}
+
+export const onSynced = ({ role, term }: Server, synced: RaftLog.Position): void => {
+  if (role._tag === "Leader" && term === synced.term) {
+    role.synced = Math.max(role.synced, synced.index)
+  }
+}
+
+/**
+ * Commits the log up to the last entry that a majority has on disk, if that entry is of the leader's own term. An older
+ * entry may be on a majority of disks and still be replaced (§ 3.6.2).
+ */
+export const advanceCommit = (server: Server, leader: Leader): void => {
+  const { log, settings, term } = server
+  const index = Progress.reachedByMajority(leader.synced, leader.progress, "match")
+  if (RaftLog.termAt(log, index) !== term) {
+    return
+  }
+  while (server.commit < index) {
+    server.commit += 1
+    const { request } = RaftLog.at(log, server.commit)
+    const origin = request && settings.nodeIds[request.node]
+    const progress = origin && leader.progress.get(origin)
+    if (progress) {
+      progress.awaitedCommit = server.commit
+    }
+  }
+}
+
+/** Sends a peer the commit index and, with `answer`, which of its reads may be answered. */
+export const sendCommit = (
+  server: Server,
+  peer: NodeId,
+  progress: Progress.Progress,
+  answer?: RaftMessage.ReadAnswer
+): void => {
+  const commit = RaftLog.positionAt(server.log, server.commit)
+  progress.sentCommit = commit.index
+  send(server, peer, { _tag: "Committed", commit, ...(answer !== undefined && { answer }) })
+}
+
+// The follower
+
+export const onAppendEntries = (server: Server, from: NodeId, message: RaftMessage.Of<"AppendEntries">): void => {
+  const { commit, entries, previous, round } = message
+  // Even a refusal is sent after a sync: it confirms the leader's round, so the server must remember the term.
+  const respond = (response: { readonly isRefused: boolean; readonly index: number; readonly round: number }) =>
+    sendAfterSync(server, from, { _tag: "Appended", term: server.term, previous: previous.index, ...response })
+
+  if (!followLeader(server, from, message.term)) {
+    // A round of an earlier term proves nothing about the rounds of this term.
+    return respond({ isRefused: true, index: 0, round: 0 })
+  }
+  if (!RaftLog.has(server.log, previous)) {
+    return respond({ isRefused: true, index: lastPossibleMatch(server, previous.index), round })
+  }
+  // Only a conflict removes entries: a delayed message may be shorter than the log, and still agree with it.
+  const first = previous.index + 1
+  const known = entries.findIndex(({ term }, offset) => !RaftLog.has(server.log, { index: first + offset, term }))
+  if (known >= 0) {
+    storeEntries(server, first + known, entries.slice(known))
+  }
+  const index = previous.index + entries.length
+  server.commit = Math.max(server.commit, Math.min(commit, index))
+  respond({ isRefused: false, index, round })
+}
+
+/** The last entry before `index` that the leader may have too. Skips all entries of a conflicting term at once. */
+const lastPossibleMatch = ({ commit, log }: Server, index: number): number => {
+  if (index > RaftLog.lastIndex(log)) {
+    return RaftLog.lastIndex(log)
+  }
+  let candidate = index - 1
+  while (candidate > commit && RaftLog.termAt(log, candidate) === RaftLog.termAt(log, index)) {
+    candidate -= 1
+  }
+  return candidate
+}
+
+/** Needs no check of the term: a committed entry stays committed under later leaders. */
+export const onCommitted = (server: Server, commit: RaftLog.Position): void => {
+  if (RaftLog.has(server.log, commit)) {
+    server.commit = Math.max(server.commit, commit.index)
+  }
+}

@@ -1,0 +1,29 @@
+/**
+ * A bounded queue of messages to send, with a fiber of its own, so a slow network or disk never delays the server's
+ * steps. A full outbox drops messages. The network may do that too, so Raft repeats whatever it needs.
+ */
+import { Effect, Queue, type Scope } from "effect"
+import { maxQueuedRequests } from "../../protocol/Limits.ts"
+import { haltOnDefect } from "../Machine.ts"
+import type { StorageError } from "../storage/StorageError.ts"
+
+export interface Outbox {
+  /** Queues the effect that sends a message, and does not wait. */
+  add(send: Effect.Effect<unknown>): Effect.Effect<void>
+}
+
+/** Sends messages in batches, until the scope closes. Each batch waits for `sync`, and is dropped if that fails. */
+export const make = Effect.fnUntraced(function* (
+  sync: Effect.Effect<void, StorageError> = Effect.void
+): Effect.fn.Return<Outbox, never, Scope.Scope> {
+  const queue = yield* Queue.dropping<Effect.Effect<unknown>>(maxQueuedRequests)
+  yield* Queue.takeAll(queue).pipe(
+    Effect.tap(sync),
+    Effect.flatMap((batch) => Effect.all(batch, { discard: true })),
+    Effect.catch(({ text }) => Effect.logWarning("Could not write to the disk", text)),
+    Effect.forever,
+    haltOnDefect,
+    Effect.forkScoped
+  )
+  return { add: (send) => Effect.asVoid(Queue.offer(queue, send)) }
+})

@@ -1,0 +1,58 @@
+/** A leader's record of how far each peer has come, after the tracker of etcd's raft. */
+import type { Snapshot } from "./Persistent.ts"
+
+export interface Progress {
+  /** The next entry to send, and the last entry up to which the peer's log is known to equal the leader's. */
+  next: number
+  match: number
+  flow: Flow
+  /** The last round that was sent to the peer, and the last round that the peer has answered. */
+  sentRound: number
+  answeredRound: number
+  /** The commit index that was last sent to the peer, and the last committed entry that is a command of the peer. */
+  sentCommit: number
+  awaitedCommit: number
+}
+
+/** How a leader sends its log to a peer. */
+type Flow =
+  /** Searches for the point where the logs diverge. Entries are sent once, and heartbeats repeat the question. */
+  | { readonly _tag: "Probe"; readonly isSent: boolean }
+  /** Sends entries without waiting for responses. */
+  | { readonly _tag: "Replicate" }
+  /** Sends one part at a time. The peer has `received` elements, and the next part was sent in round `sentIn`. */
+  | { readonly _tag: "Snapshot"; readonly of: Snapshot; readonly received: number; readonly sentIn?: number }
+
+/** A peer whose log is unknown. The search starts at the entry `next`. */
+export const make = (next: number): Progress => ({
+  next,
+  match: 0,
+  flow: { _tag: "Probe", isSent: false },
+  sentRound: 0,
+  answeredRound: 0,
+  sentCommit: 0,
+  awaitedCommit: 0
+})
+
+/** Continues the search at an entry. */
+export const probeFrom = (progress: Progress, next: number): void => {
+  progress.next = next
+  progress.flow = { _tag: "Probe", isSent: false }
+}
+
+/** Records that the peer's log equals the leader's up to `index`, and continues after that entry. */
+export const replicateAfter = (progress: Progress, index: number): void => {
+  progress.match = Math.max(progress.match, index)
+  progress.next = Math.max(progress.next, index + 1)
+  progress.flow = { _tag: "Replicate" }
+}
+
+/** The highest value that a majority has reached, given the leader's own value and a field of its peers' progress. */
+export const reachedByMajority = (
+  own: number,
+  peers: ReadonlyMap<unknown, Progress>,
+  field: "match" | "answeredRound"
+): number => {
+  const descending = [own, ...Array.from(peers.values(), (progress) => progress[field])].toSorted((a, b) => b - a)
+  return descending[Math.floor(descending.length / 2)] ?? own
+}

@@ -1,0 +1,95 @@
+/**
+ * The messages of Raft. All are one-way: a response is a message of its own, and lost messages are sent again.
+ *
+ * Names are those of Ongaro's thesis, "Consensus: Bridging Theory and Practice" (2014).
+ */
+import { Record, Schema } from "effect"
+import { Json } from "../../protocol/Json.ts"
+import { Incarnation } from "../Incarnation.ts"
+import { Snapshot } from "./Persistent.ts"
+import { Entry, Position } from "./RaftLog.ts"
+import { RequestId } from "./Sessions.ts"
+
+const { Natural } = Schema
+
+/** The numbered reads of a node's incarnation, up to a given number. */
+const ReadRange = Schema.Struct({ incarnation: Incarnation, upTo: Natural })
+export interface ReadRange extends Schema.Schema.Type<typeof ReadRange> {}
+
+/** A command, and the request that it belongs to. */
+const Proposal = Schema.Struct({ request: RequestId, command: Json })
+export interface Proposal extends Schema.Schema.Type<typeof Proposal> {}
+
+/** The leader's answer to `ReadIndex`: these reads may be answered once the entry at `index` is applied. */
+const ReadAnswer = Schema.Struct({ reads: ReadRange, index: Natural })
+export interface ReadAnswer extends Schema.Schema.Type<typeof ReadAnswer> {}
+
+/** A payload that gets its tag when it is decoded. The encoded form has no tag, because the message type implies it. */
+const tagged = <const Tag extends string, const Fields extends Schema.Struct.Fields>(tag: Tag, fields: Fields) =>
+  Schema.Struct({ _tag: Schema.tagDefaultOmit(tag), ...fields })
+
+const payloads = {
+  /** Asks for a vote, or (`isPreVote`) whether the vote would be granted. `last` is the end of the candidate's log. */
+  RequestVote: tagged("RequestVote", { term: Natural, isPreVote: Schema.Boolean, last: Position }),
+
+  /** The response to `RequestVote`, with the term of the request. A refusal has the term of the voter. */
+  Vote: tagged("Vote", { term: Natural, isPreVote: Schema.Boolean, isGranted: Schema.Boolean }),
+
+  /**
+   * The entries after `previous`, and the leader's commit index. `round` is the leader's round of messages that it
+   * belongs to. Without entries it is a heartbeat.
+   */
+  AppendEntries: tagged("AppendEntries", {
+    term: Natural,
+    previous: Position,
+    entries: Schema.Array(Entry),
+    commit: Natural,
+    round: Natural
+  }),
+
+  /**
+   * The response to `AppendEntries`: the log equals the leader's up to `index`. Or (`isRefused`) it has no entry at
+   * `previous`, and may equal the leader's up to `index`.
+   */
+  Appended: tagged("Appended", { term: Natural, index: Natural, previous: Natural, isRefused: Schema.Boolean, round: Natural }),
+
+  /** Part of a snapshot of `size` elements: some of them, starting with number `first`. */
+  InstallSnapshot: tagged("InstallSnapshot", {
+    term: Natural,
+    snapshot: Snapshot,
+    first: Natural,
+    size: Natural,
+    round: Natural
+  }),
+
+  /** The response to `InstallSnapshot`: how many elements of the snapshot at `index` have been received. */
+  SnapshotReceived: tagged("SnapshotReceived", { term: Natural, index: Natural, received: Natural, round: Natural }),
+
+  /** Commands for the leader to append. */
+  Propose: tagged("Propose", { commands: Schema.Array(Proposal) }),
+
+  /** Asks the leader which index must be applied before these reads may be answered. */
+  ReadIndex: tagged("ReadIndex", { reads: ReadRange }),
+
+  /**
+   * Notifies a waiting node ahead of the next entries that the entry at `commit` is committed. It may also answer a
+   * `ReadIndex`.
+   */
+  Committed: tagged("Committed", { commit: Position, answer: Schema.optionalKey(ReadAnswer) }).pipe(
+    Schema.encodeKeys({ commit: "place" })
+  )
+}
+
+type Payloads = typeof payloads
+
+/** A message as the state machine sees it. */
+export type RaftMessage = Payloads[keyof Payloads]["Type"]
+
+/** The messages of one kind. */
+export type Of<Tag extends RaftMessage["_tag"]> = Extract<RaftMessage, { readonly _tag: Tag }>
+
+/** The messages of the replicated log called `name`, by tag. */
+export const messages = (
+  name: string
+): Record<keyof Payloads, { readonly type: string; readonly payload: Payloads[keyof Payloads] }> =>
+  Record.map(payloads, (payload, tag) => ({ type: `${name} ${tag}`, payload }))

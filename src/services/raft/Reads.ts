@@ -1,0 +1,98 @@
+/**
+ * Reads are answered from a node's own state, and are linearizable without an entry in the log (§ 6.4).
+ *
+ * The leader determines which entry must be applied first: the last entry that is committed when the read arrives. It
+ * must still be the leader then, or another leader may have committed more. It proves that in one of two ways.
+ *
+ * - By read index: a majority answers a round of messages that starts after the read has arrived. This assumes nothing
+ *   about clocks.
+ * - By lease: a node that answers a leader votes for no other node for an election timeout. A leader that a majority
+ *   has answered is therefore the only one until then, counted from when it asked, and needs no messages for a read.
+ *   This holds if clocks run at the same speed: within an election timeout, none may gain more than a tenth of it on
+ *   another. The time that they show does not matter.
+ */
+import type { NodeId } from "../../protocol/NodeId.ts"
+import * as LogReplication from "./LogReplication.ts"
+import type { ReadAnswer, ReadRange } from "./RaftMessage.ts"
+import * as Rounds from "./Rounds.ts"
+import { emit, type Leader, send, type Server } from "./ServerState.ts"
+
+// The node that a client has asked
+
+export const onReadWanted = (server: Server, number: number): void => {
+  server.reads.last = Math.max(server.reads.last, number)
+  askLeader(server)
+}
+
+export const areWaiting = ({ reads }: Server): boolean => reads.last > reads.released
+
+/** Asks the leader, if there is one, about all waiting reads. */
+export const askLeader = (server: Server): void => {
+  const { incarnation, leader, settings } = server
+  if (leader === undefined || !areWaiting(server)) {
+    return
+  }
+  const reads = { incarnation, upTo: server.reads.last }
+  if (leader === settings.self) {
+    return onReadIndex(server, leader, reads)
+  }
+  send(server, leader, { _tag: "ReadIndex", reads })
+}
+
+/**
+ * Keeps an answer until its entry is applied. It needs no check of the term, because it stays valid under later
+ * leaders. A node that is far behind keeps a limited number of answers, and asks again for the others.
+ */
+export const onAnswer = ({ incarnation, reads, settings }: Server, answer: ReadAnswer): void => {
+  if (answer.reads.incarnation === incarnation && reads.answers.length < settings.maxItems) {
+    reads.answers = [...reads.answers, answer]
+  }
+}
+
+/** Releases the reads whose entry has been applied. */
+export const release = (server: Server): void => {
+  const { applied, reads } = server
+  for (const answer of reads.answers) {
+    if (answer.index <= applied && answer.reads.upTo > reads.released) {
+      emit(server, { _tag: "Readable", first: reads.released + 1, last: answer.reads.upTo })
+      reads.released = answer.reads.upTo
+    }
+  }
+  reads.answers = reads.answers.filter((answer) => answer.reads.upTo > reads.released)
+}
+
+// The leader
+
+/** Determines the answer to these reads. A server that does not lead ignores them: their node asks again. */
+export const onReadIndex = (server: Server, from: NodeId, reads: ReadRange): void => {
+  const { commit, role } = server
+  if (role._tag !== "Leader") {
+    return
+  }
+  // The commits of earlier terms are known once the first entry of this term is committed.
+  const answer = { reads, index: Math.max(commit, role.first) }
+  const round = isOnlyLeader(server, role) ? role.confirmed : role.round + 1
+  const others = role.heldReads.filter((held) => held.from !== from || held.round !== round)
+  role.heldReads = [...others, { from, answer, round }]
+}
+
+/** Whether no other node can be the leader now. */
+const isOnlyLeader = ({ now, peers, settings }: Server, { confirmedAt }: Leader): boolean =>
+  peers.length === 0 || (settings.hasLeases && now < confirmedAt + 0.9 * settings.electionMillis)
+
+/** Sends the answers whose round is confirmed, and starts a round for the others. */
+export const answerConfirmed = (server: Server, leader: Leader): void => {
+  for (const { answer, from } of leader.heldReads.filter(({ round }) => round <= leader.confirmed)) {
+    const progress = leader.progress.get(from)
+    if (progress === undefined) {
+      onAnswer(server, answer)
+    } else {
+      LogReplication.sendCommit(server, from, progress, answer)
+    }
+  }
+  leader.heldReads = leader.heldReads.filter(({ round }) => round > leader.confirmed)
+  // One round at a time: reads that arrive in the meantime share the next round.
+  if (leader.heldReads.length > 0 && leader.confirmed === leader.round) {
+    Rounds.begin(server, leader)
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Rounds prove that a leader still leads. Every message of a leader carries the number of its current round, and every
+ * response repeats that number. Once a majority has answered a round, no other leader existed when the round began.
+ */
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { invariant } from "../Machine.ts"
+import * as Progress from "./Progress.ts"
+import { becomeFollower, emit, type Leader, observeTerm, type Server, startTimer } from "./ServerState.ts"
+
+/** Starts a round, which all peers are sent. It also repeats a pending sync, in case the disk has failed. */
+export const begin = (server: Server, leader: Leader): void => {
+  leader.round += 1
+  leader.roundsAt.set(leader.round, server.now)
+  leader.syncing = leader.synced
+}
+
+/** Records a peer's response, and returns the peer's progress. Undefined if this server does not lead in that term. */
+export const onResponse = (
+  server: Server,
+  from: NodeId,
+  { round, term }: { readonly round: number; readonly term: number }
+): Progress.Progress | undefined => {
+  observeTerm(server, term)
+  const progress = server.role._tag === "Leader" && term === server.term ? server.role.progress.get(from) : undefined
+  if (progress !== undefined) {
+    progress.answeredRound = Math.max(progress.answeredRound, round)
+  }
+  return progress
+}
+
+/** Records the last round that a majority has answered. */
+export const confirm = (leader: Leader): void => {
+  const answered = Progress.reachedByMajority(leader.round, leader.progress, "answeredRound")
+  invariant(answered <= leader.round, "peers answer only rounds that have begun")
+  for (const [round, beganAt] of leader.roundsAt) {
+    if (round <= answered) {
+      leader.confirmed = round
+      leader.confirmedAt = beganAt
+      leader.roundsAt.delete(round)
+    }
+  }
+}
+
+/**
+ * Starts a round of heartbeats, or steps down if a majority has stopped answering. If only the answers are lost, the
+ * followers still receive heartbeats, and would never elect another leader.
+ */
+export const onHeartbeatTimer = (server: Server, leader: Leader): void => {
+  const [oldest = server.now] = leader.roundsAt.values()
+  if (server.now - oldest <= maxUnconfirmedTimeouts * server.settings.electionMillis) {
+    return begin(server, leader)
+  }
+  emit(server, { _tag: "Log", level: "Info", text: `steps down in term ${server.term}: no answers from a majority` })
+  becomeFollower(server, server.term)
+}
+
+/** After this many election timeouts without answers from a majority, a leader steps down. */
+const maxUnconfirmedTimeouts = 4
+
+/** Saves a heartbeat after all peers have been sent something else, unless the last confirmed round is too old. */
+export const postponeHeartbeat = (server: Server, leader: Leader): void => {
+  if (server.now - leader.confirmedAt < server.settings.electionMillis) {
+    startTimer(server, "heartbeat")
+  }
+}

@@ -1,0 +1,18 @@
+/** When the timers of a Raft server fire. The server only starts and stops them, and computes no delay. */
+import { Duration, Effect, Random, Schedule } from "effect"
+import type { Timer } from "./RaftEvent.ts"
+import type { Timing } from "./Timing.ts"
+
+/** The schedule of each timer. */
+export const make = ({ election, heartbeat, retry }: Timing): Record<Timer, Schedule.Schedule<unknown>> => ({
+  // Each timeout is drawn anew, so servers that have split the votes once rarely split them again (§ 3.4).
+  election: Schedule.modifyDelay(Schedule.spaced(election), ({ duration }) =>
+    Effect.map(Random.nextBetween(1, 2), (factor) => Math.ceil(Duration.toMillis(duration) * factor))
+  ),
+  heartbeat: Schedule.spaced(heartbeat),
+  retry: Schedule.spaced(retry)
+})
+
+/** Fires once before the schedule begins, after the time that the other nodes of a new cluster need to start. */
+export const eager = (schedule: Schedule.Schedule<unknown>): Schedule.Schedule<unknown> =>
+  Schedule.concat(Schedule.duration("20 millis"), schedule)

@@ -1,0 +1,209 @@
+/**
+ * The state of a Raft server, and the transitions that all of its jobs share.
+ *
+ * The state is changed in place, as in etcd's raft. It cannot escape: only `Server.step` changes it, on the one fiber
+ * of the shell, and actions hold only immutable parts of it.
+ */
+import type { Schema } from "effect"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import type { Incarnation } from "../Incarnation.ts"
+import { invariant } from "../Machine.ts"
+import type { Persistent, Snapshot } from "./Persistent.ts"
+import type { Progress } from "./Progress.ts"
+import type { Action, Timer } from "./RaftEvent.ts"
+import * as RaftLog from "./RaftLog.ts"
+import type { RaftMessage, ReadAnswer } from "./RaftMessage.ts"
+import * as Sessions from "./Sessions.ts"
+
+/** Every change of the persistent fields is accompanied by an action that stores it. */
+export interface Server extends Persistent {
+  readonly settings: Settings
+  readonly peers: ReadonlyArray<NodeId>
+  /** The index of this node in `nodeIds`. */
+  readonly self: number
+
+  /** The time of the current step, in milliseconds since an arbitrary moment. */
+  now: number
+  /** The actions of the current step. */
+  actions: Array<Action>
+  /** The timers that are running. */
+  readonly timers: Set<Timer>
+
+  /** The last entry that is known to be committed, and the last entry that has been applied. */
+  commit: number
+  applied: number
+  sessions: Sessions.Sessions
+  /** The part of a snapshot that has been received so far. */
+  incoming: Snapshot | undefined
+
+  role: Role
+  /** The leader of the current term, if it is known. */
+  leader: NodeId | undefined
+  /** When the last message from a leader arrived. */
+  leaderSeenAt: number
+  /** The nodes that would vote for this server in the next term. */
+  readonly preVotes: Set<NodeId>
+
+  /** The incarnation that identifies the commands and reads of this node's clients. */
+  incarnation: Incarnation
+  /** The commands of this node's clients that have not been applied, in the order of their numbers. */
+  readonly pending: Map<number, PendingCommand>
+  readonly reads: OwnReads
+  /** The leader to which all pending commands and reads have been sent. */
+  forwardedTo: NodeId | undefined
+}
+
+export interface Settings {
+  /** All nodes, sorted, so every node knows the others by the same indices. */
+  readonly nodeIds: ReadonlyArray<NodeId>
+  readonly self: NodeId
+  /** `Timing.election`: the shortest election timeout. */
+  readonly electionMillis: number
+  /** The maximum number of entries in a message, and of elements in a part of a snapshot. */
+  readonly maxItems: number
+  /** The maximum number of uncommitted commands in a leader's log. */
+  readonly maxUncommitted: number
+  /** The number of applied entries after which a new snapshot is worth writing. */
+  readonly snapshotAfter: number
+  /** Whether reads rely on clocks that run at the same speed. See `Reads.ts`. */
+  readonly hasLeases: boolean
+}
+
+type Role = { readonly _tag: "Follower" } | { readonly _tag: "Candidate"; readonly votes: Set<NodeId> } | Leader
+
+export interface Leader {
+  readonly _tag: "Leader"
+  /** The first entry of the leader's term. Once this entry is committed, all earlier commits are known. */
+  readonly first: number
+  readonly progress: ReadonlyMap<NodeId, Progress>
+  /** The requests in the log that have not been applied, by `Sessions.nameOf`. */
+  readonly unapplied: Set<string>
+  /** The last entry that is on this node's disk, and the last entry that is being written. */
+  synced: number
+  syncing: number
+  /** The number of the current round of messages, and the start of each unconfirmed round. */
+  round: number
+  readonly roundsAt: Map<number, number>
+  /** The last round that a majority has answered, and its start. */
+  confirmed: number
+  confirmedAt: number
+  /** Answers to reads that are held back until a majority has answered their round. */
+  heldReads: ReadonlyArray<{ readonly from: NodeId; readonly answer: ReadAnswer; readonly round: number }>
+}
+
+export interface PendingCommand {
+  request: Sessions.RequestId
+  readonly command: Schema.Json
+  isSent: boolean
+}
+
+/** The reads of this node's clients. */
+interface OwnReads {
+  /** The number of the last read, and of the last read that may be answered. */
+  last: number
+  released: number
+  /** The leader's answers whose entries have not been applied yet. */
+  answers: ReadonlyArray<ReadAnswer>
+}
+
+/** A follower that starts with this persistent state. */
+export const make = (settings: Settings, persistent: Persistent, incarnation: Incarnation): Server => ({
+  ...persistent,
+  settings,
+  peers: settings.nodeIds.filter((id) => id !== settings.self),
+  self: settings.nodeIds.indexOf(settings.self),
+  now: Number.NEGATIVE_INFINITY,
+  actions: [],
+  timers: new Set(),
+  commit: persistent.snapshot.lastIncluded.index,
+  applied: persistent.snapshot.lastIncluded.index,
+  sessions: Sessions.restore(persistent.snapshot.sessions),
+  incoming: undefined,
+  role: { _tag: "Follower" },
+  leader: undefined,
+  leaderSeenAt: Number.NEGATIVE_INFINITY,
+  preVotes: new Set(),
+  incarnation,
+  pending: new Map(),
+  reads: { last: 0, released: 0, answers: [] },
+  forwardedTo: undefined
+})
+
+// Actions
+
+export const emit = ({ actions }: Server, action: Action): void => {
+  actions.push(action)
+}
+
+export const send = (server: Server, to: NodeId, message: RaftMessage): void =>
+  emit(server, { _tag: "Send", to, message, afterSync: false })
+
+/** Sends a message that relies on the term, the vote or the log, once they are on the disk. */
+export const sendAfterSync = (server: Server, to: NodeId, message: RaftMessage): void =>
+  emit(server, { _tag: "Send", to, message, afterSync: true })
+
+/** Starts a timer, or restarts it if it is running. */
+export const startTimer = (server: Server, timer: Timer, { isEager = false } = {}): void => {
+  server.timers.add(timer)
+  emit(server, { _tag: "StartTimer", timer, isEager })
+}
+
+export const stopTimer = (server: Server, timer: Timer): void => {
+  if (server.timers.delete(timer)) {
+    emit(server, { _tag: "StopTimer", timer })
+  }
+}
+
+// Changes of the term, the vote and the log
+
+/** Enters a term, or votes in it. */
+export const storeBallot = (server: Server, term: number, vote: NodeId | null): void => {
+  invariant(term >= server.term, "the term never decreases")
+  invariant(term > server.term || server.vote === null, "a server votes once in a term")
+  server.term = term
+  server.vote = vote
+  emit(server, { _tag: "Store", change: { term, vote } })
+}
+
+/** Replaces the entries from the index `first` on. */
+export const storeEntries = (server: Server, first: number, entries: ReadonlyArray<RaftLog.Entry>): void => {
+  invariant(first > server.commit, "a committed entry is never replaced, unless a node has lost its log in a crash")
+  RaftLog.replaceFrom(server.log, first, entries)
+  emit(server, { _tag: "Store", change: { first, entries } })
+}
+
+/** Becomes a follower, in the current term or a later one. */
+export const becomeFollower = (server: Server, term: number, leader?: NodeId): void => {
+  if (term > server.term) {
+    storeBallot(server, term, null)
+  }
+  if (server.role._tag === "Leader") {
+    stopTimer(server, "heartbeat")
+    startTimer(server, "election")
+  }
+  server.role = { _tag: "Follower" }
+  server.leader = leader
+  server.preVotes.clear()
+}
+
+/** Becomes a follower if a message shows that the current term is over. */
+export const observeTerm = (server: Server, term: number): void => {
+  if (term > server.term) {
+    becomeFollower(server, term)
+  }
+}
+
+/** Follows the leader from which a message has arrived. Returns false if that leader's term is over. */
+export const followLeader = (server: Server, leader: NodeId, term: number): boolean => {
+  if (term < server.term) {
+    return false
+  }
+  if (term > server.term || server.leader !== leader) {
+    const isOnlyLeader = term > server.term || server.leader === undefined
+    invariant(isOnlyLeader, "a term has one leader, unless a node has lost its vote in a crash")
+    becomeFollower(server, term, leader)
+  }
+  server.leaderSeenAt = server.now
+  startTimer(server, "election")
+  return true
+}

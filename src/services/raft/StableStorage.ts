@@ -1,0 +1,43 @@
+/** The disk of a Raft server. Unless `Durability` is `synced`, it stores nothing. */
+import { Effect, type Scope } from "effect"
+import { Node } from "../Node.ts"
+import { Durability, type Storage } from "../Storage.ts"
+import * as Journal from "../storage/Journal.ts"
+import type { StorageError } from "../storage/StorageError.ts"
+import * as Persistent from "./Persistent.ts"
+
+export interface StableStorage {
+  /** Records a change, and does not wait for the disk. */
+  store(change: Persistent.Change): Effect.Effect<void>
+  /** Replaces all records, and does not wait for the disk. */
+  checkpoint(changes: ReadonlyArray<Persistent.Change>): Effect.Effect<void>
+  /** Completes when all records are on the disk. It is undefined if there is no disk to wait for. */
+  readonly sync: Effect.Effect<void, StorageError> | undefined
+}
+
+/**
+ * Opens the log called `name` until the scope closes, and recovers the server's state. Fails if the disk belongs to
+ * another cluster. After a checkpoint has failed, every sync fails and runs `requestCheckpoint`, until one succeeds.
+ */
+export const open = Effect.fnUntraced(function* (
+  name: string,
+  requestCheckpoint: Effect.Effect<void>
+): Effect.fn.Return<readonly [StableStorage, Persistent.Persistent], StorageError, Node | Storage | Scope.Scope> {
+  if ((yield* Durability) !== "synced") {
+    return [{ store: () => Effect.void, checkpoint: () => Effect.void, sync: undefined }, Persistent.initial()]
+  }
+  const { nodeIds } = yield* Node
+  const isOurs = (change: Persistent.Change) => Persistent.isOfCluster(change, nodeIds)
+  const { journal, recovered } = yield* Journal.openCheckpointed(name, Persistent.Change, isOurs, requestCheckpoint)
+  const storage: StableStorage = {
+    store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
+    checkpoint: (changes) => Effect.sync(() => journal.checkpointUnsafe(changes)),
+    sync: journal.sync
+  }
+  const state = Persistent.recover(recovered)
+  // Only a checkpoint names the cluster, so the server writes one before it promises anything.
+  if (!recovered.some((change) => "nodeIds" in change)) {
+    yield* storage.checkpoint(Persistent.toChanges(state, nodeIds))
+  }
+  return [storage, state]
+})

@@ -1,0 +1,62 @@
+/** The clients that wait for a server, by the numbers of their requests. Their number is bounded, and so is each wait. */
+import { Deferred, type Duration, Effect, Exit, HashMap, Option, Ref, Semaphore } from "effect"
+import { maxQueuedRequests } from "../../protocol/Limits.ts"
+import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+
+export interface Waiters<A> {
+  /** Numbers a request, starting from 1, and waits for its answer. Fails at once if too many requests wait. */
+  wait(request: Request): Effect.Effect<A, RpcError>
+  /** Answers a request, if its client still waits. */
+  complete(number: number, answer: Exit.Exit<A, RpcError>): Effect.Effect<void>
+  failAll(error: RpcError): Effect.Effect<void>
+}
+
+interface Request {
+  /** Passes the request on without waiting, or returns false. Requests start in the order of their numbers. */
+  start(number: number): Effect.Effect<boolean>
+  /** Runs after the timeout, or if the client is interrupted. It must cause the request to be completed. */
+  giveUp(number: number): Effect.Effect<void>
+}
+
+export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration): Effect.fn.Return<Waiters<A>> {
+  const lastNumber = yield* Ref.make(0)
+  const answers = yield* Ref.make(HashMap.empty<number, Deferred.Deferred<A, RpcError>>())
+  const inOrder = yield* Semaphore.make(1)
+
+  const complete: Waiters<A>["complete"] = Effect.fnUntraced(function* (number, exit) {
+    const answer = HashMap.get(yield* Ref.getAndUpdate(answers, HashMap.remove(number)), number)
+    if (Option.isSome(answer)) {
+      yield* Deferred.done(answer.value, exit)
+    }
+  })
+
+  const register = Effect.fnUntraced(function* ({ start }: Request) {
+    const number = yield* Ref.updateAndGet(lastNumber, (last) => last + 1)
+    const answer = yield* Deferred.make<A, RpcError>()
+    const waiting = yield* Ref.updateAndGet(answers, HashMap.set(number, answer))
+    if (HashMap.size(waiting) > maxQueuedRequests || !(yield* start(number))) {
+      yield* complete(number, Exit.fail(overloaded))
+    }
+    return { number, answer }
+  }, inOrder.withPermit)
+
+  return {
+    wait: (request) =>
+      Effect.acquireUseRelease(
+        register(request),
+        ({ answer, number }) =>
+          Effect.timeoutOrElse(Deferred.await(answer), {
+            duration: timeout,
+            orElse: () => Effect.andThen(request.giveUp(number), Deferred.await(answer))
+          }),
+        ({ number }, exit) => (Exit.hasInterrupts(exit) ? request.giveUp(number) : Effect.void)
+      ),
+    complete,
+    failAll: (error) =>
+      Effect.flatMap(Ref.get(answers), (waiting) =>
+        Effect.forEach(HashMap.keys(waiting), (number) => complete(number, Exit.fail(error)), { discard: true })
+      )
+  }
+})
+
+const overloaded = new TemporarilyUnavailable({ text: "too many requests are already waiting" })
