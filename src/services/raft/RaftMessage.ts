@@ -51,7 +51,13 @@ const payloads = {
    * The response to `AppendEntries`: the log equals the leader's up to `index`. Or (`isRefused`) it has no entry at
    * `previous`, and may equal the leader's up to `index`.
    */
-  Appended: tagged("Appended", { term: Natural, index: Natural, previous: Natural, isRefused: Schema.Boolean, round: Natural }),
+  Appended: tagged("Appended", {
+    term: Natural,
+    index: Natural,
+    previous: Natural,
+    isRefused: Schema.Boolean,
+    round: Natural
+  }),
 
   /** Part of a snapshot of `size` elements: some of them, starting with number `first`. */
   InstallSnapshot: tagged("InstallSnapshot", {

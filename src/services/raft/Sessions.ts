@@ -65,4 +65,6 @@ export const take = (sessions: Sessions): ReadonlyArray<Session> =>
   }))
 
 export const restore = (taken: ReadonlyArray<Session>): Sessions =>
-  new Map(taken.map(({ applied, floor, incarnation, node }) => [node, { incarnation, floor, applied: new Set(applied) }]))
+  new Map(
+    taken.map(({ applied, floor, incarnation, node }) => [node, { incarnation, floor, applied: new Set(applied) }])
+  )

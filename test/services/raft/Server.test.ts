@@ -1,53 +1,323 @@
 import { assert, describe, it } from "@effect/vitest"
+import { Array } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Message } from "../../../src/services/raft/Message.ts"
-import * as Log from "../../../src/services/raft/Log.ts"
-import * as Server from "../../../src/services/raft/Server.ts"
+import * as Persistent from "../../../src/services/raft/Persistent.ts"
+import type { Action, Event, Timer } from "../../../src/services/raft/RaftEvent.ts"
+import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
+import type { Of, RaftMessage } from "../../../src/services/raft/RaftMessage.ts"
+import { step } from "../../../src/services/raft/Server.ts"
+import * as ServerState from "../../../src/services/raft/ServerState.ts"
 
-const nodeIds = ["n0", "n1", "n2"].map((id) => NodeId.make(id))
+const [n0, n1, n2] = [NodeId.make("n0"), NodeId.make("n1"), NodeId.make("n2")]
+const nodeIds = [n0, n1, n2]
 
-const settings = {
+const settings: ServerState.Settings = {
   nodeIds,
-  self: nodeIds[0]!,
+  self: n0,
   electionMillis: 500,
-  heartbeatMillis: 120,
-  retryMillis: 100,
   maxItems: 3,
+  maxUncommitted: 1_000,
   snapshotAfter: 12,
   hasLeases: false
 }
 
-/** The messages that a follower in term 6 sends in response to n1. */
-const answerTo = (message: Message) => {
-  const server = Server.make(settings, { ...Log.initial(), term: 6 }, 1, 0)
-  const actions = Server.step(server, { _tag: "Received", from: nodeIds[1]!, message }, 0)
-  return actions.flatMap((action) => (action._tag === "Send" ? [action.message] : []))
+/** n0, just started. */
+const follower = (stored: Partial<Persistent.Persistent> = {}, changed: Partial<ServerState.Settings> = {}) => {
+  const server = ServerState.make({ ...settings, ...changed }, { ...Persistent.initial(), ...stored }, 1)
+  step(server, { _tag: "Started" }, 0)
+  return server
 }
 
-describe("Server.step", () => {
-  it("does not confirm a leader's round when it answers a message from an earlier term", () => {
-    const place = { index: 0, term: 0 }
-    const [appended] = answerTo({
-      _tag: "AppendEntries",
-      term: 5,
-      previous: place,
-      entries: [],
-      commit: 0,
-      round: 37
-    })
-    assert.deepInclude(appended, { _tag: "Appended", term: 6, round: 0 })
-    const snapshot = { place, sessions: [], elements: [] }
-    const [received] = answerTo({ _tag: "InstallSnapshot", term: 5, snapshot, first: 0, size: 0, round: 37 })
-    assert.deepInclude(received, { _tag: "SnapshotReceived", term: 6, round: 0 })
+/** n0 as the leader of the next term. Only n1 has answered it, and no entry of its term is committed. */
+const leader = (...given: Parameters<typeof follower>) => {
+  const server = follower(...given)
+  const term = server.term + 1
+  fire(server, "election", 1_000)
+  receive(server, n1, { _tag: "Vote", term, isPreVote: true, isGranted: true })
+  receive(server, n1, { _tag: "Vote", term, isPreVote: false, isGranted: true })
+  return server
+}
+
+const receive = (server: ServerState.Server, from: NodeId, message: RaftMessage, now = server.now) =>
+  step(server, { _tag: "Received", from, message }, now)
+
+const fire = (server: ServerState.Server, timer: Timer, now = server.now) =>
+  step(server, { _tag: "TimerFired", timer }, now)
+
+const submit = (server: ServerState.Server, number: number) =>
+  step(server, { _tag: "Submitted", number, command: number }, server.now)
+
+/** The leader's disk and n1 have the whole log, and n1 has answered a round. */
+const acknowledge = (server: ServerState.Server, round: number, now = server.now) => {
+  const { index, term } = RaftLog.last(server.log)
+  step(server, { _tag: "Synced", index, term }, now)
+  return receive(server, n1, { _tag: "Appended", term, index, previous: 0, isRefused: false, round })
+}
+
+const only = <Tag extends Action["_tag"]>(tag: Tag, actions: ReadonlyArray<Action>) =>
+  actions.filter((action): action is Extract<Action, { _tag: Tag }> => action._tag === tag)
+
+const sent = (actions: ReadonlyArray<Action>) => only("Send", actions).map(({ message }) => message)
+
+const entry = (term: number, number: number) => ({
+  term,
+  command: number,
+  request: { node: 1, incarnation: 1, number, floor: 1 }
+})
+
+const append = (fields: Partial<Of<"AppendEntries">> = {}): Of<"AppendEntries"> => ({
+  _tag: "AppendEntries",
+  term: 1,
+  previous: RaftLog.origin,
+  entries: [],
+  commit: 0,
+  round: 1,
+  ...fields
+})
+
+const voteRequest = (term: number, isPreVote = false, last = RaftLog.origin) =>
+  ({ _tag: "RequestVote", term, isPreVote, last }) as const
+
+describe("elections", () => {
+  const isGranted = (actions: ReadonlyArray<Action>) =>
+    sent(actions).some((message) => message._tag === "Vote" && message.isGranted)
+
+  it("give a server's vote to one candidate in a term, and send it only after it is stored", () => {
+    const server = follower()
+    const actions = receive(server, n1, voteRequest(1))
+    assert.deepStrictEqual(only("Store", actions).at(-1)?.change, { term: 1, vote: n1 })
+    assert.isTrue(isGranted(actions) && only("Send", actions).every(({ afterSync }) => afterSync))
+    assert.isFalse(isGranted(receive(server, n2, voteRequest(1))))
+    assert.isTrue(isGranted(receive(server, n1, voteRequest(1))))
+    assert.isTrue(isGranted(receive(server, n2, voteRequest(2))))
   })
 
-  it("makes a single node the leader at once, even after a restart", () => {
-    for (const isNew of [true, false]) {
-      const alone = { ...settings, nodeIds: nodeIds.slice(0, 1) }
-      const server = Server.make(alone, Log.initial(), 1, 0)
-      Server.step(server, { _tag: "Started", chance: 0.5, isNew }, 0)
-      assert.strictEqual(server.role._tag, "Leader")
+  it.each([true, false])("give no vote to a candidate whose log is behind: pre-vote %s", (isPreVote) => {
+    const ask = (index: number, term: number) => {
+      const log = { base: RaftLog.origin, entries: [entry(1, 1), entry(2, 2)] }
+      return isGranted(receive(follower({ term: 2, log }), n1, voteRequest(4, isPreVote, { index, term })))
     }
+    assert.deepStrictEqual([ask(1, 2), ask(9, 1), ask(2, 2), ask(1, 3)], [false, false, true, true])
+  })
+
+  it.each([true, false])("give no vote for an election timeout after a leader's message: pre-vote %s", (isPreVote) => {
+    const server = follower()
+    receive(server, n1, append(), 100)
+    assert.isFalse(isGranted(receive(server, n2, voteRequest(2, isPreVote), 599)))
+    assert.isTrue(isGranted(receive(server, n2, voteRequest(2, isPreVote), 600)))
+  })
+
+  it("give no vote for an election timeout after a restart, if a leader may hold a lease", () => {
+    const restarted = (hasLeases: boolean) => receive(follower({ term: 1 }, { hasLeases }), n2, voteRequest(2), 499)
+    assert.deepStrictEqual([isGranted(restarted(true)), isGranted(restarted(false))], [false, true])
+  })
+
+  it("start no new term before a majority has promised its votes", () => {
+    const server = follower({ term: 3 })
+    assert.deepStrictEqual(sent(fire(server, "election", 1_000)), [voteRequest(4, true), voteRequest(4, true)])
+    assert.strictEqual(server.term, 3)
+    const actions = receive(server, n1, { _tag: "Vote", term: 4, isPreVote: true, isGranted: true })
+    assert.deepStrictEqual(sent(actions), [voteRequest(4), voteRequest(4)])
+    assert.isTrue(only("Send", actions).every(({ afterSync }) => afterSync))
+  })
+
+  it("count no vote of an earlier term", () => {
+    const server = follower({ term: 3 })
+    fire(server, "election", 1_000)
+    receive(server, n1, { _tag: "Vote", term: 4, isPreVote: true, isGranted: true })
+    receive(server, n1, { _tag: "Vote", term: 3, isPreVote: false, isGranted: true })
+    assert.strictEqual(server.role._tag, "Candidate")
+  })
+
+  it("do not start for a timer that fired just before a leader's message was handled", () => {
+    const server = follower()
+    receive(server, n1, append(), 700)
+    assert.deepStrictEqual(fire(server, "election", 700), [])
+  })
+
+  it.each([0, 7])("make a single node the leader at once, from term %i", (term) => {
+    assert.strictEqual(follower({ term }, { nodeIds: [n0] }).role._tag, "Leader")
+  })
+
+  it("end the term of a leader that receives no answers, even while it has commands to send", () => {
+    const server = leader()
+    acknowledge(server, 1)
+    const postpones = (actions: ReadonlyArray<Action>) =>
+      only("StartTimer", actions).some(({ timer }) => timer === "heartbeat")
+    receive(server, n2, { _tag: "Appended", term: 1, index: 1, previous: 0, isRefused: false, round: 1 })
+    assert.isTrue(postpones(submit(server, 1)))
+    assert.isFalse(postpones(step(server, { _tag: "Submitted", number: 2, command: 2 }, 1_500)))
+    fire(server, "heartbeat", 1_500)
+    fire(server, "heartbeat", 3_500)
+    assert.strictEqual(server.role._tag, "Leader")
+    fire(server, "heartbeat", 3_501)
+    assert.strictEqual(server.role._tag, "Follower")
+  })
+})
+
+describe("a follower", () => {
+  it("does not confirm a leader's round when it answers a message from an earlier term", () => {
+    const [appended] = sent(receive(follower({ term: 6 }), n1, append({ term: 5, round: 37 })))
+    assert.deepInclude(appended, { _tag: "Appended", term: 6, round: 0 })
+    const { snapshot } = Persistent.initial()
+    const message = { _tag: "InstallSnapshot", term: 5, snapshot, first: 0, size: 0, round: 37 } as const
+    assert.deepInclude(sent(receive(follower({ term: 6 }), n1, message))[0], { term: 6, round: 0 })
+  })
+
+  it("keeps its later entries when a delayed message arrives, and commits only what that message confirms", () => {
+    const server = follower()
+    receive(server, n1, append({ entries: [entry(1, 1), entry(1, 2)] }))
+    receive(server, n1, append({ entries: [entry(1, 1)], commit: 2 }))
+    assert.deepStrictEqual([server.log.entries.length, server.commit], [2, 1])
+  })
+
+  it("does not commit its entry when another entry at that index is committed", () => {
+    const server = follower()
+    receive(server, n1, append({ entries: [entry(1, 1)] }))
+    receive(server, n2, { _tag: "Committed", commit: { index: 1, term: 2 } })
+    assert.strictEqual(server.commit, 0)
+  })
+
+  it("stops rather than replace an entry that it has applied", () => {
+    const server = follower()
+    receive(server, n1, append({ entries: [entry(1, 1)], commit: 1 }))
+    const other = append({ term: 2, entries: [entry(2, 2)], commit: 1 })
+    assert.throws(() => receive(server, n2, other), "a committed entry is never replaced")
+    assert.deepStrictEqual(server.log.entries, [entry(1, 1)])
+  })
+
+  it("stops if a term has two leaders", () => {
+    const server = follower()
+    receive(server, n1, append())
+    assert.throws(() => receive(server, n2, append()), "a term has one leader")
+  })
+
+  it("drops the messages of a node that is not in its cluster", () => {
+    const server = follower()
+    assert.deepStrictEqual(sent(receive(server, NodeId.make("n7"), append({ term: 9 }))), [])
+    assert.strictEqual(server.term, 0)
+  })
+})
+
+describe("a leader", () => {
+  it("commits an entry only when it is on the disks of a majority", () => {
+    const server = leader()
+    receive(server, n1, { _tag: "Appended", term: 1, index: 1, previous: 0, isRefused: false, round: 1 })
+    step(server, { _tag: "Synced", term: 0, index: 1 }, 1_000)
+    assert.strictEqual(server.commit, 0)
+    step(server, { _tag: "Synced", term: 1, index: 1 }, 1_000)
+    assert.strictEqual(server.commit, 1)
+  })
+
+  it("commits an entry of an earlier term only together with an entry of its own term", () => {
+    const server = leader({ term: 1, log: { base: RaftLog.origin, entries: [entry(1, 1)] } })
+    step(server, { _tag: "Synced", term: 2, index: 2 }, 1_000)
+    receive(server, n1, { _tag: "Appended", term: 2, index: 1, previous: 0, isRefused: false, round: 1 })
+    assert.strictEqual(server.commit, 0)
+    acknowledge(server, 1)
+    assert.strictEqual(server.commit, 2)
+  })
+
+  it("repeats a sync that the disk has not answered", () => {
+    assert.deepStrictEqual(only("Sync", fire(leader(), "heartbeat")), [{ _tag: "Sync", term: 1, index: 1 }])
+  })
+
+  it("appends uncommitted commands up to its limit, and the others when they are repeated", () => {
+    const server = leader({}, { maxUncommitted: 3 })
+    Array.range(1, 4).forEach((number) => submit(server, number))
+    const commands = () => server.log.entries.slice(1).map(({ command }) => command)
+    fire(server, "retry")
+    assert.deepStrictEqual(commands(), [1, 2, 3])
+    acknowledge(server, 1)
+    fire(server, "retry")
+    assert.deepStrictEqual(commands(), [1, 2, 3, 4])
+  })
+
+  it("recognises repeated commands without searching its log for each", () => {
+    const server = leader()
+    Array.range(1, 200).forEach((number) => submit(server, number))
+    let reads = 0
+    for (const stored of server.log.entries) {
+      const { request } = stored
+      Object.defineProperty(stored, "request", { get: () => (reads++, request) })
+    }
+    assert.deepStrictEqual(only("Store", fire(server, "retry")), [])
+    assert.isAtMost(reads, 200)
+  })
+
+  it("does not append a command that its log has from an earlier leader", () => {
+    const server = leader({ term: 1, log: { base: RaftLog.origin, entries: [entry(1, 1)] } })
+    assert.deepStrictEqual(only("Store", receive(server, n1, { _tag: "Propose", commands: [entry(1, 1)] })), [])
+  })
+})
+
+describe("a command that its client gives up", () => {
+  const giveUp = (server: ServerState.Server) => step(server, { _tag: "GivenUp", number: 1 }, server.now)
+
+  it("fails definitely if it has not been sent, and is not sent afterwards", () => {
+    const server = follower()
+    submit(server, 1)
+    assert.deepStrictEqual(giveUp(server), [{ _tag: "Fail", number: 1, reason: "never sent" }])
+    assert.deepStrictEqual(
+      sent(receive(server, n1, append())).map(({ _tag }) => _tag),
+      ["Appended"]
+    )
+  })
+
+  it("is in doubt if a leader has appeared just before", () => {
+    const server = follower()
+    submit(server, 1)
+    receive(server, n1, append())
+    assert.deepStrictEqual(giveUp(server), [{ _tag: "Fail", number: 1, reason: "in doubt" }])
+  })
+})
+
+describe("a read", () => {
+  const read = (server: ServerState.Server, number: number, now = server.now) =>
+    step(server, { _tag: "ReadWanted", number }, now)
+  const isAnswered = (actions: ReadonlyArray<Action>) => only("Readable", actions).length > 0
+
+  it("waits for a round that began after it arrived", () => {
+    const server = leader()
+    assert.isFalse(isAnswered(read(server, 1)))
+    assert.isFalse(isAnswered(acknowledge(server, 1)))
+    assert.isTrue(isAnswered(acknowledge(server, 2)))
+  })
+
+  it("waits until a new leader has committed an entry of its term", () => {
+    const server = leader({}, { hasLeases: true })
+    receive(server, n1, { _tag: "Appended", term: 1, index: 1, previous: 0, isRefused: false, round: 1 })
+    assert.isFalse(isAnswered(read(server, 1)))
+    assert.isTrue(isAnswered(step(server, { _tag: "Synced", term: 1, index: 1 }, 1_000)))
+  })
+
+  it("needs no message during a lease, which lasts 90 % of an election timeout from the start of its round", () => {
+    const server = leader({}, { hasLeases: true })
+    acknowledge(server, 1, 1_400)
+    assert.isTrue(isAnswered(read(server, 1, 1_449)))
+    assert.isFalse(isAnswered(read(server, 2, 1_450)))
+  })
+
+  it("ignores the answer to a read of an earlier incarnation", () => {
+    const server = follower()
+    read(server, 1)
+    const answer = (incarnation: number) =>
+      receive(server, n1, {
+        _tag: "Committed",
+        commit: RaftLog.origin,
+        answer: { reads: { incarnation, upTo: 1 }, index: 0 }
+      })
+    assert.deepStrictEqual([isAnswered(answer(0)), isAnswered(answer(1))], [false, true])
+  })
+
+  it("keeps a bounded number of answers while its node is behind", () => {
+    const server = follower()
+    for (const upTo of Array.range(1, settings.maxItems + 1)) {
+      read(server, upTo)
+      const answer = { reads: { incarnation: 1, upTo }, index: upTo }
+      receive(server, n1, { _tag: "Committed", commit: { index: upTo, term: 1 }, answer })
+    }
+    assert.lengthOf(server.reads.answers, settings.maxItems)
   })
 })
 
@@ -56,24 +326,35 @@ describe("Server.step", () => {
  * `parts` parts. `delay` returns the latency of a message, or `undefined` to drop it. Returns the first element of each
  * part that was sent.
  */
-const sendSnapshot = (parts: number, delay: (message: Message) => number | undefined): ReadonlyArray<number> => {
-  const place = { index: 5000, term: 1 }
-  const elements = Array.from({ length: parts * settings.maxItems }, (_, element) => element)
-  const stored = () => ({ term: 1, vote: null, snapshot: { place, sessions: [], elements }, log: Log.make(place) })
+const sendSnapshot = (parts: number, delay: (message: RaftMessage) => number | undefined): ReadonlyArray<number> => {
+  const lastIncluded = { index: 5000, term: 1 }
+  const elements = Array.range(1, parts * settings.maxItems)
+  const stored = () => ({
+    term: 1,
+    vote: null,
+    snapshot: { lastIncluded, sessions: [], elements },
+    log: RaftLog.make(lastIncluded)
+  })
   const servers = nodeIds.map((self, node) =>
-    Server.make({ ...settings, self }, node < 2 ? stored() : Log.initial(), 1, 0)
+    ServerState.make({ ...settings, self }, node < 2 ? stored() : Persistent.initial(), 1)
   )
-  let pending = nodeIds.map((_, node): { at: number; node: number; event: Server.Event } => ({
+  let pending = nodeIds.map((_, node): { at: number; node: number; event: Event } => ({
     at: 0,
     node,
-    event: { _tag: "Started", chance: node / 3, isNew: false }
+    event: { _tag: "Started" }
   }))
   const sent: Array<number> = []
-  while (servers[2]!.applied < place.index) {
+  while (servers[2]!.applied < lastIncluded.index) {
     pending = pending.toSorted((one, other) => one.at - other.at)
     const { at, event, node } = pending.shift()!
     assert.isBelow(at, 600_000, "the transfer is stuck")
-    for (const action of Server.step(servers[node]!, event, at)) {
+    const next = (timer: Timer) => ({
+      at: at + (timer === "election" ? 500 * (1 + node / 3) : 120),
+      node,
+      event: { _tag: "TimerFired", timer } as const
+    })
+    pending.push(...(event._tag === "TimerFired" ? [next(event.timer)] : []))
+    for (const action of step(servers[node]!, event, at)) {
       if (action._tag === "Send") {
         const { message, to } = action
         const millis = delay(message)
@@ -82,12 +363,12 @@ const sendSnapshot = (parts: number, delay: (message: Message) => number | undef
           const event = { _tag: "Received", from: nodeIds[node]!, message } as const
           pending.push({ at: at + millis, node: nodeIds.indexOf(to), event })
         }
-      } else if (action._tag === "Arm") {
-        const { millis, timer } = action
+      } else if (action._tag === "StartTimer" || action._tag === "StopTimer") {
+        const { timer } = action
         pending = pending.filter(
           (other) => other.node !== node || other.event._tag !== "TimerFired" || other.event.timer !== timer
         )
-        pending.push({ at: at + millis, node, event: { _tag: "TimerFired", timer, chance: node / 3 } })
+        pending.push(...(action._tag === "StartTimer" ? [next(timer)] : []))
       } else if (action._tag === "Sync") {
         pending.push({ at, node, event: { ...action, _tag: "Synced" } })
       }
@@ -113,16 +394,31 @@ describe("a snapshot for a follower", () => {
     assert.deepStrictEqual(sent, [0, 0, 3, 6, 6, 9, 12])
   })
 
+  const part = (index: number, first: number, size = 9) => {
+    const snapshot = { lastIncluded: { index, term: 1 }, sessions: [], elements: [1, 2, 3] }
+    return { _tag: "InstallSnapshot", term: 1, snapshot, first, size, round: 1 } as const
+  }
+
   it("does not continue from the parts of another snapshot", () => {
-    const server = Server.make(settings, Log.initial(), 1, 0)
-    const receive = (index: number, first: number) => {
-      const snapshot = { place: { index, term: 1 }, sessions: [], elements: [1, 2, 3] }
-      const message = { _tag: "InstallSnapshot", term: 1, snapshot, first, size: 9, round: 1 } as const
-      return Server.step(server, { _tag: "Received", from: nodeIds[1]!, message }, 0).at(-1)
-    }
-    receive(200, 0)
+    const server = follower()
+    receive(server, n1, part(200, 0))
     // A delayed part of an older snapshot replaces the parts received so far.
-    receive(100, 0)
-    assert.nestedInclude(receive(200, 3), { "message.index": 200, "message.received": 0 })
+    receive(server, n1, part(100, 0))
+    assert.deepInclude(sent(receive(server, n1, part(200, 3)))[0], { index: 200, received: 0 })
+  })
+
+  it("does not mix the parts that two leaders send of the same index", () => {
+    const server = follower()
+    receive(server, n1, part(200, 0))
+    receive(server, n1, part(200, 3))
+    assert.deepInclude(sent(receive(server, n2, { ...part(200, 0), term: 2 }))[0], { received: 3 })
+    assert.deepInclude(sent(receive(server, n1, part(200, 3)))[0], { term: 2, received: 0 })
+  })
+
+  it("is ignored if the follower has committed its last entry", () => {
+    const server = follower()
+    receive(server, n1, append({ entries: [entry(1, 1), entry(1, 2)], commit: 2 }))
+    const actions = receive(server, n1, part(2, 0, 3))
+    assert.deepStrictEqual([only("Restore", actions), sent(actions).length], [[], 1])
   })
 })

@@ -17,6 +17,8 @@ export type Fact =
     }
   /** A node applies a command to a state of the given length. */
   | { readonly applies: number; readonly as: number }
+  /** A node stops, because it has found one of its own invariants broken. */
+  | { readonly stops: string }
   /** A client begins an operation, or gets a reply that shows a number of commands. */
   | { readonly begins: number }
   | { readonly answered: number; readonly shows: number }
@@ -24,8 +26,8 @@ export type Fact =
 export interface History {
   /** Who leads in a term. */
   readonly leaders: { readonly [term: number]: number }
-  /** The contents of each entry, by its place. */
-  readonly entries: { readonly [place: string]: string }
+  /** The contents of each entry, by its position. */
+  readonly entries: { readonly [position: string]: string }
   readonly applied: ReadonlyArray<number>
   /** The number of commands that any client has seen, now and when each pending operation began. */
   readonly shown: number
@@ -36,13 +38,16 @@ export const empty: History = { leaders: {}, entries: {}, applied: [], shown: 0,
 
 export const learn = (history: History, index: number, fact: Fact): History | Wrong => {
   const { applied, begun, shown } = history
+  if ("stops" in fact) {
+    return new Wrong(`n${index} stops: ${fact.stops}`)
+  }
   if ("leads" in fact) {
     const { commands, leads } = fact
     const leader = history.leaders[leads] ?? index
     const has = [...new Set(commands)]
     return leader !== index
       ? new Wrong(`election safety: n${leader} and n${index} lead in term ${leads}`)
-      : applied.some((command, place) => has[place] !== command)
+      : applied.some((command, position) => has[position] !== command)
         ? new Wrong(`leader completeness: n${index} leads in term ${leads} without what was committed`)
         : { ...history, leaders: { ...history.leaders, [leads]: index } }
   }
@@ -50,12 +55,12 @@ export const learn = (history: History, index: number, fact: Fact): History | Wr
     const entries: Record<string, string> = { ...history.entries }
     let { previous } = fact
     for (const [offset, [term, command]] of fact.entries.entries()) {
-      const place = `${fact.first + offset} of term ${term}`
+      const position = `${fact.first + offset} of term ${term}`
       const identity = `${command} after term ${previous}`
-      if ((entries[place] ?? identity) !== identity) {
-        return new Wrong(`log matching: entry ${place} is ${identity} at n${index}, and was ${entries[place]}`)
+      if ((entries[position] ?? identity) !== identity) {
+        return new Wrong(`log matching: entry ${position} is ${identity} at n${index}, and was ${entries[position]}`)
       }
-      entries[place] = identity
+      entries[position] = identity
       previous = term
     }
     return { ...history, entries: Object.fromEntries(Object.entries(entries).toSorted()) }

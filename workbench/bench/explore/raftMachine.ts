@@ -4,17 +4,22 @@
  *
  * Disks store every write at once. Reads go by read index, which trusts no clock, or by leases.
  */
+import { Result } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Message } from "../../../src/services/raft/Message.ts"
-import * as Log from "../../../src/services/raft/Log.ts"
+import * as Persistent from "../../../src/services/raft/Persistent.ts"
+import type * as RaftEvent from "../../../src/services/raft/RaftEvent.ts"
+import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
+import type { RaftMessage } from "../../../src/services/raft/RaftMessage.ts"
 import * as Server from "../../../src/services/raft/Server.ts"
+import * as ServerState from "../../../src/services/raft/ServerState.ts"
+import * as Sessions from "../../../src/services/raft/Sessions.ts"
 import type { Machine } from "./Machine.ts"
 import * as RaftHistory from "./RaftHistory.ts"
 import { tellEvent } from "./tellEvent.ts"
 
 interface Node {
-  server: Server.Server
-  readonly disk: Array<Log.Change>
+  server: ServerState.Server
+  readonly disk: Array<Persistent.Change>
   now: number
   life: number
   /** How many operations clients have begun here. */
@@ -26,7 +31,7 @@ interface Node {
   readonly reads: Map<number, number>
 }
 
-type Event = "start" | "time passes" | "crash" | "operation" | Server.Event
+type Event = "start" | "time passes" | "crash" | "operation" | RaftEvent.Event
 
 /** The state that a node reports. */
 interface Shown {
@@ -54,15 +59,14 @@ export const make = ({
   size,
   snapshotAfter = 1_000,
   step = Server.step
-}: Setting): Machine<Node, Event, Message, RaftHistory.Fact, RaftHistory.History> => {
+}: Setting): Machine<Node, Event, RaftMessage, RaftHistory.Fact, RaftHistory.History> => {
   const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
   const operationsAt = nodeIds.map((_, index) => [...operations.keys()].filter((number) => number % size === index))
 
-  const begin = (index: number, life: number, persistent: Log.Persistent, now: number) => {
+  const begin = (index: number, life: number, persistent: Persistent.Persistent) => {
     const self = nodeIds[index]!
-    const timing = { electionMillis, heartbeatMillis: 120, retryMillis: 100 }
-    const settings = { nodeIds, self, ...timing, maxItems: 500, snapshotAfter, hasLeases }
-    return Server.make(settings, persistent, life, now)
+    const settings = { nodeIds, self, electionMillis, maxItems: 500, maxUncommitted: 500, snapshotAfter, hasLeases }
+    return ServerState.make(settings, persistent, life)
   }
 
   return {
@@ -72,7 +76,7 @@ export const make = ({
     receive: (from, message) => ({ _tag: "Received", from: nodeIds[from]!, message }),
 
     make: (index) => ({
-      server: begin(index, 0, Log.initial(), 0),
+      server: begin(index, 0, Persistent.initial()),
       disk: [],
       now: 0,
       life: 0,
@@ -82,30 +86,33 @@ export const make = ({
       reads: new Map()
     }),
 
-    own: ({ begun, server: { armed, self } }) => [
+    own: ({ begun, server: { self, timers } }) => [
       ...(begun < operationsAt[self]!.length ? [{ what: "operation" as const, event: "operation" as const }] : []),
-      ...Array.from(armed, (timer) => ({
+      ...Array.from(timers, (timer) => ({
         what: "timer" as const,
-        event: { _tag: "TimerFired" as const, timer, chance: 0 }
+        event: { _tag: "TimerFired" as const, timer }
       })),
       { what: "crash", event: "crash" }
     ],
 
     step: (node, event) => {
-      const sent: Array<{ to: number; message: Message }> = []
+      const sent: Array<{ to: number; message: RaftMessage }> = []
       const facts: Array<RaftHistory.Fact> = []
 
-      const run = (event: Server.Event) => {
+      const run = (event: RaftEvent.Event): void => {
         const { server } = node
         const before = server.role._tag === "Leader" ? server.term : -1
-        const actions = step(server, event, node.now)
+        const stepped = Result.try(() => step(server, event, node.now))
+        if (Result.isFailure(stepped)) {
+          return void facts.push({ stops: String(stepped.failure) })
+        }
         if (server.role._tag === "Leader" && server.term !== before) {
           const { log, snapshot } = server
-          const entries = Log.from(log, snapshot.place.index + 1, Number.POSITIVE_INFINITY)
+          const entries = RaftLog.from(log, snapshot.lastIncluded.index + 1)
           const commands = [...snapshot.elements, ...entries.flatMap(({ command }) => command ?? [])]
           facts.push({ leads: server.term, commands })
         }
-        actions.forEach(carryOut)
+        stepped.success.forEach(perform)
       }
 
       const answer = (waiting: Map<number, number>, number: number) => {
@@ -116,7 +123,7 @@ export const make = ({
         }
       }
 
-      const carryOut = (action: Server.Action): void => {
+      const perform = (action: RaftEvent.Action): void => {
         switch (action._tag) {
           case "Send":
             sent.push({ to: nodeIds.indexOf(action.to), message: action.message })
@@ -125,7 +132,7 @@ export const make = ({
             node.disk.push(action.change)
             if ("entries" in action.change && action.change.entries.length > 0) {
               const { first, entries } = action.change
-              const previous = Log.termAt(node.server.log, first - 1)!
+              const previous = RaftLog.termAt(node.server.log, first - 1)!
               facts.push({ first, previous, entries: entries.map(({ command, term }) => [term, command]) })
             }
             return
@@ -137,17 +144,17 @@ export const make = ({
             return action.number === undefined ? undefined : answer(node.commands, action.number)
           case "TakeSnapshot":
             return run({ _tag: "SnapshotTaken", elements: node.applied })
-          case "Compact":
-            node.disk.splice(0, Number.POSITIVE_INFINITY, ...Log.toChanges(node.server, nodeIds))
+          case "Checkpoint":
+            node.disk.splice(0, Number.POSITIVE_INFINITY, ...action.changes)
             return
           case "Restore":
             node.applied = action.elements as ReadonlyArray<number>
             return
-          case "Unknown":
+          case "Fail":
             return void node.commands.delete(action.number)
           case "Readable":
             return [...node.reads.keys()]
-              .filter((read) => read <= action.upTo)
+              .filter((read) => action.first <= read && read <= action.last)
               .forEach((read) => answer(node.reads, read))
           default:
             return
@@ -156,16 +163,16 @@ export const make = ({
 
       const { self } = node.server
       if (event === "start") {
-        run({ _tag: "Started", chance: 0, isNew: true })
+        run({ _tag: "Started" })
       } else if (event === "time passes") {
         node.now += electionMillis
       } else if (event === "crash") {
         node.life += 1
-        node.server = begin(self, node.life, Log.recover(node.disk), node.now)
+        node.server = begin(self, node.life, Persistent.recover(node.disk))
         node.applied = node.server.snapshot.elements as ReadonlyArray<number>
         node.commands.clear()
         node.reads.clear()
-        run({ _tag: "Started", chance: 0, isNew: node.disk.length === 0 })
+        run({ _tag: "Started" })
       } else if (event === "operation") {
         const operation = operationsAt[self]![node.begun++]!
         facts.push({ begins: operation })
@@ -173,9 +180,9 @@ export const make = ({
           node.commands.set(operation, operation)
           run({ _tag: "Submitted", number: operation, command: operation })
         } else {
-          const read = node.server.requests.lastRead + 1
+          const read = node.server.reads.last + 1
           node.reads.set(read, operation)
-          run({ _tag: "ReadWanted", upTo: read })
+          run({ _tag: "ReadWanted", number: read })
         }
       } else {
         node.now += event._tag === "TimerFired" ? electionMillis : 0
@@ -185,13 +192,13 @@ export const make = ({
     },
 
     key: ({ now, server, ...node }) => {
-      const { armed, requests, role, sessions, settings } = server
+      const { pending, role, sessions, settings, timers } = server
       /** Each step of time is longer than the timeouts, and all expired timeouts are equivalent. */
       const left = (until: number) => Math.max(0, until - now)
       return {
         ...node,
-        commands: [...node.commands],
-        reads: [...node.reads],
+        waitingCommands: [...node.commands],
+        waitingReads: [...node.reads],
         ...server,
         // Fields that are constant, redundant, or without effect on later steps.
         disk: undefined,
@@ -199,12 +206,11 @@ export const make = ({
         now: undefined,
         peers: undefined,
         settings: undefined,
-        armed: [...armed].toSorted(),
-        sessions: Log.takeSessions(sessions),
-        requests: { ...requests, commands: [...requests.commands] },
+        timers: [...timers].toSorted(),
+        sessions: Sessions.take(sessions),
+        pending: [...pending],
         preVotes: [...server.preVotes].toSorted(),
-        heardAt: left(server.heardAt + electionMillis),
-        electionAt: left(server.electionAt),
+        leaderSeenAt: left(server.leaderSeenAt + electionMillis),
         role: role._tag,
         ...(role._tag === "Candidate" && { votes: [...role.votes].toSorted() }),
         ...(role._tag === "Leader" && {
@@ -212,11 +218,7 @@ export const make = ({
             ...role,
             confirmedAt: hasLeases ? left(role.confirmedAt + settings.electionMillis) : 0,
             roundsAt: Array.from(role.roundsAt, ([round, at]) => [round, at - now]),
-            progress: Array.from(role.progress.values(), (progress) => ({
-              ...progress,
-              ...(progress.flow._tag === "Probe" && { flow: left(progress.flow.resendAt) }),
-              sentAt: left(progress.sentAt + settings.heartbeatMillis)
-            }))
+            progress: [...role.progress.values()]
           }
         })
       }

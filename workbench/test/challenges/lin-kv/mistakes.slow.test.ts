@@ -5,7 +5,7 @@ import { StepOfServer } from "../../../../src/services/raft/Raft.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import { mistakes } from "../../services/raft/mistakes.ts"
+import { mistakes } from "../../../../test/services/raft/mistakes.ts"
 import { run } from "../runs.ts"
 
 /** Cuts that follow each other so quickly that leaders seldom stay for long. */

@@ -1,10 +1,11 @@
 /** Common mistakes in Raft implementations for Maelstrom, each planted into the state machine. */
-import * as Log from "../../../../src/services/raft/Log.ts"
-import type { Of } from "../../../../src/services/raft/Message.ts"
-import { type Action, type Event, reachedByMajority, type Server, step } from "../../../../src/services/raft/Server.ts"
-
-const matches = ({ role }: Server) =>
-  role._tag === "Leader" ? Array.from(role.progress.values(), ({ match }) => match) : []
+import type { Snapshot } from "../../../src/services/raft/Persistent.ts"
+import { reachedByMajority } from "../../../src/services/raft/Progress.ts"
+import type { Action, Event } from "../../../src/services/raft/RaftEvent.ts"
+import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
+import type { Of } from "../../../src/services/raft/RaftMessage.ts"
+import { step } from "../../../src/services/raft/Server.ts"
+import type { Server } from "../../../src/services/raft/ServerState.ts"
 
 export const mistakes: { readonly [name: string]: typeof step } = {
   "a vote that is not persisted": (server, event, now) =>
@@ -16,9 +17,20 @@ export const mistakes: { readonly [name: string]: typeof step } = {
       (action) => !(action._tag === "Store" && "vote" in action.change && action.change.vote !== null)
     ),
 
+  "a second vote in a term": (server, event, now) => {
+    const actions = step(server, event, now)
+    const request = event._tag === "Received" && event.message._tag === "RequestVote" ? event.message : undefined
+    const isEligible = request?.term === server.term && RaftLog.isUpToDate(request.last, RaftLog.last(server.log))
+    return actions.map((action) =>
+      isEligible && action._tag === "Send" && action.message._tag === "Vote" && !action.message.isPreVote
+        ? { ...action, message: { ...action.message, isGranted: true } }
+        : action
+    )
+  },
+
   "a commit from an older term": (server, event, now) => {
     if (server.role._tag === "Leader") {
-      server.commit = Math.max(server.commit, reachedByMajority(server, server.role.synced, matches(server)))
+      server.commit = Math.max(server.commit, reachedByMajority(server.role.synced, server.role.progress, "match"))
     }
     return step(server, event, now).map(withoutEmptyEntry)
   },
@@ -47,24 +59,36 @@ export const mistakes: { readonly [name: string]: typeof step } = {
 
   "a snapshot without sessions": (server, event, now) => {
     const actions = step(server, event, now)
-    server.snapshot = { ...server.snapshot, sessions: [] }
-    return actions
+    server.snapshot = withoutSessions(server).snapshot
+    return actions.map((action) =>
+      action._tag === "Checkpoint"
+        ? {
+            ...action,
+            changes: action.changes.map((change) => ("snapshot" in change ? withoutSessions(change) : change))
+          }
+        : action
+    )
   },
 
   "a log that is not truncated on conflict": (server, event, now) => step(server, keepConflicts(server, event), now),
 
   "an answer before commit": (server, event, now) => {
     if (server.role._tag === "Leader") {
-      server.commit = Log.last(server.log).index
+      server.commit = RaftLog.last(server.log).index
     }
     return step(server, event, now)
   }
 }
 
+const withoutSessions = <A extends { readonly snapshot: Snapshot }>(holder: A): A => ({
+  ...holder,
+  snapshot: { ...holder.snapshot, sessions: [] }
+})
+
 /** A request for a vote whose candidate has a log that ends with a term like this server's. */
 const ofLastTerm = ({ log }: Server, request: Of<"RequestVote">): Of<"RequestVote"> => ({
   ...request,
-  last: { ...request.last, term: Log.last(log).term }
+  last: { ...request.last, term: RaftLog.last(log).term }
 })
 
 /**
@@ -81,7 +105,7 @@ const withoutEmptyEntry = (action: Action): Action => {
     : action
 }
 
-/** Replaces the entries of an event by those that the log already has at their places. */
+/** Replaces the entries of an event by those that the log already has at their indices. */
 const keepConflicts = ({ log }: Server, event: Event): Event => {
   if (event._tag !== "Received" || event.message._tag !== "AppendEntries") {
     return event
