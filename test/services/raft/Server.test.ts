@@ -78,10 +78,27 @@ const append = (fields: Partial<Of<"AppendEntries">> = {}): Of<"AppendEntries"> 
 const voteRequest = (term: number, isPreVote = false, last = RaftLog.origin) =>
   ({ _tag: "RequestVote", term, isPreVote, last }) as const
 
-describe("elections", () => {
-  const isGranted = (actions: ReadonlyArray<Action>) =>
-    sent(actions).some((message) => message._tag === "Vote" && message.isGranted)
+const isGranted = (actions: ReadonlyArray<Action>) =>
+  sent(actions).some((message) => message._tag === "Vote" && message.isGranted)
 
+const askAfterRestart = (hasLeases: boolean) => receive(follower({ term: 1 }, { hasLeases }), n2, voteRequest(2), 499)
+
+const postponesHeartbeat = (actions: ReadonlyArray<Action>) =>
+  only("StartTimer", actions).some(({ timer }) => timer === "heartbeat")
+
+const giveUp = (server: ServerState.Server) => step(server, { _tag: "GivenUp", number: 1 }, server.now)
+
+const read = (server: ServerState.Server, number: number, now = server.now) =>
+  step(server, { _tag: "ReadWanted", number }, now)
+
+const isAnswered = (actions: ReadonlyArray<Action>) => only("Readable", actions).length > 0
+
+const snapshotPart = (index: number, first: number, size = 9) => {
+  const snapshot = { lastIncluded: { index, term: 1 }, sessions: [], elements: [1, 2, 3] }
+  return { _tag: "InstallSnapshot", term: 1, snapshot, first, size, round: 1 } as const
+}
+
+describe("elections", () => {
   it("give a server's vote to one candidate in a term, and send it only after it is stored", () => {
     const server = follower()
     const actions = receive(server, n1, voteRequest(1))
@@ -108,8 +125,7 @@ describe("elections", () => {
   })
 
   it("give no vote for an election timeout after a restart, if a leader may hold a lease", () => {
-    const restarted = (hasLeases: boolean) => receive(follower({ term: 1 }, { hasLeases }), n2, voteRequest(2), 499)
-    assert.deepStrictEqual([isGranted(restarted(true)), isGranted(restarted(false))], [false, true])
+    assert.deepStrictEqual([isGranted(askAfterRestart(true)), isGranted(askAfterRestart(false))], [false, true])
   })
 
   it("start no new term before a majority has promised its votes", () => {
@@ -142,11 +158,9 @@ describe("elections", () => {
   it("end the term of a leader that receives no answers, even while it has commands to send", () => {
     const server = leader()
     acknowledge(server, 1)
-    const postpones = (actions: ReadonlyArray<Action>) =>
-      only("StartTimer", actions).some(({ timer }) => timer === "heartbeat")
     receive(server, n2, { _tag: "Appended", term: 1, index: 1, previous: 0, isRefused: false, round: 1 })
-    assert.isTrue(postpones(submit(server, 1)))
-    assert.isFalse(postpones(step(server, { _tag: "Submitted", number: 2, command: 2 }, 1_500)))
+    assert.isTrue(postponesHeartbeat(submit(server, 1)))
+    assert.isFalse(postponesHeartbeat(step(server, { _tag: "Submitted", number: 2, command: 2 }, 1_500)))
     fire(server, "heartbeat", 1_500)
     fire(server, "heartbeat", 3_500)
     assert.strictEqual(server.role._tag, "Leader")
@@ -252,8 +266,6 @@ describe("a leader", () => {
 })
 
 describe("a command that its client gives up", () => {
-  const giveUp = (server: ServerState.Server) => step(server, { _tag: "GivenUp", number: 1 }, server.now)
-
   it("fails definitely if it has not been sent, and is not sent afterwards", () => {
     const server = follower()
     submit(server, 1)
@@ -273,10 +285,6 @@ describe("a command that its client gives up", () => {
 })
 
 describe("a read", () => {
-  const read = (server: ServerState.Server, number: number, now = server.now) =>
-    step(server, { _tag: "ReadWanted", number }, now)
-  const isAnswered = (actions: ReadonlyArray<Action>) => only("Readable", actions).length > 0
-
   it("waits for a round that began after it arrived", () => {
     const server = leader()
     assert.isFalse(isAnswered(read(server, 1)))
@@ -394,31 +402,26 @@ describe("a snapshot for a follower", () => {
     assert.deepStrictEqual(sent, [0, 0, 3, 6, 6, 9, 12])
   })
 
-  const part = (index: number, first: number, size = 9) => {
-    const snapshot = { lastIncluded: { index, term: 1 }, sessions: [], elements: [1, 2, 3] }
-    return { _tag: "InstallSnapshot", term: 1, snapshot, first, size, round: 1 } as const
-  }
-
   it("does not continue from the parts of another snapshot", () => {
     const server = follower()
-    receive(server, n1, part(200, 0))
+    receive(server, n1, snapshotPart(200, 0))
     // A delayed part of an older snapshot replaces the parts received so far.
-    receive(server, n1, part(100, 0))
-    assert.deepInclude(sent(receive(server, n1, part(200, 3)))[0], { index: 200, received: 0 })
+    receive(server, n1, snapshotPart(100, 0))
+    assert.deepInclude(sent(receive(server, n1, snapshotPart(200, 3)))[0], { index: 200, received: 0 })
   })
 
   it("does not mix the parts that two leaders send of the same index", () => {
     const server = follower()
-    receive(server, n1, part(200, 0))
-    receive(server, n1, part(200, 3))
-    assert.deepInclude(sent(receive(server, n2, { ...part(200, 0), term: 2 }))[0], { received: 3 })
-    assert.deepInclude(sent(receive(server, n1, part(200, 3)))[0], { term: 2, received: 0 })
+    receive(server, n1, snapshotPart(200, 0))
+    receive(server, n1, snapshotPart(200, 3))
+    assert.deepInclude(sent(receive(server, n2, { ...snapshotPart(200, 0), term: 2 }))[0], { received: 3 })
+    assert.deepInclude(sent(receive(server, n1, snapshotPart(200, 3)))[0], { term: 2, received: 0 })
   })
 
   it("is ignored if the follower has committed its last entry", () => {
     const server = follower()
     receive(server, n1, append({ entries: [entry(1, 1), entry(1, 2)], commit: 2 }))
-    const actions = receive(server, n1, part(2, 0, 3))
+    const actions = receive(server, n1, snapshotPart(2, 0, 3))
     assert.deepStrictEqual([only("Restore", actions), sent(actions).length], [[], 1])
   })
 })

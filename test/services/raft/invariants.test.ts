@@ -8,6 +8,9 @@ const seeds = (count: number) => Array.range(1, count).map(String)
 /** Every other seed reads by leases. */
 const settingOf = (seed: string) => ({ hasLeases: Number(seed) % 2 === 0 })
 
+const finds = (reason: string, run: () => unknown) =>
+  Result.match(Result.try(run), { onSuccess: () => false, onFailure: (error) => String(error).includes(reason) })
+
 describe("servers under random faults", () => {
   it.each(seeds(20))("keep the paper's invariants at every step, and recover: seed %s", (seed) =>
     assertRecovers(runWithFaults(seed, settingOf(seed)), seed)
@@ -15,9 +18,6 @@ describe("servers under random faults", () => {
 })
 
 describe("the paper's invariants", () => {
-  const finds = (reason: string, run: () => unknown) =>
-    Result.match(Result.try(run), { onSuccess: () => false, onFailure: (error) => String(error).includes(reason) })
-
   it("find a second vote in a term within the same twenty seeds", () => {
     const step = mistakes["a second vote in a term"]!
     assert.isTrue(

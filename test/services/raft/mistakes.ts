@@ -21,11 +21,7 @@ export const mistakes: { readonly [name: string]: typeof step } = {
     const actions = step(server, event, now)
     const request = event._tag === "Received" && event.message._tag === "RequestVote" ? event.message : undefined
     const isEligible = request?.term === server.term && RaftLog.isUpToDate(request.last, RaftLog.last(server.log))
-    return actions.map((action) =>
-      isEligible && action._tag === "Send" && action.message._tag === "Vote" && !action.message.isPreVote
-        ? { ...action, message: { ...action.message, isGranted: true } }
-        : action
-    )
+    return isEligible ? actions.map(withVoteGranted) : actions
   },
 
   "a commit from an older term": (server, event, now) => {
@@ -60,14 +56,7 @@ export const mistakes: { readonly [name: string]: typeof step } = {
   "a snapshot without sessions": (server, event, now) => {
     const actions = step(server, event, now)
     server.snapshot = withoutSessions(server).snapshot
-    return actions.map((action) =>
-      action._tag === "Checkpoint"
-        ? {
-            ...action,
-            changes: action.changes.map((change) => ("snapshot" in change ? withoutSessions(change) : change))
-          }
-        : action
-    )
+    return actions.map(withoutStoredSessions)
   },
 
   "a log that is not truncated on conflict": (server, event, now) => step(server, keepConflicts(server, event), now),
@@ -79,6 +68,16 @@ export const mistakes: { readonly [name: string]: typeof step } = {
     return step(server, event, now)
   }
 }
+
+const withVoteGranted = (action: Action): Action =>
+  action._tag === "Send" && action.message._tag === "Vote" && !action.message.isPreVote
+    ? { ...action, message: { ...action.message, isGranted: true } }
+    : action
+
+const withoutStoredSessions = (action: Action): Action =>
+  action._tag === "Checkpoint"
+    ? { ...action, changes: action.changes.map((change) => ("snapshot" in change ? withoutSessions(change) : change)) }
+    : action
 
 const withoutSessions = <A extends { readonly snapshot: Snapshot }>(holder: A): A => ({
   ...holder,

@@ -125,7 +125,7 @@ describe("searching all states", () => {
       mistake: "a snapshot without sessions",
       reason: "state machine safety: n0 applies 1 to a state of 1, after 1",
       setting: { size: 2, operations: ["read", "write"], snapshotAfter: 2 },
-      bounds: { drops: 0, crashes: 1, timers: 1 }
+      bounds: { drops: 0, crashes: 1, timers: 2, after: ["n1 operation", "n1 timer retry"] }
     }
   ]
 
