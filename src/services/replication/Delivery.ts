@@ -2,9 +2,11 @@
  * Delivers items to all nodes: pushes new ones along the topology, and repairs losses by comparing counts.
  *
  * **Confirmation.** A peer confirms items with any message that reports them. Usually no node waits for that, as repair
- * is enough. There are two exceptions: the application may wait until a peer has an item, and a leaf of a star depends
- * on its hub. If no confirmation arrives in time, the node asks a target for a confirmation. If none arrives, it
- * suspects the hub, and pushes everything that the hub has not reported to the next hub.
+ * is enough. There are two exceptions, each with a timer:
+ *
+ * - The application waits until a peer has an item (`confirm`). The node asks one peer after another.
+ * - A leaf of a star depends on its hub (`hub`). It asks the hub once. If there is no reply, it suspects the hub, and
+ *   pushes everything that the hub has not reported to the next hub.
  *
  * **Repair** (anti-entropy). A node compares its counts with those of a peer on three occasions:
  *
@@ -15,13 +17,13 @@
 import { Struct } from "effect"
 import type { News } from "./Flush.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import type { Gossip, Run } from "./Gossip.ts"
+import { type Gossip, isReadable, type Run } from "./Gossip.ts"
 import {
   arm,
   collectorOf,
   emit,
+  emitLog,
   isSettled,
-  log,
   oneOf,
   type Peer,
   peersOf,
@@ -30,18 +32,19 @@ import {
   someOf
 } from "./Replica.ts"
 import { ask, runsFrom, send, write } from "./Report.ts"
+import { isAhead } from "./VersionVector.ts"
 
-export const scheduleFlush = (replica: Replica, news: News) => {
+export const scheduleFlush = (replica: Replica, news: News): void => {
   const { relays, targets } = roleOf(replica)
   replica.armed.add("flush")
   emit(replica, { _tag: "Flush", as: relays && targets.length > 1 ? "hub" : "leaf", news })
 }
 
 /** Sends the items that are new since the last push to the targets that the topology names. */
-export const push = (replica: Replica) => {
+export const push = (replica: Replica): void => {
   const { logs, own, peers, settings } = replica
   const { branches, isRedundant, relays, targets } = roleOf(replica)
-  const before = logs.all.map(({ pushed }) => pushed)
+  const before = pushedCounts(replica)
   for (const log of logs.all) {
     log.pushed = log.count
     if (peers.size === 0 && settings.hasSnapshots) {
@@ -55,7 +58,7 @@ export const push = (replica: Replica) => {
   const asked = settings.wantsConfirmation && targets.length > 0 ? oneOf(replica, targets) : undefined
   if (branches !== undefined && news.length > 0) {
     multicast(replica, targets, branches, runsFrom(replica, before, news), asked !== undefined)
-    return expectConfirmation(replica)
+    return watchHub(replica)
   }
   // If all targets receive a log directly from its node, its items are relayed to a few targets only, in case they were
   // lost.
@@ -69,7 +72,7 @@ export const push = (replica: Replica) => {
     const runs = runsFrom(replica, from, wanted)
     if (runs.length > 0) {
       send(replica, target, { runs, ...(target === asked && { ask: "always" }) })
-      expectConfirmation(replica)
+      watchHub(replica)
     }
   }
 }
@@ -100,58 +103,72 @@ const multicast = (
   }
 }
 
-/** Forwards a multicast message to the nodes that it names. */
-export const forward = (replica: Replica, { index: from }: Peer, message: Gossip) => {
-  const forwarded = { ...Struct.omit(message, ["ask", "forward"]), from }
-  for (const node of message.from === undefined ? (message.forward ?? []) : []) {
-    emit(replica, { _tag: "Send", to: replica.settings.nodeIds[node]!, message: forwarded })
+/** Forwards a multicast message to the nodes that it names. They have to request a run that this node cannot read. */
+export const forward = (replica: Replica, { index: from }: Peer, message: Gossip): void => {
+  if (message.forward !== undefined && message.from === undefined) {
+    const runs = message.runs.filter(([, , items]) => items.every(isReadable))
+    const forwarded = { ...Struct.omit(message, ["ask", "forward"]), runs, from }
+    for (const node of message.forward) {
+      emit(replica, { _tag: "Send", to: replica.settings.nodeIds[node]!, message: forwarded })
+    }
   }
 }
 
-/** Expects a confirmation of everything pushed so far, if the application waits for one or the target is a hub. */
-export const expectConfirmation = (replica: Replica, timer: "anew" | "next" = "anew") => {
-  if (replica.expected === undefined && (roleOf(replica).replaceable || replica.awaited > replica.confirmed)) {
-    replica.expected = { counts: replica.logs.all.map(({ pushed }) => pushed), isAsked: false }
-    arm(replica, "confirm", timer)
+/** Expects the hub to report everything that this node has pushed so far, if this node is a leaf. */
+const watchHub = (replica: Replica, timer: "anew" | "next" = "anew"): void => {
+  if (replica.expected === undefined && roleOf(replica).replaceable) {
+    replica.expected = { counts: pushedCounts(replica), isAsked: false }
+    arm(replica, "hub", timer)
   }
 }
 
-/** Checks whether the expected confirmation has arrived. */
-export const onConfirm = (replica: Replica) => {
-  const { awaited, confirmed, expected = { counts: [], isAsked: false }, logs } = replica
+/** Asks a hub that has not reported the expected items. If it has been asked already, suspects it. */
+export const onHub = (replica: Replica): void => {
+  const { expected } = replica
   const { replaceable, targets } = roleOf(replica)
-  const isMissing = (items: ReplicaLogs.Counts) =>
-    replaceable && targets.every(({ have }) => ReplicaLogs.isAhead(items, have))
+  const hubLacks = (counts: ReplicaLogs.Counts) => replaceable && targets.every(({ have }) => isAhead(counts, have))
   replica.expected = undefined
-  if (awaited <= confirmed && !isMissing(expected.counts)) {
+  if (expected === undefined || !hubLacks(expected.counts)) {
     // More items may have been pushed in the meantime.
-    if (isMissing(logs.all.map(({ pushed }) => pushed))) {
-      expectConfirmation(replica)
+    if (hubLacks(pushedCounts(replica))) {
+      watchHub(replica)
     }
   } else if (!expected.isAsked) {
     replica.expected = { ...expected, isAsked: true }
     askToConfirm(replica, oneOf(replica, targets.length > 0 ? targets : peersOf(replica)))
-    arm(replica, "confirm")
+    arm(replica, "hub")
   } else {
-    for (const target of replaceable ? targets.filter(({ asked }) => asked !== undefined) : []) {
-      target.isSuspected = true
-      // The next push has these items again. It goes to another target, as the topology avoids suspected nodes.
-      for (const [position, log] of logs.all.entries()) {
-        log.pushed = Math.min(log.pushed, target.have[position] ?? 0)
-      }
-      const next = roleOf(replica).targets.map(({ id }) => id)
-      log(replica, "Info", `${target.id} is out of reach, went on to ${next.join(", ")}`)
-    }
+    targets.filter(({ asked }) => asked !== undefined).forEach((hub) => suspect(replica, hub))
     push(replica)
     askToConfirm(replica, oneOf(replica, peersOf(replica)))
-    expectConfirmation(replica, "next")
+    watchHub(replica, "next")
+  }
+}
+
+/** The next push repeats the items that the hub lacks. It goes to another node, as topologies avoid suspected nodes. */
+const suspect = (replica: Replica, hub: Peer): void => {
+  hub.isSuspected = true
+  for (const [position, log] of replica.logs.all.entries()) {
+    log.pushed = Math.min(log.pushed, hub.have[position] ?? 0)
+  }
+  const next = roleOf(replica).targets.map(({ id }) => id)
+  emitLog(replica, "Info", `${hub.id} is out of reach, went on to ${next.join(", ")}`)
+}
+
+const pushedCounts = ({ logs }: Replica): ReplicaLogs.Counts => logs.all.map(({ pushed }) => pushed)
+
+/** Asks a peer for a confirmation while the application waits for one, if possible a peer that has been replying. */
+export const onConfirm = (replica: Replica): void => {
+  if (replica.awaited > replica.confirmed) {
+    const replying = peersOf(replica).filter(({ asked }) => asked === undefined)
+    askToConfirm(replica, oneOf(replica, replying.length > 0 ? replying : peersOf(replica)))
+    arm(replica, "confirm", "next")
   }
 }
 
 /** Sends a peer everything that it has not reported, and requests its report. */
-const askToConfirm = (replica: Replica, peer: Peer) => {
+const askToConfirm = (replica: Replica, peer: Peer): void => {
   peer.asked = "other"
-  peer.askedAt = replica.now
   send(replica, peer, { ask: "always", runs: runsFrom(replica, peer.have) })
 }
 
@@ -159,7 +176,7 @@ const askToConfirm = (replica: Replica, peer: Peer) => {
  * Counts how many of this node's items a peer has. If the node has several logs, the items of a later log count only if
  * the peer has all items of the earlier logs.
  */
-export const confirm = (replica: Replica, have: ReplicaLogs.Counts) => {
+export const confirm = (replica: Replica, have: ReplicaLogs.Counts): void => {
   const { logs, own } = replica
   const firstGap = own.findIndex((position) => (have[position] ?? 0) < logs.all[position]!.count)
   const complete = firstGap < 0 ? own : own.slice(0, firstGap + 1)
@@ -171,14 +188,14 @@ export const confirm = (replica: Replica, have: ReplicaLogs.Counts) => {
 }
 
 /** Replies to a peer's request: sends the items that the peer lacks, and asks for the items that this replica lacks. */
-export const answer = (replica: Replica, peer: Peer, question: "always" | "difference") => {
+export const answer = (replica: Replica, peer: Peer, question: "always" | "difference"): void => {
   const { logs, repaired } = replica
   // A peer that asks may not have received this replica's view.
   peer.sentView = undefined
   const needsSnapshot = logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
   const [runs = [], ...others] = needsSnapshot ? [] : partsFrom(replica, peer.have)
-  const isBehind = ReplicaLogs.isAhead(peer.have, ReplicaLogs.counts(logs))
-  if (ReplicaLogs.isAhead(repaired, peer.have)) {
+  const isBehind = isAhead(peer.have, ReplicaLogs.counts(logs))
+  if (isAhead(repaired, peer.have)) {
     // The peer lacks items from this node's last repair, so other nodes may lack them too.
     compareSoon(replica, 1)
   }
@@ -208,10 +225,11 @@ const partsFrom = (replica: Replica, have: ReplicaLogs.Counts): ReadonlyArray<Re
   return parts
 }
 
-/** Requests items that the peer has reported and that have not arrived. Asks again if that request is lost. */
-export const onGap = (replica: Replica, peer: Peer) => {
-  if (ReplicaLogs.isAhead(peer.have, ReplicaLogs.counts(replica.logs))) {
-    ask(replica, peer, "difference", "loss")
+/** Requests items or a view that the peer has referred to and that have not arrived. Asks again if that is lost. */
+export const onGap = (replica: Replica, peer: Peer): void => {
+  const lacksItems = isAhead(peer.have, ReplicaLogs.counts(replica.logs))
+  if (lacksItems || peer.view === undefined) {
+    ask(replica, peer, lacksItems ? "difference" : "always", lacksItems ? "loss" : "other")
     arm(replica, `gap ${peer.index}`, "next")
   }
 }
@@ -221,7 +239,7 @@ export const onGap = (replica: Replica, peer: Peer) => {
  * peer, and then does so regularly. Under load that never happens, so this function also sends the reports that the
  * collector needs.
  */
-export const compareWhenQuiet = (replica: Replica) => {
+export const compareWhenQuiet = (replica: Replica): void => {
   if (isReportDue(replica)) {
     send(replica, collectorOf(replica)!, {})
   }
@@ -231,7 +249,7 @@ export const compareWhenQuiet = (replica: Replica) => {
   }
 }
 
-export const onQuiet = (replica: Replica) => {
+export const onQuiet = (replica: Replica): void => {
   ask(replica, isReportDue(replica) ? collectorOf(replica)! : choosePeer(replica), "difference", "loss")
   arm(replica, "quiet", "next")
 }
@@ -248,12 +266,12 @@ const isReportDue = (replica: Replica): boolean =>
  */
 const choosePeer = (replica: Replica): Peer => {
   const present = ReplicaLogs.counts(replica.logs)
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && ReplicaLogs.isAhead(present, have))
+  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && isAhead(present, have))
   return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
 }
 
 /** Called when lost items arrive. Other nodes probably lack them too, so counts are soon compared with some peers. */
-export const spreadRepair = (replica: Replica) => {
+export const spreadRepair = (replica: Replica): void => {
   replica.repaired = ReplicaLogs.counts(replica.logs)
   compareSoon(replica, Math.max(minComparisons, Math.round(2 * Math.log2(replica.peers.size + 1))))
   compareWhenQuiet(replica)
@@ -265,7 +283,7 @@ const compareSoon = (replica: Replica, times: number) => {
   arm(replica, "repair", "if idle")
 }
 
-export const onRepair = (replica: Replica) => {
+export const onRepair = (replica: Replica): void => {
   // One random peer in a cluster of up to 16 nodes, two in one of up to 64. With fewer, the repair would not reach some
   // nodes.
   const fanout = Math.max(1, Math.floor(Math.log2(replica.peers.size) / 2))

@@ -9,8 +9,17 @@ import { Incarnation } from "../Incarnation.ts"
 export const LogName = Schema.Tuple([Count, Incarnation])
 export type LogName = typeof LogName.Type
 
+/**
+ * Items or elements that a peer has sent. They are checked one by one with {@link isReadable}: if one of them made its
+ * message malformed, every repetition of the message would be refused too, and the rest would never arrive.
+ */
+export const Unchecked = Schema.Array(Schema.Any) as unknown as Schema.Codec<ReadonlyArray<Schema.Json>>
+
+/** Whether this node could store a value and send it on. On Node 20, for example, it cannot read a very long integer. */
+export const isReadable: (value: unknown) => boolean = Schema.is(Json)
+
 /** Consecutive items of a log: the index of its count in `have`, the number of the first item, the items. */
-const Run = Schema.Tuple([Count, Count, Schema.Array(Json)])
+const Run = Schema.Tuple([Count, Count, Unchecked])
 export type Run = typeof Run.Type
 
 const gossipFields = {

@@ -3,7 +3,10 @@ import { Duration, Schedule } from "effect"
 
 /** Shorter delays repair losses sooner, and cost more messages. */
 export interface RepairPolicy {
-  /** When an idle node compares its counts with a random peer. Any new item restarts the schedule. Jittered. */
+  /**
+   * When an idle node compares its counts with a random peer. Any new item restarts the schedule. Jittered. If it ends,
+   * the schedule of {@link standard} follows.
+   */
   readonly quiet: Schedule.Schedule<unknown>
 
   /**

@@ -6,7 +6,8 @@ import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "./hash.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, LogName } from "./Gossip.ts"
-import type { Topology } from "./Topology.ts"
+import type { Role, Topology } from "./Topology.ts"
+import type { VersionVector } from "./VersionVector.ts"
 
 export interface Settings {
   /** All nodes, in the same order at every node. */
@@ -66,104 +67,156 @@ export type Action =
   | { readonly _tag: "Flush"; readonly as: keyof Flush; readonly news: News }
   /** Fires a timer after the next delay of its schedule. With `anew`, the schedule starts again. */
   | { readonly _tag: "Arm"; readonly timer: Exclude<Timer, "flush">; readonly anew: boolean }
-  | { readonly _tag: "Log"; readonly level: "Info" | "Warn"; readonly text: string }
+  | { readonly _tag: "Log"; readonly level: "Info" | "Warn"; readonly text: string; readonly details?: Items }
 
 /**
  * - `flush`: new items are pushed.
- * - `confirm`: a target should have confirmed the last push by now.
- * - `gap 3`: items that the peer with the index 3 has reported should have arrived by now.
+ * - `confirm`: a peer should have confirmed the items that the application waits for by now.
+ * - `hub`: the hub of a star should have reported this leaf's last push by now.
+ * - `gap 3`: the peer with the index 3 should have sent the items or the view that it has referred to by now.
  * - `quiet`: no new items arrived for a while, so counts are compared with a peer.
  * - `repair`: lost items have been found, so counts are compared with more peers.
  * - `start`: the peer that was asked after the start should have replied by now.
  * - `catch up`: all peers should have replied by now, while the application waits.
  *
- * `Replication` has the delays. A timer that fires early or late costs messages or time, and nothing else.
+ * `ReplicaTimers` has their schedules. A timer that fires early or late only costs messages or time.
  */
-export type Timer = "flush" | "confirm" | `gap ${number}` | "quiet" | "repair" | "start" | "catch up"
+export type Timer = "flush" | "confirm" | "hub" | `gap ${number}` | "quiet" | "repair" | "start" | "catch up"
 
-/** This replica's knowledge of a peer. Reset when the peer restarts. */
-const newPeer = () => ({
-  /** The peer's last report: how many items it has of each log, and the id of its view. */
-  have: [] as ReplicaLogs.Counts,
-  view: undefined as number | undefined,
-  /** The last view that the peer has sent in full, with the names of all logs. */
-  receivedView: undefined as ReplicaLogs.View | undefined,
-  /** The id of the last view that this replica has sent to the peer in full. */
-  sentView: undefined as number | undefined,
-  /** The peer's first report that names this node's present log, and so was sent after this node's start. */
-  firstReport: undefined as ReplicaLogs.Counts | undefined,
-  /**
-   * Why and when the peer was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are
-   * known to have been lost. Otherwise they may just have been in flight.
-   */
-  asked: undefined as "loss" | "other" | undefined,
-  askedAt: -Infinity,
-  /** Whether the topology avoids the peer, because it did not reply although other nodes depend on it. */
-  isSuspected: false,
-  /** The id of the last view that the peer has reported as shared by all nodes. */
-  settled: undefined as number | undefined,
-  sentStableAt: -Infinity
-})
-
-export interface Peer extends ReturnType<typeof newPeer> {
+/** This replica's knowledge of a peer. It is reset when the peer restarts. */
+export interface Peer {
   readonly id: NodeId
   readonly index: number
+  /** The peer's last report: how many items it has of each log, and the id of its view. */
+  have: ReplicaLogs.Counts
+  view: number | undefined
+  /** The last view that the peer has sent in full, with the names of all logs. */
+  receivedView: ReplicaLogs.View | undefined
+  /** The id of the last view that this replica has sent to the peer in full. */
+  sentView: number | undefined
+  /** The peer's first report that names this node's present log, and so was sent after this node's start. */
+  firstReport: ReplicaLogs.Counts | undefined
+  /**
+   * Why the peer was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are known to
+   * have been lost. Otherwise they may just have been in flight.
+   */
+  asked: "loss" | "other" | undefined
+  /** Whether the topology avoids the peer, because it did not reply although other nodes depend on it. */
+  isSuspected: boolean
+  /** The id of the last view that the peer has reported as shared by all nodes. */
+  settled: number | undefined
+  /** When the peer was last sent the stable counts. */
+  sentStableAt: number
 }
 
-const newReplica = (settings: Settings, seed: number, now: number) => ({
-  settings,
+/** The state of the protocol at one node. Only `step` changes it, in place, and only `ReplicaShell` calls `step`. */
+export interface Replica {
+  readonly settings: Settings
   /** The index of this node. */
-  self: settings.nodeIds.indexOf(settings.self),
-  peers: new Map<NodeId, Peer>(
-    settings.nodeIds.flatMap((id, index) => (id === settings.self ? [] : [[id, { id, index, ...newPeer() }]]))
-  ),
-  logs: ReplicaLogs.make(),
+  readonly self: number
+  readonly peers: ReadonlyMap<NodeId, Peer>
+  readonly logs: ReplicaLogs.Logs
   /**
    * The positions of this node's logs since it started. It appends to the last one. There is more than one only if the
    * node's clock was set back before it started.
    */
-  own: [] as Array<number>,
+  readonly own: Array<number>
 
   /** The time, the actions and the random state of the present step. */
-  now,
-  actions: [] as Array<Action>,
-  random: seed,
+  now: number
+  actions: Array<Action>
+  random: number
   /** The timers that are running. */
-  armed: new Set<Timer>(),
+  readonly armed: Set<Timer>
 
   /** How many of this node's items a peer has, and for how many the application waits. */
-  confirmed: 0,
-  awaited: 0,
-  /** The counts that a target should report before the timer `confirm` fires, and whether it was asked to. */
-  expected: undefined as { readonly counts: ReplicaLogs.Counts; readonly isAsked: boolean } | undefined,
+  confirmed: number
+  awaited: number
+  /** The counts that the hub should report before the timer `hub` fires, and whether it was asked to. */
+  expected: { readonly counts: ReplicaLogs.Counts; readonly isAsked: boolean } | undefined
 
   /** The counts after the last repair, and how many more comparisons follow it. */
-  repaired: [] as ReplicaLogs.Counts,
-  comparisonsLeft: 0,
+  repaired: ReplicaLogs.Counts
+  comparisonsLeft: number
   /** When the timer `quiet` was last restarted. */
-  quietSince: -Infinity,
+  quietSince: number
 
   /** Whether the application waits until this node has caught up with its peers. */
-  catchUp: "not wanted" as "not wanted" | "wanted" | "done",
+  catchUp: "not wanted" | "wanted" | "done"
   /** How often peers were asked for items that this node may have missed. */
-  attempts: 0,
+  attempts: number
 
   /** The id of the last view that all nodes were in. */
-  settled: undefined as number | undefined,
+  settled: number | undefined
+  /** The id of the view at the last flush. */
+  flushedView: number | undefined
   /** The id of the last view that was multicast. Peers that have not reported are likely to know it. */
-  multicastView: undefined as number | undefined,
+  multicastView: number | undefined
   /** When this node has last reported to the collector, and when it has last dropped items. */
-  reportedAt: now,
-  truncatedAt: now
-})
-
-export interface Replica extends ReturnType<typeof newReplica> {}
+  reportedAt: number
+  truncatedAt: number
+}
 
 /** A replica that knows only its own empty log. */
 export const make = (settings: Settings, incarnation: Incarnation, seed: number, now: number): Replica => {
-  const replica = newReplica(settings, seed, now)
-  replica.own.push(learn(replica, [replica.self, incarnation]))
-  return replica
+  const { nodeIds } = settings
+  const self = nodeIds.indexOf(settings.self)
+  const logs = ReplicaLogs.make()
+  return {
+    settings,
+    self,
+    peers: new Map(nodeIds.flatMap((id, index) => (index === self ? [] : [[id, newPeer(id, index)]]))),
+    logs,
+    own: [ReplicaLogs.positionOf(logs, [self, incarnation])],
+    now,
+    actions: [],
+    random: seed,
+    armed: new Set(),
+    confirmed: 0,
+    awaited: 0,
+    expected: undefined,
+    repaired: [],
+    comparisonsLeft: 0,
+    quietSince: -Infinity,
+    catchUp: "not wanted",
+    attempts: 0,
+    settled: undefined,
+    flushedView: undefined,
+    multicastView: undefined,
+    reportedAt: now,
+    truncatedAt: now
+  }
+}
+
+const newPeer = (id: NodeId, index: number): Peer => ({
+  id,
+  index,
+  have: [],
+  view: undefined,
+  receivedView: undefined,
+  sentView: undefined,
+  firstReport: undefined,
+  asked: undefined,
+  isSuspected: false,
+  settled: undefined,
+  sentStableAt: -Infinity
+})
+
+/** Throws if a step has left the replica in a state that the protocol never reaches, whatever its peers send. */
+export const checkInvariants = (replica: Replica): void => {
+  const { confirmed, logs, own } = replica
+  invariant(!ReplicaLogs.isClosed(logs, own.at(-1)!), "a node appends to its newest log")
+  invariant(confirmed <= appendedCount(replica), "only appended items are confirmed")
+  for (const { count, items, pushed, stable, start } of logs.all) {
+    invariant(start <= count && count <= start + items.length, "every counted item is kept or was dropped")
+    invariant(pushed <= count && stable <= count, "only counted items are pushed or stable")
+  }
+}
+
+const invariant = (holds: boolean, text: string): void => {
+  if (!holds) {
+    throw new Error(text)
+  }
 }
 
 /** The log to which this node appends. */
@@ -183,6 +236,21 @@ export const includes = ({ logs }: Replica): Included => logs.all.map((log) => [
 export const reportedCount = ({ logs, own }: Replica, position: number): number =>
   position === own.at(-1) ? logs.all[position]!.pushed : logs.all[position]!.count
 
+/** How many items this replica reports of each node's newest log. */
+export const version = (replica: Replica): VersionVector =>
+  replica.settings.nodeIds.map((_, node) => {
+    const position = replica.logs.newest[node]
+    return position === undefined ? 0 : reportedCount(replica, position)
+  })
+
+/** How many earlier incarnations of this node are known. */
+export const restarts = ({ logs, own, self }: Replica): number =>
+  logs.all.filter(({ node }, position) => node === self && !own.includes(position)).length
+
+/** How many items this replica keeps. `reduce` skips the holes between items that arrived early. */
+export const retained = ({ logs }: Replica): number =>
+  logs.all.reduce((sum, { items }) => items.reduce((count: number) => count + 1, sum), 0)
+
 /**
  * The position of the log with this name. If it is a newer log of a peer, the peer has restarted and may have lost
  * everything, so its earlier reports are forgotten.
@@ -193,7 +261,7 @@ export const learn = ({ logs, peers, settings }: Replica, name: LogName): number
   const position = ReplicaLogs.positionOf(logs, name)
   const peer = peers.get(settings.nodeIds[node]!)
   if (peer !== undefined && newest !== undefined && newest !== logs.newest[node]) {
-    Object.assign(peer, newPeer())
+    Object.assign(peer, newPeer(peer.id, peer.index))
   }
   return position
 }
@@ -203,6 +271,10 @@ export const peersOf = ({ peers }: Replica): ReadonlyArray<Peer> => [...peers.va
 /** Whether all nodes are in this replica's view, so no further item of a closed log can arrive. */
 export const isSettled = ({ logs, settled }: Replica): boolean => settled === ReplicaLogs.currentView(logs).id
 
+/** Whether the view has changed since the last flush, and other nodes may not know it. */
+export const hasNewView = (replica: Replica): boolean =>
+  !isSettled(replica) && replica.flushedView !== ReplicaLogs.currentView(replica.logs).id
+
 /**
  * The first node, which collects the reports of all others to find out which items are stable. Undefined at that node.
  * No other node has to take its place while it is down: it lacks all new items, so none of them can be stable.
@@ -210,7 +282,7 @@ export const isSettled = ({ logs, settled }: Replica): boolean => settled === Re
 export const collectorOf = ({ peers, settings }: Replica): Peer | undefined => peers.get(settings.nodeIds[0]!)
 
 /** The node's current role in the topology, without targets that are not in the cluster. */
-export const roleOf = (replica: Replica) => {
+export const roleOf = (replica: Replica): Omit<Role, "targets"> & { readonly targets: ReadonlyArray<Peer> } => {
   const { nodeIds, self, topology } = replica.settings
   const isSuspected = (node: NodeId) => replica.peers.get(node)?.isSuspected === true
   const role = topology({ self, nodeIds, isSuspected })
@@ -234,9 +306,9 @@ export const someOf = <A>(replica: Replica, choices: ReadonlyArray<A>, count: nu
   })
 }
 
-export const emit = ({ actions }: Replica, action: Action) => void actions.push(action)
+export const emit = ({ actions }: Replica, action: Action): void => void actions.push(action)
 
-export const log = (replica: Replica, level: "Info" | "Warn", text: string) =>
+export const emitLog = (replica: Replica, level: "Info" | "Warn", text: string): void =>
   emit(replica, { _tag: "Log", level, text })
 
 /**

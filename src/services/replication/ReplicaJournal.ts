@@ -1,20 +1,102 @@
 /** Keeps a replica on its node's disk: a checkpoint of the application's state, and the items that followed it. */
-import { Clock, Effect, Schema } from "effect"
+import { Clock, Effect, MutableRef, Ref, Schema, type Scope } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
-import { Count, VersionVector } from "./VersionVector.ts"
-import { logged } from "../Timers.ts"
 import { Incarnation } from "../Incarnation.ts"
+import type { Storage } from "../Storage.ts"
 import { openCheckpointed } from "../storage/Journal.ts"
+import type { StorageError } from "../storage/StorageError.ts"
+import type { Application } from "./Application.ts"
 import { LogName } from "./Gossip.ts"
-import type { Included } from "./Replica.ts"
+import * as Replica from "./Replica.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import { Count, VersionVector } from "./VersionVector.ts"
 
-/** `version` counts the items of `view.logs` that the state includes. Earlier releases also wrote `view.retired`. */
+export interface ReplicaJournal {
+  /** The content of the journal when it was opened. Undefined if it was empty. */
+  readonly recovered: Recovered | undefined
+  /** Records the items of a step, once the application has applied them. The disk is written in the background. */
+  record(event: Replica.Event, actions: ReadonlyArray<Replica.Action>): void
+  /** Completes once every step recorded so far is on the disk. */
+  readonly sync: Effect.Effect<void, StorageError>
+}
+
+/** The fields of the event with which a replica starts, and the state that it includes. */
+export interface Recovered extends Omit<Extract<Replica.Event, { _tag: "Started" }>, "_tag"> {
+  readonly elements: Replica.Items
+}
+
+/** The journal of a node without a disk. */
+export const none: ReplicaJournal = { recovered: undefined, record: () => {}, sync: Effect.void }
+
+/** Opens the journal of the log called `name`, until the scope closes. */
+export const open = Effect.fnUntraced(function* (
+  name: string,
+  replica: Replica.Replica,
+  application: Pick<Application<unknown>, "originOf" | "take">
+): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
+  const { hasSnapshots, nodeIds } = replica.settings
+  /** The number of entries above which another checkpoint is worth its cost. It changes within a step. */
+  const maxEntries = MutableRef.make(minEntries)
+  /** When a failed checkpoint may be written again. On the monotonic clock, as the wall clock may be set back. */
+  const renewAt = yield* Ref.make(0n)
+
+  /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
+  const checkpoint = (): void => {
+    if (hasSnapshots) {
+      const includes = Replica.includes(replica)
+      const elements = application.take()
+      const view = { logs: includes.map(([log]) => log) }
+      MutableRef.set(maxEntries, minEntries + 2 * elements.length)
+      journal.checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count), elements }])
+    }
+  }
+
+  const renew = Effect.gen(function* () {
+    const now = yield* Clock.monotonicTimeNanos
+    if (yield* Ref.modify(renewAt, (at) => (now < at ? [false, at] : [true, now + renewalNanos]))) {
+      checkpoint()
+    }
+  })
+
+  const isOurs = (entry: typeof Entry.Type) =>
+    "nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)
+  const { journal, recovered } = yield* openCheckpointed(name, Entry, isOurs, renew)
+  const isNew = recovered.length === 0
+
+  const append = (log: LogName, first: number, items: Replica.Items): void =>
+    journal.appendUnsafe({ ...application.originOf(log), first, items })
+
+  return {
+    recovered: isNew ? undefined : recover(recovered, nodeIds),
+    record: (event, actions) => {
+      if (event._tag === "Started") {
+        // The items that a node delivers at its start are in its journal already.
+        return isNew ? undefined : checkpoint()
+      }
+      if (event._tag === "Appended") {
+        const own = Replica.ownLog(replica)
+        append(ReplicaLogs.nameOf(own), own.count - 1, [event.item])
+      }
+      for (const action of actions) {
+        if (action._tag === "Deliver") {
+          append(action.log, action.first, action.items)
+        }
+      }
+      if (actions.some(({ _tag }) => _tag === "Merge") || journal.isLongerThan(maxEntries.current)) {
+        checkpoint()
+      }
+    },
+    sync: journal.sync
+  }
+})
+
+/** `version` counts the items of `view.logs` that the state includes. */
 const Checkpoint = Schema.Struct({
   nodeIds: Schema.Array(NodeId),
   view: Schema.Struct({
     logs: Schema.Array(LogName),
-    /** Closed logs that were identical on all nodes, with their counts. */
+    /** Further closed logs, with their counts. This field is read, but never written. */
     retired: Schema.optionalKey(Schema.Array(Schema.Tuple([Count, Incarnation, Count])))
   }),
   version: VersionVector,
@@ -26,60 +108,13 @@ const Items = Schema.Struct({ node: NodeId, incarnation: Incarnation, first: Cou
 
 const Entry = Schema.Union([Checkpoint, Items])
 
-/** Opens the journal of a log. `renew` makes a checkpoint of the current state. */
-export const open = Effect.fnUntraced(function* (
-  name: string,
-  nodeIds: ReadonlyArray<NodeId>,
-  renew: Effect.Effect<void>
-) {
-  const scope = yield* Effect.scope
-  /** When the state may be written again. On the monotonic clock, as the wall clock may be set back for hours. */
-  let nextNanos = 0n
-  const renewSeldom = Effect.gen(function* () {
-    const now = yield* Clock.monotonicTimeNanos
-    if (now >= nextNanos) {
-      nextNanos = now + renewalNanos
-      yield* renew
-    }
-  })
-  const { journal, recovered } = yield* openCheckpointed(
-    name,
-    Entry,
-    (entry) => ("nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)),
-    renewSeldom
-  )
-  let checkpointed = 0
-
-  return {
-    /** The content of the journal when it was opened. Undefined if it was empty. */
-    recovered: recovered.length === 0 ? undefined : recover(recovered, nodeIds),
-    append: journal.append,
-    /** Whether the journal has become so long that another checkpoint is worth its cost. */
-    isLong: (): boolean => journal.isLongerThan(minEntries + 2 * checkpointed),
-    /** Replaces all entries by a checkpoint, in the background. If that fails, the next `sync` tries again. */
-    checkpoint: (includes: Included, elements: ReadonlyArray<Schema.Json>): Effect.Effect<void> => {
-      checkpointed = elements.length
-      const view = { logs: includes.map(([name]) => name) }
-      return journal.checkpoint([{ nodeIds, view, version: includes.map(([, count]) => count), elements }]).pipe(
-        Effect.catch(({ text }) => Effect.logWarning("Could not write a checkpoint", text)),
-        logged("a checkpoint"),
-        Effect.forkIn(scope),
-        Effect.asVoid
-      )
-    },
-    /** Completes once every entry appended so far is on the disk, or a checkpoint that includes it. */
-    sync: journal.sync
-  }
-})
-
 /** While the disk keeps failing, not every request should encode the whole state. */
 const renewalNanos = 100_000_000n
 
 /** Without a checkpoint, the journal may grow to this many entries. A starting node reads them quickly. */
 const minEntries = 1_000
 
-/** The event with which a replica starts, and the state that it includes. */
-const recover = (entries: ReadonlyArray<typeof Entry.Type>, nodeIds: ReadonlyArray<NodeId>) => {
+const recover = (entries: ReadonlyArray<typeof Entry.Type>, nodeIds: ReadonlyArray<NodeId>): Recovered => {
   const checkpoint = entries.findLast((entry) => "elements" in entry)
   const { logs = [], retired = [] } = checkpoint?.view ?? {}
   return {

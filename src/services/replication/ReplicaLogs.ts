@@ -12,7 +12,7 @@
 import type { Schema } from "effect"
 import type { Incarnation } from "../Incarnation.ts"
 import { murmurMix } from "./hash.ts"
-import type { LogName } from "./Gossip.ts"
+import { isReadable, type LogName } from "./Gossip.ts"
 
 /** A log. Its items are numbered from 0. */
 export interface Log {
@@ -78,10 +78,6 @@ export const isClosed = ({ all, newest }: Logs, position: number): boolean => ne
 
 export const counts = ({ all }: Logs): Counts => all.map(({ count }) => count)
 
-/** Whether `some` counts an item that `others` does not. */
-export const isAhead = (some: Counts, others: Counts): boolean =>
-  some.some((count, position) => count > (others[position] ?? 0))
-
 /**
  * Adds items to a log. Returns the items that now follow the earlier items without a gap, and the number of the first.
  */
@@ -93,8 +89,9 @@ export const add = (
 ): readonly [first: number, items: ReadonlyArray<Schema.Json>] => {
   const log = logs.all[position]!
   for (const [index, item] of items.entries()) {
-    if (first + index >= log.count && first + index < log.count + maxEarly) {
-      log.items[first + index - log.start] = item
+    const seq = first + index
+    if (seq >= log.count && seq < log.count + maxEarly) {
+      log.items[seq - log.start] = isReadable(item) ? item : tombstone(nameOf(log), seq)
     }
   }
   const before = log.count
@@ -106,6 +103,16 @@ export const add = (
   }
   return [before, log.items.slice(before - log.start, log.count - log.start)]
 }
+
+/**
+ * Takes the place of an item that a node could not read, so the log can go on, at this node and at those to which it
+ * relays. A tombstone names its own position, which keeps it apart from the values of clients.
+ */
+const tombstone = ([node, incarnation]: LogName, seq: number): string =>
+  `unreadable item ${seq} of log ${node} ${incarnation}`
+
+export const isTombstone = (item: Schema.Json, log: LogName, seq: number): boolean =>
+  typeof item === "string" && item === tombstone(log, seq)
 
 /** Counts the first `count` items of a log without having them, as they are part of a state that was merged. */
 export const skip = (logs: Logs, position: number, count: number): void => {

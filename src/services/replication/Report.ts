@@ -25,7 +25,6 @@ export const send = (replica: Replica, to: Peer, fields: Partial<Gossip>) => {
 /** Asks a peer to reply with the items that this replica lacks. `Peer.asked` explains `why`. */
 export const ask = (replica: Replica, peer: Peer, ask: "always" | "difference", why: "loss" | "other") => {
   peer.asked = why
-  peer.askedAt = replica.now
   send(replica, peer, { ask })
 }
 

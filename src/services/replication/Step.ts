@@ -1,7 +1,7 @@
 /**
  * The protocol that brings the items of every node to all nodes, as a state machine: `step(replica, event, now)`
- * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own. `Replication`
- * is the shell around it.
+ * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own.
+ * `ReplicaShell` is the shell around it.
  *
  * Every node appends its items to a log of its own, and pushes new items along the topology once. Every message also
  * reports how many items of each log its sender has. These counts reveal which items were lost, which have arrived,
@@ -19,8 +19,8 @@
  *
  * **Truncation.** An item is stable once all nodes have reported it (Wuu and Bernstein, 1984). Nodes drop stable items,
  * as no node will request them. A node that cannot be reached does not report new items, so the others keep those
- * items. Any node can find out which items are stable, but most receive few reports. So all nodes report to the first
- * node, and messages pass the stable counts on.
+ * items, up to `maxRetained` of each log. Any node can find out which items are stable, but most receive few reports.
+ * So all nodes report to the first node, and messages pass the stable counts on.
  *
  * **Restarts.** Now n2 is cut off, and n1 restarts with empty memory. It is a new incarnation, and opens a new log,
  * n1′. Its earlier log is closed: nothing is appended to it again, but other nodes still pass on its items. n1 asks a
@@ -34,7 +34,7 @@
  * From now on n0 ignores delayed messages of n1's earlier incarnation. New items are not stable, as n2 has not reported
  * them, so n0 and n1 keep them.
  *
- * **Views** (`Logs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its view to
+ * **Views** (`ReplicaLogs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its view to
  * each peer once. Later messages only have the id of the view, and `have` counts only the present log of each node.
  * This keeps messages short, however often nodes restart. n0 has sent its new view while n2 was cut off. So when n2 can
  * be reached again, it receives an id that it does not know, and asks:
@@ -60,11 +60,12 @@ import { type Gossip, isSound } from "./Gossip.ts"
 import {
   type Action,
   arm,
+  checkInvariants,
   emit,
+  emitLog,
   type Event,
   type Items,
   learn,
-  log,
   oneOf,
   ownLog,
   type Peer,
@@ -74,11 +75,13 @@ import {
   type Timer
 } from "./Replica.ts"
 import { align, ask, noteReport, readView, send, sendViewAgain } from "./Report.ts"
+import { isAhead } from "./VersionVector.ts"
 
 export const step = (replica: Replica, event: Event, now: number): ReadonlyArray<Action> => {
   replica.now = now
   replica.actions = []
   handle(replica, event)
+  checkInvariants(replica)
   return replica.actions
 }
 
@@ -90,22 +93,21 @@ const handle = (replica: Replica, event: Event): void => {
       const own = ownLog(replica)
       own.items[own.count - own.start] = event.item
       own.count += 1
+      limitRetained(replica, own)
       return event.isFlushing === true ? undefined : Delivery.scheduleFlush(replica, "own")
     }
     case "FlushWanted":
       return Delivery.scheduleFlush(replica, "own")
     case "ConfirmationWanted":
       replica.awaited = Math.max(replica.awaited, event.count)
-      return Delivery.expectConfirmation(replica)
+      return replica.awaited > replica.confirmed ? arm(replica, "confirm", "if idle") : undefined
     case "CatchUpWanted":
-      replica.catchUp = "wanted"
-      replica.attempts = 0
-      return askForMissed(replica)
+      return replica.catchUp === "not wanted" ? beginCatchUp(replica) : undefined
     case "Received":
     case "Fetched": {
       const peer = replica.peers.get(event.src)
       if (peer === undefined) {
-        return log(replica, "Warn", `Dropped a message of another cluster from ${event.src}`)
+        return emitLog(replica, "Warn", `Dropped a message of another cluster from ${event.src}`)
       }
       return event._tag === "Received" ? receive(replica, peer, event.message) : mergeSnapshot(replica, peer, event)
     }
@@ -118,6 +120,7 @@ const handle = (replica: Replica, event: Event): void => {
 const onTimer = (replica: Replica, timer: Timer) => {
   switch (timer) {
     case "flush":
+      replica.flushedView = ReplicaLogs.currentView(replica.logs).id
       return Delivery.push(replica)
     case "quiet":
       return Delivery.onQuiet(replica)
@@ -125,6 +128,8 @@ const onTimer = (replica: Replica, timer: Timer) => {
       return Delivery.onRepair(replica)
     case "confirm":
       return Delivery.onConfirm(replica)
+    case "hub":
+      return Delivery.onHub(replica)
     case "start":
     case "catch up":
       return askForMissed(replica)
@@ -152,6 +157,12 @@ const start = (replica: Replica, { includes, runs }: Extract<Event, { _tag: "Sta
     askForMissed(replica)
     Delivery.compareWhenQuiet(replica)
   }
+}
+
+const beginCatchUp = (replica: Replica): void => {
+  replica.catchUp = "wanted"
+  replica.attempts = 0
+  askForMissed(replica)
 }
 
 /**
@@ -182,7 +193,7 @@ const endIfCaughtUp = (replica: Replica) => {
   const reports = peersOf(replica).flatMap(({ firstReport }) => (firstReport === undefined ? [] : [firstReport]))
   // This node and half of its peers, rounded up, are a majority.
   const needed = attempts < maxAttempts ? peers.size : Math.ceil(peers.size / 2)
-  const lacksNone = () => !reports.some((have) => ReplicaLogs.isAhead(have, ReplicaLogs.counts(logs)))
+  const lacksNone = () => !reports.some((have) => isAhead(have, ReplicaLogs.counts(logs)))
   if (catchUp === "wanted" && reports.length >= needed && lacksNone()) {
     replica.catchUp = "done"
     emit(replica, { _tag: "CaughtUp" })
@@ -193,7 +204,7 @@ const endIfCaughtUp = (replica: Replica) => {
 const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   const { nodeIds } = replica.settings
   if (!isSound(message, sender.index, replica.self, nodeIds.length)) {
-    return log(replica, "Warn", `Dropped a message of another cluster from ${sender.id}`)
+    return emitLog(replica, "Warn", `Dropped a message of another cluster from ${sender.id}`)
   }
   Delivery.forward(replica, sender, message)
   const peer = message.from === undefined ? sender : replica.peers.get(nodeIds[message.from]!)!
@@ -202,8 +213,9 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
   if (view === undefined) {
     // Either one of the two nodes has restarted and the other does not know yet, or the message with the view was lost.
     sendViewAgain(replica, peer)
-    if (peer.asked === undefined || replica.now - peer.askedAt >= askAgainAfter) {
+    if (peer.asked === undefined || !replica.armed.has(`gap ${peer.index}`)) {
       ask(replica, peer, "difference", "other")
+      arm(replica, `gap ${peer.index}`, "if idle")
     }
   } else if (view.present.includes(replica.logs.newest[peer.index]!)) {
     accept(replica, peer, view, message)
@@ -223,11 +235,11 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
   const { logs, own } = replica
   const positions = typeof message.logs === "number" ? view.present : message.logs.map((name) => learn(replica, name))
   if (positions.length !== message.have.length) {
-    return log(replica, "Warn", `Dropped a message of another cluster from ${peer.id}`)
+    return emitLog(replica, "Warn", `Dropped a message of another cluster from ${peer.id}`)
   }
   const have = align(replica, view, positions, message.have)
   if (own.some((position) => have[position]! > logs.all[position]!.count)) {
-    return log(replica, "Warn", `Dropped a message: ${peer.id} reports more items of this node than there are`)
+    return emitLog(replica, "Warn", `Dropped a message: ${peer.id} reports more items of this node than there are`)
   }
 
   // 1. The report: which items the peer has. Noting it also clears `asked`.
@@ -261,7 +273,7 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
   if (message.ask !== undefined) {
     Delivery.answer(replica, peer, message.ask)
   }
-  if (ReplicaLogs.isAhead(have, ReplicaLogs.counts(logs))) {
+  if (isAhead(have, ReplicaLogs.counts(logs))) {
     arm(replica, `gap ${peer.index}`, "if idle")
   }
 }
@@ -296,6 +308,7 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
   const [next, added] = ReplicaLogs.add(replica.logs, position, first, items)
   if (added.length > 0) {
     emit(replica, { _tag: "Deliver", log: ReplicaLogs.nameOf(log), first: next, items: added })
+    limitRetained(replica, log)
   }
   return added.length > 0
 }
@@ -313,7 +326,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
   const { elements, from, includes } = snapshot
   const names = includes.map(([name]) => name)
   if (names.some(([node]) => node >= settings.nodeIds.length)) {
-    return log(replica, "Warn", `Dropped a snapshot of another cluster from ${peer.id}`)
+    return emitLog(replica, "Warn", `Dropped a snapshot of another cluster from ${peer.id}`)
   }
   const newest = logs.all[logs.newest[peer.index] ?? -1]?.incarnation ?? -Infinity
   if (from < newest) {
@@ -365,6 +378,16 @@ const truncate = (replica: Replica) => {
   }
 }
 
+/**
+ * Drops the older half of a log that has become too long, although a peer may lack these items. That peer will receive
+ * a snapshot, so a node that is down for long does not fill the memory of the others.
+ */
+const limitRetained = ({ settings }: Replica, log: ReplicaLogs.Log): void => {
+  if (settings.hasSnapshots && log.count - log.start > maxRetained) {
+    ReplicaLogs.drop(log, log.count - maxRetained / 2)
+  }
+}
+
 /** Settles the view of this replica if all peers are in it, or if this peer has reported that all nodes are. */
 const settleIfAgreed = (replica: Replica, peer: Peer) => {
   const { id } = ReplicaLogs.currentView(replica.logs)
@@ -391,8 +414,8 @@ const settle = (replica: Replica) => {
 /** How often a node asks its peers after its start before it continues without those that do not reply. */
 const maxAttempts = 3
 
-/** Milliseconds before a peer whose messages cannot be read is asked again. */
-const askAgainAfter = 1_000
+/** The most items of one log that a replica keeps, if snapshots can replace them. */
+export const maxRetained: number = 100_000
 
 /**
  * Milliseconds from one truncation to the next. A request that is in flight for longer is answered with a snapshot,

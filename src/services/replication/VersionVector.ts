@@ -22,11 +22,11 @@ export const empty = (size: number): Array<number> => Array.from({ length: size 
 /** Whether both count the same items. */
 export const equals = (a: VersionVector, b: VersionVector): boolean => a.every((count, index) => count === b[index])
 
-/** Whether `a` counts an item that `b` does not. */
+/** Whether `a` counts an item that `b` does not. Counts that are missing at the end of `b` are 0. */
 export const isAhead = (a: VersionVector, b: VersionVector): boolean => {
   // Called several times for each message.
   for (let i = 0; i < a.length; i++) {
-    if (a[i]! > b[i]!) {
+    if (a[i]! > (b[i] ?? 0)) {
       return true
     }
   }

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, type Schema } from "effect"
-import { singleNode } from "../../../src/challenges/3-broadcast/Broadcast.ts"
+import { layer as singleNode } from "../../../src/challenges/3-broadcast/singleNode.ts"
+import { canonicalText } from "../../../src/protocol/Json.ts"
 import { anyJson } from "../../protocol/parsable.ts"
 import * as TestNode from "../../services/TestNode.ts"
-import { canonicalText } from "./canonicalText.ts"
 
 describe("broadcast on a single node", () => {
   it.effect("starts with no values", () =>

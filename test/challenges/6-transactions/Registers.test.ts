@@ -1,12 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Arbitrary, Effect, Schema } from "effect"
+import { Order, Result, Schema } from "effect"
 import * as Registers from "../../../src/challenges/6-transactions/Registers.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
 import type { MicroOperation } from "../../../src/protocol/WorkloadCalls.ts"
 
-const make = () => Registers.make<number>((a, b) => a - b)
+const execute = <Version>(registers: Registers.Registers<Version>, ...txn: ReadonlyArray<MicroOperation>) =>
+  Result.getOrThrow(Registers.execute(registers, txn))
 
-const read = (registers: ReturnType<typeof Registers.make<number>>, ...keys: ReadonlyArray<Schema.Json>) =>
-  registers.execute([keys.map((key) => ["r", key, null] as const)]).completed[0]!.map(([, , value]) => value)
+const read = <Version>(registers: Registers.Registers<Version>, ...keys: ReadonlyArray<Schema.Json>) =>
+  execute(registers, ...keys.map((key) => ["r", key, null] as const)).completed.map(([, , value]) => value)
 
 const Write = Schema.Struct({
   version: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 50 })),
@@ -15,149 +17,79 @@ const Write = Schema.Struct({
 
 describe("Registers", () => {
   it("return null for a key that was never written", () => {
-    assert.deepStrictEqual(read(make(), 1, "x", [], {}), [null, null, null, null])
+    assert.deepStrictEqual(read(Registers.empty, 1, "x", [], {}), [null, null, null, null])
   })
 
   it("show uncommitted writes only to their own transaction", () => {
-    const registers = make()
-    registers.apply([["x", "old"]], 1)
-    const txn: ReadonlyArray<MicroOperation> = [
+    const registers = Registers.write(Registers.empty, [["x", "old"]])
+    const { completed, writes } = execute(
+      registers,
       ["r", "x", null],
       ["w", "x", "new"],
       ["r", "x", null],
       ["r", "y", null],
       ["w", "y", 1],
       ["r", "y", null]
-    ]
-    const { completed, writes } = registers.execute([txn])
+    )
     assert.deepStrictEqual(completed, [
-      [
-        ["r", "x", "old"],
-        ["w", "x", "new"],
-        ["r", "x", "new"],
-        ["r", "y", null],
-        ["w", "y", 1],
-        ["r", "y", 1]
-      ]
+      ["r", "x", "old"],
+      ["w", "x", "new"],
+      ["r", "x", "new"],
+      ["r", "y", null],
+      ["w", "y", 1],
+      ["r", "y", 1]
     ])
     assert.deepStrictEqual(read(registers, "x", "y"), ["old", null])
-    registers.apply(writes, 2)
-    assert.deepStrictEqual(read(registers, "x", "y"), ["new", 1])
+    assert.deepStrictEqual(read(Registers.write(registers, writes), "x", "y"), ["new", 1])
   })
 
   it("keep only a transaction's last write to each key, even if it writes null", () => {
-    const registers = make()
-    const { writes } = registers.execute([
-      [
-        ["w", "x", 1],
-        ["w", "y", 5],
-        ["w", "x", 2],
-        ["w", "x", null]
-      ]
+    const registers = Registers.write(Registers.empty, [["x", "old"]])
+    const { completed, writes } = execute(registers, ["w", "x", 1], ["w", "y", 5], ["w", "x", null], ["r", "x", null])
+    assert.deepStrictEqual(completed[3], ["r", "x", null])
+    assert.deepStrictEqual(writes, [
+      ["x", null],
+      ["y", 5]
     ])
-    assert.sameDeepMembers(
-      [...writes],
-      [
-        ["x", null],
-        ["y", 5]
-      ]
-    )
-  })
-
-  it("run transactions one after another", () => {
-    const { completed, writes } = make().execute([
-      [
-        ["w", "x", 1],
-        ["w", "y", 1]
-      ],
-      [
-        ["r", "x", null],
-        ["w", "x", 2]
-      ],
-      [["r", "x", null]]
-    ])
-    assert.deepStrictEqual(completed.slice(1), [
-      [
-        ["r", "x", 1],
-        ["w", "x", 2]
-      ],
-      [["r", "x", 2]]
-    ])
-    assert.deepStrictEqual(
-      new Map(writes as ReadonlyArray<[string, number]>),
-      new Map([
-        ["x", 2],
-        ["y", 1]
-      ])
-    )
   })
 
   it("accept an empty transaction", () => {
-    assert.deepStrictEqual(make().execute([[]]), { completed: [[]], writes: [] })
+    assert.deepStrictEqual(execute(Registers.empty), { completed: [], writes: [] })
   })
 
   it("compare keys by value", () => {
-    const registers = make()
-    const keys: ReadonlyArray<Schema.Json> = [
-      0,
-      "0",
-      null,
-      "null",
-      false,
-      "",
-      [],
-      {},
-      [0],
-      ["0"],
-      [[0]],
-      { a: 1 },
-      { a: [1, { b: null }] },
-      { b: 1 },
-      "constructor",
-      "__proto__",
-      1.5,
-      2 ** 53
-    ]
-    registers.apply(
-      keys.map((key, index) => [key, index]),
-      1
-    )
-    const copies = keys.map((key) => JSON.parse(JSON.stringify(key)) as Schema.Json)
-    assert.deepStrictEqual(
-      read(registers, ...copies),
-      keys.map((_, index) => index)
-    )
-    registers.apply([[{ x: 1, y: [2] }, "found"]], 1)
+    const texts = `0 "0" null "null" false "" [] {} [0] ["0"] [[0]] {"a":1} {"a":[1,{"b":null}]} {"b":1} "constructor"
+      "__proto__" 1.5 9007199254740992 9007199254740993 {"rawJSON":"9007199254740993"}`.split(/\s+/)
+    const keys = () => texts.map((text) => parseJson(text) as Schema.Json)
+    const registers = Registers.write(Registers.empty, [
+      ...keys().map((key, index) => [key, index] as const),
+      [{ x: 1, y: [2] }, "found"]
+    ])
+    assert.deepStrictEqual(read(registers, ...keys()), [...texts.keys()])
     assert.deepStrictEqual(read(registers, { y: [2], x: 1 }, -0), ["found", 0])
   })
 
-  it.effect.prop(
+  it("run a transaction whose reply has the maximum length, and refuse one more character", () => {
+    const registers = Registers.write(Registers.empty, [[1, "x".repeat(1 << 20)]])
+    const reads = Array.from({ length: 63 }, () => ["r", 1, null] as const)
+    const padded = (length: number) => [...reads, ["w", 2, "y".repeat(length)] as const]
+    const room = Registers.maxReplyLength - JSON.stringify(execute(registers, ...padded(0)).completed).length
+    assert.isTrue(Result.isSuccess(Registers.execute(registers, padded(room))))
+    assert.match(Result.getOrThrow(Result.flip(Registers.execute(registers, padded(room + 1)))).text, /longer than/)
+  })
+
+  it.prop(
     "converge to the latest write of each key, regardless of the order of writes",
-    [Arbitrary.schema(Schema.Array(Write)), Schema.Int],
-    ([all, seed]) =>
-      Effect.sync(() => {
-        const writes = [...new Map(all.map((write) => [write.version, write])).values()]
-        const rotated = writes.map((_, i) => writes[(i + Math.abs(seed)) % writes.length]!)
-        const results = [writes, rotated, writes.toReversed()].map((order) => {
-          const registers = make()
-          for (const { keys, version } of order) {
-            registers.apply(
-              keys.map((key) => [key, version]),
-              version
-            )
-          }
-          return read(registers, "a", "b", "c")
-        })
-        const latest = ["a", "b", "c"].map((key) =>
-          writes.reduce<number | null>(
-            (newest, { keys, version }) =>
-              (keys as ReadonlyArray<string>).includes(key) && version > (newest ?? 0) ? version : newest,
-            null
-          )
-        )
-        for (const result of results) {
-          assert.deepStrictEqual(result, latest)
-        }
-      })
+    [Schema.Array(Write), Schema.Int],
+    ([all, seed]) => {
+      const rotated = all.map((_, i) => all[(i + Math.abs(seed % 1_000)) % all.length]!)
+      const latest = (["a", "b", "c"] as const).map(
+        (key) => Math.max(0, ...all.filter(({ keys }) => keys.includes(key)).map(({ version }) => version)) || null
+      )
+      for (const order of [all, rotated, all.toReversed()]) {
+        const written = order.flatMap(({ keys, version }) => keys.map((key) => [key, version, version] as const))
+        assert.deepStrictEqual(read(Registers.merge(Registers.empty, written, Order.Number), "a", "b", "c"), latest)
+      }
+    }
   )
 })

@@ -179,13 +179,13 @@ export const make = ({
         // Constant, or without effect on later steps.
         actions: undefined,
         now: undefined,
+        flushedView: undefined,
         logs: [replica.logs.all, replica.logs.reported],
         random: undefined,
         settings: undefined,
         armed: [...replica.armed].toSorted(),
         peers: Array.from(replica.peers.values(), (peer) => ({
           ...peer,
-          askedAt: isRecent(peer.askedAt),
           sentStableAt: hasSnapshots && isRecent(peer.sentStableAt)
         })),
         quietSince: isRecent(replica.quietSince),

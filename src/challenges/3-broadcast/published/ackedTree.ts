@@ -6,38 +6,38 @@
  * up to five hops among 25 nodes. Nothing is lost. But while a node cannot be reached, its neighbours keep a fiber for
  * each value that it lacks, and all nodes behind it wait for these values too.
  */
-import { Effect, Schedule } from "effect"
+import { Effect, type Layer, Schedule, type Scope } from "effect"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import * as Topology from "../../../services/replication/Topology.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Repeats each message along the tree until it is acknowledged. */
-export const layer = Dissemination.layer(({ learn }) =>
-  Effect.map(
-    relay(learn),
-    (pass): Dissemination.Disseminate =>
-      (value) =>
-        pass([value])
-  )
+export const layer: Layer.Layer<never, never, RpcServer | Node> = Dissemination.layer(
+  Effect.fnUntraced(function* ({ learn }) {
+    const relay = yield* joinTree(learn)
+    return (value) => relay([value])
+  })
 )
 
 /** Relays values along the tree. Returns a function that sends the node's own values without awaiting replies. */
-export const relay = Effect.fnUntraced(function* (learn: Dissemination.LocalState["learn"]) {
+export const joinTree = Effect.fnUntraced(function* (
+  learn: Dissemination.LocalState["learn"]
+): Effect.fn.Return<Dissemination.Relay, never, Node | Scope.Scope> {
   const node = yield* Node
   const scope = yield* Effect.scope
   const { targets } = Topology.tree(4)({ self: node.id, nodeIds: node.nodeIds, isSuspected: () => false })
-
-  const pass = Dissemination.passing(Effect.succeed(targets), (id, values) =>
+  const relay = Dissemination.relayTo(Effect.succeed(targets), (id, values) =>
     node
-      .call(Dissemination.AcknowledgedTell, id, { values }, { schedule: patience })
-      .pipe(Effect.retry(again), Effect.ignore, Effect.forkIn(scope))
+      .call(Dissemination.AcknowledgedTell, id, { values }, { schedule: timeout })
+      .pipe(Effect.retry(backOff), Effect.ignore, Effect.forkIn(scope))
   )
-  yield* node.handle(Dissemination.AcknowledgedTell, ({ values }, { src }) => Effect.as(pass(learn(values), src), {}))
-  return pass
+  yield* Dissemination.acknowledgeAndRelay(learn, relay)
+  return relay
 })
 
 /** How long a node waits for an acknowledgement. */
-const patience = Schedule.duration("1 second")
+const timeout = Schedule.duration("1 second")
 
-/** Delays between two attempts, in addition to {@link patience}. */
-const again = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("1 second")]).pipe(Schedule.jittered)
+/** Delays between two attempts, in addition to the {@link timeout}. */
+const backOff = Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("1 second")]).pipe(Schedule.jittered)

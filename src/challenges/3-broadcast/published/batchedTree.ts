@@ -1,26 +1,28 @@
 /**
- * Batched tree: the tree of {@link relay}, but a node collects the values of its clients for a second and sends them as
+ * Batched tree: the tree of {@link joinTree}, but a node collects the values of its clients for a second and sends them as
  * one message, which the other nodes relay at once.
  *
  * After emilioziniades/gossip-gloomers, 3e. A batch costs 2(n − 1) messages, however many values it contains. The price
  * is latency: a value waits half a second on average before its first hop.
  */
-import { Effect, Schedule, type Schema } from "effect"
+import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import type { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
-import { relay } from "./ackedTree.ts"
+import { joinTree } from "./ackedTree.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends one batch a second along the tree. */
-export const layer = Dissemination.layer(
+export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Dissemination.layer(
   Effect.fnUntraced(function* ({ learn }) {
     const timers = yield* Timers
-    const pass = yield* relay(learn)
-    const waiting: Array<Schema.Json> = []
+    const relay = yield* joinTree(learn)
+    const batch = yield* Ref.make(Chunk.empty<Schema.Json>())
     yield* timers.recur(
       "broadcast: send the batch",
       Schedule.spaced("1 second"),
-      Effect.suspend(() => pass(waiting.splice(0)))
+      Effect.flatMap(Ref.getAndSet(batch, Chunk.empty()), (values) => relay(Chunk.toArray(values)))
     )
-    return (value) => Effect.sync(() => void waiting.push(value))
+    return (value) => Ref.update(batch, Chunk.append(value))
   })
 )

@@ -6,16 +6,19 @@
  * value costs 2E − n + 1 messages, and as many hops as the diameter of the graph: 56 and 8 on the official grid of 25
  * nodes. If a message is lost, its value reaches the nodes behind that link only by another path.
  */
-import { Effect } from "effect"
+import { Effect, type Layer } from "effect"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends every new value once to all neighbours except its sender. */
-export const layer = Dissemination.layer(
+export const layer: Layer.Layer<never, never, RpcServer | Node> = Dissemination.layer(
   Effect.fnUntraced(function* ({ learn, neighbours }) {
     const node = yield* Node
-    const pass = Dissemination.passing(neighbours, (id, values) => node.send(Dissemination.Tell, id, { values }))
-    yield* node.receive(Dissemination.Tell, ({ values }, { src }) => pass(learn(values), src))
-    return (value) => pass([value])
+    const relay = Dissemination.relayTo(neighbours, (id, values) => node.send(Dissemination.Tell, id, { values }))
+    yield* node.receive(Dissemination.Tell, ({ values }, { src }) =>
+      Effect.flatMap(learn(values), (fresh) => relay(fresh, src))
+    )
+    return (value) => relay([value])
   })
 )

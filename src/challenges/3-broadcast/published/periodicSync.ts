@@ -8,21 +8,17 @@
  * With `toFew`, values go to log₂ n random nodes, and a value reaches all others in about three periods, as a rumour
  * does. The author of `primaryBackup.ts` suggested this, or √n nodes. In a cluster of 25, both are five.
  */
-import { Effect, Random, Schedule } from "effect"
+import { type Duration, Effect, type Layer, Random, Schedule, type Scope } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
+import * as GrowOnlySet from "../GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends all values every half a second. */
-export const layer = (receivers: Receivers): NodeLayer =>
-  Dissemination.layer(
-    Effect.fnUntraced(function* (local) {
-      yield* every("500 millis", receivers, local)
-      return () => Effect.void
-    })
-  )
+export const layer = (receivers: Receivers): Layer.Layer<never, never, RpcServer | Node | Timers> =>
+  Dissemination.layer((local) => Effect.as(every("500 millis", receivers, local), () => Effect.void))
 
 /** Chooses the nodes that are sent all values, anew for each period. */
 export type Receivers = (peers: ReadonlyArray<NodeId>) => Effect.Effect<ReadonlyArray<NodeId>>
@@ -36,22 +32,20 @@ export const toFew: Receivers = (peers) =>
 
 /** Sends all values at this interval with jitter. */
 export const every = Effect.fnUntraced(function* (
-  interval: Parameters<typeof Schedule.spaced>[0],
+  interval: Duration.Input,
   receivers: Receivers,
-  { learn, values }: Dissemination.LocalState
-) {
+  { known, learn }: Dissemination.LocalState
+): Effect.fn.Return<void, never, Node | Timers | Scope.Scope> {
   const node = yield* Node
   const timers = yield* Timers
-  yield* node.receive(Dissemination.Tell, (told) => Effect.sync(() => void learn(told.values)))
+  yield* node.receive(Dissemination.Tell, ({ values }) => Effect.asVoid(learn(values)))
   yield* timers.recur(
     "broadcast: full sync",
     Schedule.jittered(Schedule.spaced(interval)),
     Effect.gen(function* () {
-      const all = [...values]
-      if (all.length > 0) {
-        for (const id of yield* receivers(node.peers)) {
-          yield* node.send(Dissemination.Tell, id, { values: all })
-        }
+      const values = GrowOnlySet.toArray(yield* known)
+      for (const id of values.length === 0 ? [] : yield* receivers(node.peers)) {
+        yield* node.send(Dissemination.Tell, id, { values })
       }
     })
   )

@@ -10,49 +10,57 @@
  * they lack, and sends them only those. Values that other nodes lack wait for the full sync. If that sync is sent to a
  * few nodes only, a value that was lost twice on the way to a node may be missing there for more than ten seconds.
  */
-import { Effect, Random, Schedule, Schema } from "effect"
+import { Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import * as OneWay from "../../../protocol/OneWay.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
-import * as PeriodicSync from "./periodicSync.ts"
+import * as GrowOnlySet from "../GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
+import * as PeriodicSync from "./periodicSync.ts"
 
-/** Sends a value to all nodes at once, and again from its backup. */
-export const layer = ({
-  repeat,
-  sync
-}: {
+export interface Options {
+  /** Whether a backup repeats all of its values, or only those that some nodes are missing. */
   readonly repeat: "all" | "missing"
   readonly sync: PeriodicSync.Receivers
-}): NodeLayer =>
+}
+
+/** Sends a value to all nodes at once, and again from its backup. */
+export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcServer | Node | Timers> =>
   Dissemination.layer(
     Effect.fnUntraced(function* (local) {
       const node = yield* Node
       const timers = yield* Timers
       const { peers } = node
-      const toAll = (values: ReadonlyArray<Schema.Json>) =>
+      const entrusted = yield* Ref.make(Chunk.empty<Schema.Json>())
+
+      const toAll = (values: Dissemination.Values) =>
         Effect.forEach(peers, (id) => node.send(Dissemination.Tell, id, { values }), { discard: true })
 
-      yield* node.handle(Missing, ({ values }) => Effect.sync(() => ({ values: local.missing(values) })))
-      const toSomeThatLack = Effect.fnUntraced(function* (values: ReadonlyArray<Schema.Json>) {
+      const toSomeThatLack = Effect.fnUntraced(function* (values: Dissemination.Values) {
         for (const id of (yield* Random.shuffle(peers)).slice(0, 3)) {
           const missing = yield* node
-            .call(Missing, id, { values }, { schedule: patience })
+            .call(Missing, id, { values }, { schedule: timeout })
             .pipe(Effect.orElseSucceed(() => ({ values: [] })))
           yield* missing.values.length === 0 ? Effect.void : node.send(Dissemination.Tell, id, missing)
         }
       })
 
-      const entrusted: Array<Schema.Json> = []
-      yield* node.receive(Entrust, ({ value }) => Effect.sync(() => void entrusted.push(...local.learn([value]))))
+      yield* node.handle(Missing, ({ values }) =>
+        Effect.map(local.known, (known) => ({ values: values.filter((value) => !GrowOnlySet.has(known, value)) }))
+      )
+      yield* node.receive(Entrust, ({ value }) =>
+        Effect.flatMap(local.learn([value]), (fresh) =>
+          Ref.update(entrusted, Chunk.appendAll(Chunk.fromIterable(fresh)))
+        )
+      )
       yield* timers.recur(
         "broadcast: repeat as a backup",
         Schedule.jittered(Schedule.spaced("4 seconds")),
-        Effect.suspend(() =>
-          entrusted.length === 0 ? Effect.void : (repeat === "all" ? toAll : toSomeThatLack)(entrusted.splice(0))
+        Effect.flatMap(Ref.getAndSet(entrusted, Chunk.empty()), (values) =>
+          Chunk.isEmpty(values) ? Effect.void : (repeat === "all" ? toAll : toSomeThatLack)(Chunk.toArray(values))
         )
       )
       yield* PeriodicSync.every("6 seconds", sync, local)
@@ -69,7 +77,7 @@ export const layer = ({
   )
 
 /** How long a backup waits for each of its three requests, so lost messages delay its next round by 3 s at most. */
-const patience = Schedule.duration("1 second")
+const timeout = Schedule.duration("1 second")
 
 /** Sends a value and makes the receiver its backup. */
 const Entrust = OneWay.make("entrust", { value: Json })

@@ -10,47 +10,60 @@
  * `limit` adds a second reason to send: the queue holds that many values. Under load this costs messages and saves
  * time.
  */
-import { Effect, Schedule, type Schema } from "effect"
+import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends the values of a queue every 150 ms, and as soon as there are `limit`. */
-export const layer = (limit = Number.POSITIVE_INFINITY): NodeLayer =>
+export const layer = (limit: number = Number.POSITIVE_INFINITY): Layer.Layer<never, never, RpcServer | Node | Timers> =>
   Dissemination.layer(
     Effect.fnUntraced(function* ({ learn, neighbours }) {
       const node = yield* Node
       const timers = yield* Timers
       const scope = yield* Effect.scope
-      const queues = new Map<NodeId, Array<Schema.Json>>(node.peers.map((id) => [id, []]))
-
-      const flush = (id: NodeId, queue: Array<Schema.Json>) => {
-        const values = queue.splice(0)
-        return values.length === 0
-          ? Effect.void
-          : node.call(Dissemination.AcknowledgedTell, id, { values }, { schedule: patience }).pipe(
-              Effect.catch(() => Effect.sync(() => void queue.push(...values))),
-              Effect.forkIn(scope)
-            )
-      }
-      const pass = Dissemination.passing(neighbours, (id, values) => {
-        const queue = queues.get(id)
-        queue?.push(...values)
-        return queue === undefined || queue.length < limit ? Effect.void : flush(id, queue)
-      })
-      yield* node.handle(Dissemination.AcknowledgedTell, ({ values }, { src }) =>
-        Effect.as(pass(learn(values), src), {})
+      const queues: ReadonlyMap<NodeId, Queue> = new Map(
+        yield* Effect.forEach(node.peers, (id) =>
+          Effect.map(Ref.make(Chunk.empty<Schema.Json>()), (queue) => [id, queue] as const)
+        )
       )
+
+      const flush = Effect.fnUntraced(function* (id: NodeId, queue: Queue) {
+        const values = Chunk.toArray(yield* Ref.getAndSet(queue, Chunk.empty()))
+        if (values.length > 0) {
+          yield* node.call(Dissemination.AcknowledgedTell, id, { values }, { schedule: timeout }).pipe(
+            Effect.catch(() => enqueue(queue, values)),
+            Effect.forkIn(scope)
+          )
+        }
+      })
+      const relay = Dissemination.relayTo(
+        neighbours,
+        Effect.fnUntraced(function* (id, values) {
+          const queue = queues.get(id)
+          if (queue !== undefined && (yield* enqueue(queue, values)).length >= limit) {
+            yield* flush(id, queue)
+          }
+        })
+      )
+
+      yield* Dissemination.acknowledgeAndRelay(learn, relay)
       yield* timers.recur(
         "broadcast: empty the queues",
         Schedule.spaced("150 millis"),
-        Effect.suspend(() => Effect.forEach(queues, ([id, queue]) => flush(id, queue), { discard: true }))
+        Effect.forEach(queues, ([id, queue]) => flush(id, queue), { discard: true })
       )
-      return (value) => pass([value])
+      return (value) => relay([value])
     })
   )
 
+/** The values for one neighbour. Each known value is in it at most once, which bounds its length. */
+type Queue = Ref.Ref<Chunk.Chunk<Schema.Json>>
+
+const enqueue = (queue: Queue, values: Dissemination.Values): Effect.Effect<Chunk.Chunk<Schema.Json>> =>
+  Ref.updateAndGet(queue, Chunk.appendAll(Chunk.fromIterable(values)))
+
 /** How long a node waits for an acknowledgement. */
-const patience = Schedule.duration("250 millis")
+const timeout = Schedule.duration("250 millis")

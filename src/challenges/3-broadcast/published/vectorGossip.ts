@@ -10,67 +10,44 @@
  * Its author suggested a better choice than random: the half that has been silent longest. An unreachable node then
  * occupies a slot in every round.
  */
-import { Effect, Random, Schedule, Schema } from "effect"
+import { Array, Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
-import * as OneWay from "../../../protocol/OneWay.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import * as OneWay from "../../../protocol/OneWay.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
-import { VersionVector } from "../../../services/replication/VersionVector.ts"
+import { Count, VersionVector } from "../../../services/replication/VersionVector.ts"
 import { Timers } from "../../../services/Timers.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends heartbeats with version vectors to half of the nodes, and replies to them with missing values. */
-export const layer = (choice: "random" | "silent"): NodeLayer =>
+export const layer = (choice: "random" | "silent"): Layer.Layer<never, never, RpcServer | Node | Timers> =>
   Dissemination.layer(
     Effect.fnUntraced(function* ({ learn }) {
       const node = yield* Node
       const timers = yield* Timers
-      const size = node.nodeIds.length
       const self = node.nodeIds.indexOf(node.id)
+      const logs = yield* Ref.make<Logs>(node.nodeIds.map(() => Chunk.empty()))
       /** The other nodes, ordered by how long they have been silent, longest first. */
-      const bySilence = new Set(yield* Random.shuffle(node.peers))
-      const noteSign = (peer: NodeId) => void (bySilence.delete(peer) && bySilence.add(peer))
-      /** The values of each node that have arrived here, in that node's order. */
-      const logs = node.nodeIds.map((): Array<Schema.Json> => [])
-
-      /** The values beyond these counts, as many as fit into a message. */
-      const beyond = (have: VersionVector) => {
-        const runs: Array<readonly [origin: number, first: number, values: ReadonlyArray<Schema.Json>]> = []
-        let room = maxValues
-        for (const [origin, values] of logs.entries()) {
-          const first = have[origin]!
-          const run = values.slice(first, first + room)
-          room -= run.length
-          if (run.length > 0) {
-            runs.push([origin, first, run])
-          }
-        }
-        return runs
-      }
+      const bySilence = yield* Ref.make<ReadonlyArray<NodeId>>(yield* Random.shuffle(node.peers))
 
       yield* node.receive(
         Heartbeat,
         Effect.fnUntraced(function* ({ have }, { src }) {
-          noteSign(src)
-          const peer = node.peers.find((id) => id === src)
-          const runs = peer === undefined || have.length !== size ? [] : beyond(have)
-          if (peer !== undefined && runs.length > 0) {
-            yield* node.send(Delta, peer, { runs })
+          yield* Ref.update(bySilence, moveToEnd(src))
+          const isOfCluster = node.peers.includes(src) && have.length === node.nodeIds.length
+          const runs = isOfCluster ? runsBeyond(yield* Ref.get(logs), have) : []
+          if (runs.length > 0) {
+            yield* node.send(Delta, src, { runs })
           }
         })
       )
-      yield* node.receive(Delta, ({ runs }, { src }) =>
-        Effect.sync(() => {
-          noteSign(src)
-          for (const [origin, first, values] of runs) {
-            const known = logs[origin]
-            // A run starts where this node's values ended when it sent the heartbeat, so there is no gap.
-            if (known !== undefined && origin !== self && first <= known.length) {
-              const fresh = values.slice(known.length - first)
-              known.push(...fresh)
-              learn(fresh)
-            }
+      yield* node.receive(
+        Delta,
+        Effect.fnUntraced(function* ({ runs }, { src }) {
+          yield* Ref.update(bySilence, moveToEnd(src))
+          for (const run of runs.filter(([origin]) => origin !== self)) {
+            yield* learn(yield* Ref.modify(logs, extend(run)))
           }
         })
       )
@@ -78,23 +55,53 @@ export const layer = (choice: "random" | "silent"): NodeLayer =>
         "broadcast: heartbeat",
         Schedule.jittered(Schedule.spaced("400 millis")),
         Effect.gen(function* () {
-          const peers = choice === "silent" ? [...bySilence] : yield* Random.shuffle(node.peers)
+          const peers = yield* choice === "silent" ? Ref.get(bySilence) : Random.shuffle(node.peers)
+          const have = (yield* Ref.get(logs)).map(Chunk.size)
           for (const id of peers.slice(0, Math.ceil(peers.length / 2))) {
-            yield* node.send(Heartbeat, id, { have: logs.map(({ length }) => length) })
+            yield* node.send(Heartbeat, id, { have })
           }
         })
       )
-      return (value) => Effect.sync(() => void logs[self]!.push(value))
+      return (value) => Ref.update(logs, (all) => all.with(self, Chunk.append(all[self]!, value)))
     })
   )
 
-const maxValues = 1_000
-
 const Heartbeat = OneWay.make("heartbeat", { have: VersionVector })
 
-const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
+/** Consecutive values of one node: the index of the node, the sequence number of the first value, and the values. */
+const Run = Schema.Tuple([Count, Count, Schema.Array(Json)])
+type Run = typeof Run.Type
 
-/** Runs of values: the index of their node, the sequence number of the first, and the values. */
-const Delta = OneWay.make("delta", {
-  runs: Schema.Array(Schema.Tuple([Count, Count, Schema.Array(Json)]))
-})
+const Delta = OneWay.make("delta", { runs: Schema.Array(Run) })
+
+/** The values of each node that have arrived here, in that node's order. */
+type Logs = ReadonlyArray<Chunk.Chunk<Schema.Json>>
+
+/** The values beyond these counts, as many as fit into a message. */
+const runsBeyond = (logs: Logs, have: VersionVector): ReadonlyArray<Run> => {
+  const [, runs] = Array.mapAccum(logs, maxValues, (room, log, origin): [number, Run] => {
+    const first = have[origin]!
+    const values = Chunk.toReadonlyArray(log).slice(first, first + room)
+    return [room - values.length, [origin, first, values]]
+  })
+  return runs.filter(([, , values]) => values.length > 0)
+}
+
+const maxValues = 1_000
+
+/** Adds a run to its log, unless there is a gap before it. Returns the values that are new. */
+const extend =
+  ([origin, first, values]: Run) =>
+  (logs: Logs): readonly [Dissemination.Values, Logs] => {
+    const log = logs[origin]
+    if (log === undefined || first > log.length) {
+      return [[], logs]
+    }
+    const fresh = values.slice(log.length - first)
+    return [fresh, logs.with(origin, Chunk.appendAll(log, Chunk.fromIterable(fresh)))]
+  }
+
+const moveToEnd =
+  (peer: NodeId) =>
+  (peers: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
+    peers.includes(peer) ? [...peers.filter((id) => id !== peer), peer] : peers

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { singleNode } from "../../../../src/challenges/3-broadcast/Broadcast.ts"
+import { layer as singleNode } from "../../../../src/challenges/3-broadcast/singleNode.ts"
 import { payloadOf } from "../../../../src/protocol/Message.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as LocalClient from "../../../cli/http/LocalClient.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Layer, Random, Schedule, Schema, type Scope } from "effect"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
-import { makeKnown } from "../../../../src/challenges/3-broadcast/published/KnownValues.ts"
+import { makeKnown } from "./KnownValues.ts"
 import { Broadcast, GrowOnlySet } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as OneWay from "../../../../src/protocol/OneWay.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"

@@ -3,7 +3,7 @@
  * synced. Every so often a checkpoint takes the place of the log.
  */
 import { Effect, Schema } from "effect"
-import { makeKnown } from "../../../../src/challenges/3-broadcast/published/KnownValues.ts"
+import { makeKnown } from "./KnownValues.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
 import { Storage } from "../../../../src/services/Storage.ts"

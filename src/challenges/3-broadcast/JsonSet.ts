@@ -1,0 +1,18 @@
+/** An immutable set of JSON values. A plain `HashSet` would confuse a long integer with the object that holds it. */
+import { HashMap, type Schema } from "effect"
+import { type Key, keyOf } from "../../protocol/Json.ts"
+
+export type JsonSet = HashMap.HashMap<Key, Schema.Json>
+
+export const empty: JsonSet = HashMap.empty()
+
+export const fromArray = (values: ReadonlyArray<Schema.Json>): JsonSet =>
+  HashMap.fromIterable(values.map((value) => [keyOf(value), value]))
+
+export const toArray = (set: JsonSet): ReadonlyArray<Schema.Json> => HashMap.toValues(set)
+
+export const union = (set: JsonSet, others: JsonSet): JsonSet => HashMap.union(set, others)
+
+/** The values of `set` that are not in `others`. */
+export const difference = (set: JsonSet, others: JsonSet): JsonSet =>
+  HashMap.filter(set, (_, key) => !HashMap.has(others, key))

@@ -1,0 +1,36 @@
+/**
+ * Broadcast as a replicated set: a node appends each new value to a log of its own, and every node adds the values of
+ * all logs to its set.
+ *
+ * Replication delivers every item of every log to every node once the network heals, and a set does not depend on the
+ * order of its values. So all nodes have the same values in the end, whatever the topology and the flush policy. These
+ * two only decide how many messages a value costs and how soon it arrives. `challenge.ts` makes the strategies of 3d and
+ * 3e by providing other ones.
+ *
+ * A read may lack values that other nodes have acknowledged. With `Durability` `memory`, the default, a value is lost
+ * if its node crashes before it has sent it. A restarted node gets all other values back from its peers.
+ */
+import { Layer } from "effect"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
+import type { Node } from "../../services/Node.ts"
+import * as Flush from "../../services/replication/Flush.ts"
+import * as Replicated from "../../services/replication/Replicated.ts"
+import * as Topology from "../../services/replication/Topology.ts"
+import type { Storage } from "../../services/Storage.ts"
+import type { StorageError } from "../../services/storage/StorageError.ts"
+import type { Timers } from "../../services/Timers.ts"
+import * as GrowOnlySet from "./GrowOnlySet.ts"
+import { handlers, Values } from "./Values.ts"
+
+/** A node that still needs a topology and a flush policy. */
+export const base: Layer.Layer<
+  never,
+  StorageError,
+  RpcServer | Node | Timers | Storage | Topology.Current | Flush.Current
+> = Layer.provide(handlers, Layer.effect(Values, Replicated.gossip("broadcast", GrowOnlySet.fold)))
+
+/** The default of 3b and 3c: along Maelstrom's topology, at once. */
+export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Layer.provide(base, [
+  Topology.layerSuggested,
+  Flush.layer(Flush.immediately)
+])

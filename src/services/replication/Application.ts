@@ -1,0 +1,75 @@
+/** The application's side of a replica: translates between its typed callbacks and the JSON that the protocol moves. */
+import { Cause, Exit, Function, Schema } from "effect"
+import { Json } from "../../protocol/Json.ts"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { explain } from "../../protocol/Text.ts"
+import type { LogName } from "./Gossip.ts"
+import type { Action, Items } from "./Replica.ts"
+import * as ReplicaLogs from "./ReplicaLogs.ts"
+import type { Options, Origin } from "./ReplicationOptions.ts"
+
+/** All functions are synchronous, because they run within the steps of the protocol. */
+export interface Application<A> {
+  originOf(log: LogName): Origin
+  /** Throws if the item does not match its schema, or could not be read by a peer. */
+  encode(item: A): Schema.Json
+  /** Hands the items, snapshot or settled logs of an action to the application. Returns the warnings to log. */
+  apply(action: Action): ReadonlyArray<Action>
+  /** The elements of a snapshot of the application's state. */
+  take(): Items
+  merge(elements: Items): void
+  /** The reason why a peer's elements do not belong to this application, if they do not. */
+  refusalOf(elements: Items): string | undefined
+}
+
+export const make = <A, S>(
+  { deliver, item, retire, settle, snapshots }: Options<A, S>,
+  nodeIds: ReadonlyArray<NodeId>
+): Application<A> => {
+  const encode = Schema.encodeUnknownSync(item)
+  const decode = Schema.decodeUnknownExit(item)
+  const state = listOf(snapshots?.element ?? Schema.Never) as Schema.Codec<ReadonlyArray<S>, Items>
+
+  const originOf = ([index, incarnation]: LogName): Origin => ({ node: nodeIds[index]!, incarnation })
+  const merge = (elements: Items): void => snapshots?.merge(Schema.decodeUnknownSync(state)(elements))
+
+  /** Items are decoded one by one, so a bad item does not keep the later items from the application. */
+  const deliverAll = ({ first, items, log }: Extract<Action, { _tag: "Deliver" }>): ReadonlyArray<Action> => {
+    const origin = originOf(log)
+    const deliverOne = (json: Schema.Json): unknown => {
+      const decoded = decode(json)
+      return Exit.isSuccess(decoded) ? deliver(decoded.value, origin) : explain(Cause.squash(decoded.cause))
+    }
+    return items.flatMap((json, index): ReadonlyArray<Action> => {
+      const reason = ReplicaLogs.isTombstone(json, log, first + index) ? "a node could not read it" : deliverOne(json)
+      return typeof reason === "string"
+        ? [{ _tag: "Log", level: "Warn", text: `Skipped an item of ${origin.node}`, details: [reason, json] }]
+        : []
+    })
+  }
+
+  return {
+    originOf,
+    encode: (item) => checkJson(encode(item)),
+    apply: (action) => {
+      if (action._tag === "Merge") {
+        merge(action.elements)
+      } else if (action._tag === "Settled") {
+        action.closed.forEach((log) => retire?.(originOf(log)))
+        settle?.(action.present.map(originOf))
+      }
+      return action._tag === "Deliver" ? deliverAll(action) : []
+    },
+    take: () => Schema.encodeUnknownSync(state)(snapshots?.take() ?? []),
+    merge,
+    refusalOf: (elements) => {
+      const decoded = Schema.decodeUnknownExit(state)(elements)
+      return Exit.isSuccess(decoded) ? undefined : explain(Cause.squash(decoded.cause))
+    }
+  }
+}
+
+const checkJson = Schema.decodeUnknownSync(Json)
+
+/** One schema for all nodes of a process, which is compiled once. */
+const listOf = Function.memoize((element: Schema.Codec<unknown, Schema.Json>) => Schema.Array(element))

@@ -1,0 +1,138 @@
+/**
+ * The hold-back queue of causal delivery, as an immutable value: it holds each item until the item's causes have been
+ * released. It only orders items. `CausalOrder` applies them to a state.
+ */
+import { Chunk, HashMap, Option } from "effect"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import type { Incarnation } from "../Incarnation.ts"
+import type { Origin } from "./Replication.ts"
+
+export interface HoldBackQueue<A> {
+  /** How many items of each log were released: the vector clock of this node. */
+  readonly released: HashMap.HashMap<LogKey, Position>
+  /** The entries of `released` that have changed since this node's last item. They are the causes of its next item. */
+  readonly changed: HashMap.HashMap<LogKey, Position>
+  /** The items that wait for their causes, in the order of their log. */
+  readonly held: HashMap.HashMap<LogKey, { readonly log: Origin; readonly items: Chunk.NonEmptyChunk<A> }>
+  /** The last retired log of each node. The node's earlier logs are retired as well. */
+  readonly retired: HashMap.HashMap<NodeId, Incarnation>
+}
+
+/** A log, and a number of its items. */
+export type Position = readonly [node: NodeId, incarnation: Incarnation, count: number]
+
+interface Caused {
+  readonly after: ReadonlyArray<Position>
+}
+
+export const empty: HoldBackQueue<never> = {
+  released: HashMap.empty(),
+  changed: HashMap.empty(),
+  held: HashMap.empty(),
+  retired: HashMap.empty()
+}
+
+/** Adds the next item of another log. */
+export const offer = <A>(queue: HoldBackQueue<A>, item: A, log: Origin): HoldBackQueue<A> =>
+  setHeld(queue, log, Chunk.append(heldOf(queue, log), item))
+
+/** Takes out all items whose causes have been released, every cause before its effects. */
+export const release = <A extends Caused>(
+  from: HoldBackQueue<A>
+): readonly [HoldBackQueue<A>, ReadonlyArray<readonly [item: A, log: Origin]>] => {
+  const ready: Array<readonly [A, Origin]> = []
+  let queue = from
+  // A loop and not a recursion, because thousands of items may have waited.
+  for (let next = findReady(queue); Option.isSome(next); next = findReady(queue)) {
+    const [, { items, log }] = next.value
+    ready.push([Chunk.headNonEmpty(items), log])
+    queue = skipTo(queue, log, countOf(queue, log) + 1)
+  }
+  return [queue, ready]
+}
+
+/** The causes of the item that this node appends to `log` next. */
+export const causes = <A>({ changed }: HoldBackQueue<A>, log: Origin): ReadonlyArray<Position> =>
+  HashMap.toValues(HashMap.remove(changed, keyOf(log)))
+
+/** Counts an item that this node has appended, and that names the {@link causes}. */
+export const commit = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> =>
+  skipTo({ ...queue, changed: empty.changed }, log, countOf(queue, log) + 1)
+
+/** No further item of this log will arrive, so no item has to wait for one. */
+export const retire = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> =>
+  isRetired(queue, log) ? queue : { ...queue, retired: HashMap.set(queue.retired, log.node, log.incarnation) }
+
+/** A part of a snapshot of a queue. `held` is the position of its item. */
+export type Element<A> =
+  | { readonly applied: Position }
+  | { readonly retired: readonly [NodeId, Incarnation] }
+  | { readonly held: Position; readonly item: A }
+
+export const snapshot = <A>(queue: HoldBackQueue<A>): ReadonlyArray<Element<A>> => [
+  ...HashMap.toEntries(queue.retired).map((retired) => ({ retired })),
+  ...HashMap.toValues(queue.released).map((applied) => ({ applied })),
+  ...HashMap.toValues(queue.held).flatMap(({ items, log }) =>
+    Chunk.toArray(items).map((item, index) => ({ held: positionOf(log, countOf(queue, log) + index), item }))
+  )
+]
+
+/** Merges a part of a peer's snapshot. The items that the peer has released count as released here too. */
+export const merge = <A>(queue: HoldBackQueue<A>, element: Element<A>): HoldBackQueue<A> => {
+  if ("retired" in element) {
+    return retire(queue, logOf(element.retired))
+  }
+  if ("applied" in element) {
+    return skipTo(queue, logOf(element.applied), element.applied[2])
+  }
+  const log = logOf(element.held)
+  const isNext = element.held[2] === countOf(queue, log) + heldOf(queue, log).length
+  return isNext ? offer(queue, element.item, log) : queue
+}
+
+/** Finds a log whose first held item has no missing cause. */
+const findReady = <A extends Caused>(queue: HoldBackQueue<A>) =>
+  HashMap.findFirst(queue.held, ({ items }) => Chunk.headNonEmpty(items).after.every((cause) => isMet(queue, cause)))
+
+/** A cause is met if it has been released, or was lost in a crash and never will be. */
+const isMet = <A>(queue: HoldBackQueue<A>, cause: Position): boolean => {
+  const log = logOf(cause)
+  return cause[2] <= countOf(queue, log) || (isRetired(queue, log) && Chunk.isEmpty(heldOf(queue, log)))
+}
+
+/** Counts the first `count` items of a log as released, and no longer holds them. */
+const skipTo = <A>(queue: HoldBackQueue<A>, log: Origin, count: number): HoldBackQueue<A> => {
+  const skipped = count - countOf(queue, log)
+  const advance = HashMap.set(keyOf(log), positionOf(log, count))
+  return skipped <= 0
+    ? queue
+    : {
+        ...setHeld(queue, log, Chunk.drop(heldOf(queue, log), skipped)),
+        released: advance(queue.released),
+        changed: advance(queue.changed)
+      }
+}
+
+const countOf = <A>({ released }: HoldBackQueue<A>, log: Origin): number =>
+  Option.match(HashMap.get(released, keyOf(log)), { onNone: () => 0, onSome: ([, , count]) => count })
+
+const heldOf = <A>({ held }: HoldBackQueue<A>, log: Origin): Chunk.Chunk<A> =>
+  Option.match(HashMap.get(held, keyOf(log)), { onNone: Chunk.empty<A>, onSome: ({ items }) => items })
+
+const setHeld = <A>(queue: HoldBackQueue<A>, log: Origin, items: Chunk.Chunk<A>): HoldBackQueue<A> => ({
+  ...queue,
+  held: Chunk.isNonEmpty(items)
+    ? HashMap.set(queue.held, keyOf(log), { log, items })
+    : HashMap.remove(queue.held, keyOf(log))
+})
+
+const isRetired = <A>({ retired }: HoldBackQueue<A>, { incarnation, node }: Origin): boolean =>
+  Option.exists(HashMap.get(retired, node), (last) => incarnation <= last)
+
+type LogKey = `${NodeId} ${Incarnation}`
+
+const keyOf = ({ incarnation, node }: Origin): LogKey => `${node} ${incarnation}`
+
+const logOf = ([node, incarnation]: readonly [NodeId, Incarnation, number?]): Origin => ({ node, incarnation })
+
+const positionOf = ({ incarnation, node }: Origin, count: number): Position => [node, incarnation, count]

@@ -1,0 +1,85 @@
+/** The timers of a replica. `Step` decides when a timer starts, and the `Schedule` of the timer when it fires. */
+import { Clock, Duration, Effect, HashMap, Option, Ref, Schedule, type Scope } from "effect"
+import { makeAlarms, type Timers } from "../Timers.ts"
+import type { Flush } from "./Flush.ts"
+import * as RepairPolicy from "./RepairPolicy.ts"
+import type { Action, Timer } from "./Replica.ts"
+
+export interface ReplicaTimers {
+  /** Fires a timer after the next delay of its schedule. */
+  arm(action: Extract<Action, { _tag: "Arm" }>): Effect.Effect<void>
+  /**
+   * Fires the timer `flush` when the policy says so, unless it is going to fire earlier. If the policy says "now", the
+   * caller has to flush.
+   */
+  flush(action: Extract<Action, { _tag: "Flush" }>): Effect.Effect<"now" | "later">
+}
+
+export const make = Effect.fnUntraced(function* (
+  flush: Flush,
+  repair: RepairPolicy.RepairPolicy,
+  fire: (timer: Timer) => Effect.Effect<void>
+): Effect.fn.Return<ReplicaTimers, never, Timers | Scope.Scope> {
+  const alarms = yield* makeAlarms<Timer>()
+  const started = yield* Ref.make(HashMap.empty<Timer, NextDelay<unknown>>())
+  const flushes = {
+    leaf: yield* start(Schedule.concat(flush.leaf, Schedule.forever)),
+    hub: yield* start(Schedule.concat(flush.hub, Schedule.forever))
+  }
+  const flushAt = yield* Ref.make(Number.POSITIVE_INFINITY)
+  // A process that was paused runs its timers before it reads new messages, whose items should join the flush.
+  const fireFlush = Effect.all([Effect.yieldNow, Ref.set(flushAt, Number.POSITIVE_INFINITY), fire("flush")])
+
+  const restart = (timer: Timer) =>
+    Effect.tap(start(scheduleOf(timer, repair)), (next) => Ref.update(started, HashMap.set(timer, next)))
+
+  return {
+    arm: Effect.fnUntraced(function* ({ anew, timer }) {
+      const running = HashMap.get(yield* Ref.get(started), timer)
+      const next = anew || Option.isNone(running) ? yield* restart(timer) : running.value
+      yield* alarms.set(timer, yield* next(yield* Clock.currentTimeMillis, undefined), fire(timer))
+    }),
+
+    flush: Effect.fnUntraced(function* ({ as, news }) {
+      const now = yield* Clock.currentTimeMillis
+      const delay = yield* flushes[as](now, news)
+      if (Duration.isZero(delay)) {
+        return "now"
+      }
+      const at = now + Duration.toMillis(delay)
+      if (at < (yield* Ref.getAndUpdate(flushAt, (planned) => Math.min(planned, at)))) {
+        yield* alarms.set("flush", delay, Effect.asVoid(fireFlush))
+      }
+      return "later"
+    })
+  }
+})
+
+/** No schedule ends: a replica that stopped asking would never receive its lost items. */
+const scheduleOf = (timer: Timer, repair: RepairPolicy.RepairPolicy): Schedule.Schedule<unknown> => {
+  switch (timer) {
+    case "quiet":
+      return Schedule.jittered(Schedule.concat(repair.quiet, RepairPolicy.standard.quiet))
+    case "repair":
+      return Schedule.jittered(backOff(repair.gapAfter, repair.unrest))
+    case "confirm":
+    case "hub":
+      return backOff(repair.confirmAfter, repair.confirmAtMost)
+    case "start":
+      return Schedule.spaced(repair.unrest)
+    default:
+      return backOff(repair.gapAfter, repair.unrest)
+  }
+}
+
+const backOff = (from: Duration.Duration, atMost: Duration.Duration): Schedule.Schedule<unknown> =>
+  Schedule.min([Schedule.exponential(from), Schedule.spaced(atMost)])
+
+/** A schedule that has been started, and never ends. */
+type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
+
+const start = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
+  Effect.map(
+    Schedule.toStep(schedule),
+    (step) => (now, input) => Effect.orDie(Effect.map(step(now, input), ([, delay]) => delay))
+  )
