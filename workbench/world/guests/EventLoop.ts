@@ -19,6 +19,16 @@ export interface Timer extends Disposable, Record<"ref" | "unref" | "refresh", (
   [Symbol.toPrimitive](): number
 }
 
+/** Ends a guest that cannot run in simulated time, without a stack trace. `message` continues the node's name. */
+export class Unsupported extends Error {
+  readonly wayOut: string
+
+  constructor(message: string, wayOut: string) {
+    super(message)
+    this.wayOut = wayOut
+  }
+}
+
 /**
  * `afterTurn` calls back once the real event loop is idle. `describe` formats a fatal error as the runtime does.
  * `isHandled` passes an uncaught error to the guest, and returns whether the guest has a listener.
@@ -72,15 +82,17 @@ export const make = (
     return isAlive ? effect(() => machine[to](text)) : undefined
   }
 
-  const end = (how: string) => {
+  const end = (how: string, wayOut?: string) => {
     if (isAlive) {
       isAlive = false
-      effect(() => machine.end(how))
+      effect(() => machine.end(how, wayOut))
     }
   }
   /** Ends the guest with an uncaught error or unhandled rejection, unless it has a listener for those. */
   const fail = (error: unknown, rejected?: unknown): void => {
-    if (isAlive && !isHandled(error, rejected)) {
+    if (error instanceof Unsupported) {
+      end(error.message, error.wayOut)
+    } else if (isAlive && !isHandled(error, rejected)) {
       print("stderr", `${describe(error)}\n`)
       end(`ended: ${String(error).split("\n", 1)[0]}`)
     }

@@ -315,7 +315,9 @@ export const make = ({ flush, home, machine, print, program, temporary }: Option
       const found = sortedContents(place.entry)
       // The loop also visits the entries that it appends.
       for (const each of recursive === true ? found : []) {
-        found.push(...(each.endsWith("/") ? sortedContents(each.slice(0, -1)) : []))
+        for (const inner of each.endsWith("/") ? sortedContents(each.slice(0, -1)) : []) {
+          found.push(inner)
+        }
       }
       return found.map((each) => {
         const name = each.slice(start.length).replace(/\/$/, "")

@@ -33,7 +33,8 @@ export type Calls = Readonly<Record<string, Call>>
 const rootFd = 3
 
 export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => bigint): Calls => {
-  const folders = Folders.make(disk, [""], now)
+  // The root is also the working directory, where programs call their own files `tmp` too.
+  const folders = Folders.make(disk, [""], now, "tmp")
   const { contentsOf, entryAt, fileAt, folderAt, inodeOf, linksOf, problemAbove, resize } = folders
   const handles = new Map<number, Handle>()
 
@@ -203,8 +204,9 @@ export const make = (disk: Volume, memory: Memory, suspend: Suspend, now: () => 
     path_open: following(
       withPath((path, openFlags: number, rights: bigint, _inherited: bigint, flags: number, result: number): Result => {
         const has = (flag: number) => (openFlags & flag) !== 0
-        const folder = folderAt(path)
-        if (has(creates) && has(exclusive) && entryAt(path) !== undefined) {
+        const isNew = has(creates) && folders.occupantOf(path) === undefined
+        const folder = isNew ? undefined : folderAt(path)
+        if (has(creates) && has(exclusive) && !isNew) {
           return errno.exist
         }
         if (folder !== undefined) {

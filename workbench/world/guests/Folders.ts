@@ -13,16 +13,28 @@ export interface OpenFile {
   position: number
 }
 
-/** The `roots` always exist. */
-export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigint) => {
+/**
+ * The `roots` always exist. So does the folder `spare`, unless the program creates an entry of that name while the folder
+ * is empty.
+ */
+export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigint, spare?: string) => {
   const always = new Map(roots.map((root) => [root, new SimulatedFile()]))
+  const spareFolder = new SimulatedFile()
 
   const fileAt = (path: string) => disk.entries().get(path)
-  const folderAt = (path: string) => always.get(path) ?? disk.entries().get(`${path}/`)
+  const folderAt = (path: string) =>
+    always.get(path) ??
+    disk.entries().get(`${path}/`) ??
+    (path === spare && fileAt(path) === undefined ? spareFolder : undefined)
   const entryAt = (path: string) => fileAt(path) ?? folderAt(path)
   const contentsOf = (folder: string) => {
     const start = folder === "" ? "" : `${folder}/`
     return [...disk.entries().keys()].filter((path) => isIn(start, path))
+  }
+  /** The entry that a new entry at this path would collide with. */
+  const occupantOf = (path: string) => {
+    const entry = entryAt(path)
+    return entry === spareFolder && contentsOf(path).length === 0 ? undefined : entry
   }
   /** The error code if a parent folder of the path is missing or is a file. */
   const problemAbove = (path: string): Problem | undefined => {
@@ -59,6 +71,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
     fileAt,
     folderAt,
     entryAt,
+    occupantOf,
     contentsOf,
     problemAbove,
     absent,
@@ -91,7 +104,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
     },
     create,
     createFolder: (path: string): Problem | undefined =>
-      entryAt(path) === undefined ? (problemAbove(path) ?? void create(path, "/")) : "EEXIST",
+      occupantOf(path) === undefined ? (problemAbove(path) ?? void create(path, "/")) : "EEXIST",
     removeFolder: (path: string): Problem | undefined => {
       if (folderAt(path) === undefined) {
         return fileAt(path) === undefined ? absent(path) : "ENOTDIR"
@@ -115,7 +128,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
       }),
     /** Moves a file, or a folder with everything in it. */
     rename: (from: string, to: string): Problem | undefined => {
-      const [moved, replaced] = [entryAt(from), entryAt(to)]
+      const [moved, replaced] = [entryAt(from), occupantOf(to)]
       if (moved === undefined) {
         return absent(from)
       }
@@ -145,7 +158,7 @@ export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigi
       if (file === undefined) {
         return folderAt(from) === undefined ? absent(from) : "EPERM"
       }
-      return entryAt(to) === undefined
+      return occupantOf(to) === undefined
         ? (problemAbove(to) ?? change([to], (entries) => entries.set(to, file)))
         : "EEXIST"
     }

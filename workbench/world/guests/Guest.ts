@@ -46,8 +46,11 @@ export interface Machine {
   /** Takes output in pieces of any size. */
   stdout(text: string): void
   stderr(text: string): void
-  /** Fails the node. `how` completes a sentence that begins with its name, such as "exited with code 1". */
-  end(how: string): void
+  /**
+   * Fails the node. `how` completes a sentence that begins with its name, such as "exited with code 1". `wayOut` says
+   * what to do, if the cause is known.
+   */
+  end(how: string, wayOut?: string): void
   /** The guest begins to compute. Simulated time stops until each call has a matching {@link idle}. */
   busy(): void
   idle(): void
@@ -141,7 +144,7 @@ const lateReads = 100
 const lateReadNanos = 20_000_000
 
 const makeMachine = Effect.fnUntraced(function* (
-  { disk, id, log, pid, printed, time }: Place,
+  { disk, exists, id, log, pid, printed, time }: Place,
   account: Account,
   send: (line: string) => void,
   end: (how: string) => void
@@ -149,7 +152,7 @@ const makeMachine = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const random = yield* Random.Random
   const fork = Effect.runForkWith(yield* Effect.context<never>())
-  const toLines = splitLines(send)
+  const [stdout, stderr] = [splitLines(send), splitLines(log)]
   const name = id.split("", 250).map((character) => character.charCodeAt(0))
   const running = Int32Array.of(name.length, ...name)
 
@@ -207,9 +210,16 @@ const makeMachine = Effect.fnUntraced(function* (
         cancel()
       }
     },
-    stdout: (text) => Result.match(printed.note(text), { onSuccess: toLines, onFailure: end }),
-    stderr: splitLines(log),
-    end: (how) => end(`${how}, expected it to run until the test is over`),
+    stdout: (text) => Result.match(printed.note(text), { onSuccess: stdout, onFailure: end }),
+    stderr,
+    end: (how, wayOut) => {
+      if (stderr.rest() !== "") {
+        stderr("\n")
+      }
+      const last = stdout.rest().trim() === "" ? undefined : Stdout.decodeLine(id, stdout.rest(), exists)
+      const text = wayOut === undefined ? `${how}, expected it to run until the test is over` : `${how}; ${wayOut}`
+      end(Stdout.endedWith(text, last !== undefined && Result.isFailure(last) ? last.failure : undefined))
+    },
     busy: () => {
       time.hold()
       depth += 1
@@ -253,15 +263,16 @@ export const ticking = (read: () => bigint): (() => bigint) => {
 }
 
 /** Calls `take` with each complete line, without its newline, and buffers the rest. */
-export const splitLines = (take: (line: string) => void): ((text: string) => void) => {
+export const splitLines = (take: (line: string) => void): ((text: string) => void) & { rest(): string } => {
   let rest = ""
-  return (text) => {
+  const write = (text: string) => {
     const lines = (rest + text).split("\n")
     rest = lines.pop()!
     for (const line of lines) {
       take(line)
     }
   }
+  return Object.assign(write, { rest: () => rest })
 }
 
 /** The number of free clock readings per turn. Each further reading takes `lookNanos`. */

@@ -9,7 +9,7 @@ import { AsyncLocalStorage } from "node:async_hooks"
 import { spawnSync } from "node:child_process"
 import { readFileSync, realpathSync, statSync } from "node:fs"
 import * as Module from "node:module"
-import { basename, dirname, extname } from "node:path"
+import { basename, dirname, extname, relative } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import * as Util from "node:util"
 import * as Vm from "node:vm"
@@ -260,8 +260,22 @@ const sourceOf = (path: string): string =>
   getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? withoutTypes(path) : textOf(path)))
 
 /** `sourceUrl` names the file in syntax errors. The comment that it appends would rename the file in stack traces. */
-const withoutTypes = (path: string): string =>
-  Module.stripTypeScriptTypes(textOf(path), { sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
+const withoutTypes = (path: string): string => {
+  try {
+    return Module.stripTypeScriptTypes(textOf(path), { sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
+  } catch (error) {
+    const { code, message, stack = "" } = error as NodeJS.ErrnoException
+    if (code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") {
+      throw error
+    }
+    // The stack begins with the file and the line.
+    const place = `${relative(".", path)}${/:\d+$/m.exec(stack)?.[0] ?? ""}`
+    throw new EventLoop.Unsupported(
+      `cannot load ${place}: ${/\benum\b/.test(message) ? "Node runs no enums" : message}`,
+      "bundle the file first, or run it as processes with a compiler such as tsx"
+    )
+  }
+}
 
 const textOf = (path: string): string => readFileSync(path, "utf8").replace(/^\uFEFF?(#!.*)?/, "")
 

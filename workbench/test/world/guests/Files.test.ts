@@ -23,3 +23,43 @@ describe("a program for WASI", () => {
     })
   )
 })
+
+describe("the temporary folder of a program for WASI", () => {
+  const [root, create] = [3, 1]
+
+  it.effect("exists from the start, and holds files", () =>
+    Effect.gen(function* () {
+      const lines = yield* simulated(
+        run(async ({ open, results, tell }) => {
+          await tell("path_filestat_get", [root, 1, "tmp", results])
+          await open("tmp/log", create)
+          await tell("path_create_directory", [root, "tmp"])
+        })
+      )
+      assert.deepStrictEqual(lines, [
+        "path_filestat_get tmp: ok",
+        "path_open tmp/log: ok 4",
+        "path_create_directory tmp: exist"
+      ])
+    })
+  )
+
+  it.effect("leaves its name to the program's own files and folders while it is empty", () =>
+    Effect.gen(function* () {
+      const lines = yield* simulated(
+        run(async ({ open, tell }) => {
+          await open("tmp", create)
+          await tell("path_rename", [root, "tmp", root, "state"])
+          await tell("path_rename", [root, "state", root, "tmp"])
+          await tell("path_unlink_file", [root, "tmp"])
+          await tell("path_create_directory", [root, "tmp"])
+        })
+      )
+      assert.deepStrictEqual(
+        lines.map((line) => / ok\b/.test(line)),
+        [true, true, true, true, true],
+        lines.join("\n")
+      )
+    })
+  )
+})

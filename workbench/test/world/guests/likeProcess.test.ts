@@ -131,8 +131,16 @@ describe("a simulated program", () => {
   it.effect("in TypeScript may not have enums", () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(ask(write({ "node.ts": nodeOf("Word.Hi", `enum Word { Hi = "hi" }`) })))
-      assert.match(error.message, /enum is not supported in strip-only mode/)
-      assert.match("log" in error ? error.log[0]! : "", /node\.ts:3$/)
+      assert.match(error.message, /^n0 cannot load .*node\.ts:3: Node runs no enums; bundle the file first, or run it/)
+      assert.deepStrictEqual("log" in error && error.log, [])
+    })
+  )
+
+  it.effect("in TypeScript may not import other syntax that needs a compiler", () =>
+    Effect.gen(function* () {
+      const point = "\nexport class Point { constructor(readonly x: number) {} }"
+      const error = yield* Effect.flip(ask(write({ "node.ts": nodeOf("1", `import "./point.ts"`), "point.ts": point })))
+      assert.match(error.message, /^n0 cannot load .*point\.ts:2: .*parameter property.*; bundle the file first/)
     })
   )
 

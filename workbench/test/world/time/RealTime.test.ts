@@ -63,28 +63,27 @@ describe("RealTime", () => {
     })
   )
 
-  it.live("runs events at most a millisecond early, and soon after they are due", () =>
+  it.effect("runs each event when it is due, to the millisecond", () =>
     Effect.gen(function* () {
       const time = yield* realTime
-      const late: Array<number> = []
-      for (let delay = 1; delay <= 30; delay++) {
-        const due = time.nowNanos() + delay * millis
-        time.after(delay * millis, () => late.push((time.nowNanos() - due) / millis))
+      const delays = Array.from({ length: 30 }, (_, index) => index + 1)
+      const happened: Array<number> = []
+      for (const delay of delays) {
+        time.after(delay * millis, () => happened.push(time.nowNanos() / millis))
       }
-      yield* Effect.sleep("100 millis")
-      assert.strictEqual(late.length, 30)
-      assert.isAtLeast(Math.min(...late), -1)
+      yield* TestClock.adjust("30 millis")
+      assert.deepStrictEqual(happened, delays)
     })
   )
 
-  it.live("uses no timer for a thousand consecutive zero delays", () =>
+  it.effect("runs a thousand consecutive zero delays while the clock stands still", () =>
     Effect.gen(function* () {
       const time = yield* realTime
-      yield* Effect.callback<void>((resume) => {
-        const next = (left: number) => (left === 0 ? resume(Effect.void) : time.after(0, () => next(left - 1)))
-        next(1000)
-      })
-      assert.isBelow(time.nowNanos() / millis, 500)
+      let happened = 0
+      const next = () => (++happened < 1000 ? time.after(0, next) : undefined)
+      time.after(0, next)
+      yield* Effect.repeat(Effect.yieldNow, { times: 5000 })
+      assert.strictEqual(happened, 1000)
     })
   )
 })

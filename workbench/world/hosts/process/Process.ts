@@ -31,7 +31,15 @@ import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { excerpt, truncate } from "../../../../src/protocol/Text.ts"
 import * as Files from "../../../../src/services/Files.ts"
 import type { Network } from "../../network/Network.ts"
-import { failureOf, initFirst, keepLast, keptLength, type NodeFailed, type NodeHost } from "../NodeHost.ts"
+import {
+  failureOf,
+  initFirst,
+  keepLast,
+  keptLength,
+  type NodeFailed,
+  type NodeHost,
+  withoutColours
+} from "../NodeHost.ts"
 import { isScript, misuse, scriptProblem } from "../ProgramAdvice.ts"
 import * as Pipes from "./Pipes.ts"
 import * as Stdout from "./Stdout.ts"
@@ -165,7 +173,9 @@ const whyNot = (bin: string, error: PlatformError.PlatformError): string => {
       ? "a directory"
       : `a file that is not executable, which chmod +x makes it${isScript.test(bin) ? " (--simulated runs it as it is)" : ""}${advice}`
   }
-  return misuse(bin) ?? notExecutable(bin, found[error.reason._tag] ?? Files.describe(error))
+  return (
+    misuse(bin) ?? notExecutable(bin, found[error.reason._tag] ?? Files.wordsOf(error.reason.cause) ?? error.message)
+  )
 }
 
 const notExecutable = (bin: string, found: string): string => `expected an executable at ${bin}, found ${found}`
@@ -258,7 +268,10 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
     Effect.tap(drained),
     Effect.flatMap((how) => {
       const advice = adviceOf(misuse(command.command) ?? scriptProblem(command.command))
-      return failure(`${how}, expected it to run until the test is over${advice}`)
+      const read = stdout.pollUnsafe()
+      const error = read !== undefined && Exit.isFailure(read) ? Cause.squash(read.cause) : undefined
+      const problem = Predicate.isString(error) ? error : undefined
+      return failure(Stdout.endedWith(`${how}, expected it to run until the test is over${advice}`, problem))
     }),
     Effect.forkScoped
   )
@@ -359,6 +372,7 @@ export const eachLine = (
     Stream.decodeText(),
     Stream.map(makeShortener()),
     Stream.splitLines,
+    Stream.map(withoutColours),
     Stream.runForEachArray(take),
     Effect.ignore
   )

@@ -6,6 +6,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { maxDepth, isDeep, parse } from "../../../data/ExactNumber.ts"
 import * as Integer from "../../../data/Integer.ts"
 import { isClient } from "../../../record/isClient.ts"
+import { withoutColours } from "../NodeHost.ts"
 
 /**
  * Decodes a line as a message. Fails with the problem, as the end of a sentence about the node.
@@ -31,7 +32,7 @@ export const decodeLine = (
     return Result.fail(
       line.trim() === ""
         ? "printed an empty line on stdout, where each line has to be a message"
-        : `printed ${problemWith(line)}: ${excerpt(line)}`
+        : `printed ${problemWith(line)}: ${excerpt(withoutColours(line))}`
     )
   }
   const message = decodeEnvelope(json.success)
@@ -46,6 +47,10 @@ export const decodeLine = (
     ? Result.succeed({ src, dest, body })
     : Result.fail(`sent a message in another's name: expected "src":"${id}", got "src":"${src}": ${excerpt(line)}`)
 }
+
+/** Describes the end of a node, with the problem of its last output on stdout: that is often its reason to give up. */
+export const endedWith = (how: string, problem: string | undefined): string =>
+  problem === undefined ? how : `${how}; before that, it ${problem}`
 
 /** Names keys such as `Src`, which Go and C# write by default. */
 const upperCaseKeys = (json: unknown): string | undefined => {
@@ -68,6 +73,9 @@ const problemWith = (line: string): string => {
   }
   if (line.includes("\0") && isJson(line.replaceAll("\0", ""))) {
     return "a NUL character on stdout, where only messages and newlines may be"
+  }
+  if (isJson(withoutColours(line))) {
+    return "a message with colour codes on stdout"
   }
   if (holdsSeveral(line)) {
     return "several messages in one line on stdout, where a newline has to end each"
