@@ -23,7 +23,9 @@ runs:
     - name: Build glomers
       shell: bash
       working-directory: ${{ github.action_path }}
-      run: "[ -e dist ] || { npm ci --include=dev --no-audit --no-fund && npm run build; }"
+      run: |
+        [ -e dist ] || npm ci --include=dev --no-audit --no-fund
+        [ -e dist ] || npm run build
 
     - name: Test ${{ inputs.challenge }}
       shell: bash

@@ -2,7 +2,7 @@
  * Bugs in Effect's cluster that `it.runners` finds in 4.1.0. The first and the last are in 4.2.1 as well. Each program
  * fails with some of the seeds 1 to 10, and passes once Effect has fixed its bug.
  */
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Layer, Number, Ref, Schema } from "effect"
 import { ClusterWorkflowEngine, Singleton } from "effect/cluster"
 import { Activity, Workflow } from "effect/workflow"
 import { assert, type DataCentre } from "glomers/vitest"
@@ -46,18 +46,23 @@ export const stuckWorkflow = {
 }
 
 /** The highest number of ticks that one instance of a singleton made after another runner had taken over. */
-let lateTicks = 0
+const lateTicks = Ref.makeUnsafe(0)
 
+/** A singleton that ticks twice a second. Its instances on all runners share `newest`. */
 const ticker = (name: string) => {
-  let newest = 0
-  const tick = Effect.gen(function* () {
-    const instance = ++newest
-    for (let late = 0; ; late += instance < newest ? 1 : 0) {
-      lateTicks = Math.max(lateTicks, late)
+  const newest = Ref.makeUnsafe(0)
+  const ticks = Effect.gen(function* () {
+    const instance = yield* Ref.updateAndGet(newest, Number.increment)
+    const late = yield* Ref.make(0)
+    const tick = Effect.gen(function* () {
       yield* Effect.sleep("500 millis")
-    }
+      if (instance < (yield* Ref.get(newest))) {
+        yield* Ref.update(lateTicks, Number.max(yield* Ref.updateAndGet(late, Number.increment)))
+      }
+    })
+    return yield* Effect.forever(tick)
   })
-  return Singleton.make(name, tick)
+  return Singleton.make(name, ticks)
 }
 
 /**
@@ -70,9 +75,9 @@ export const twoSingletons = {
   layer: Layer.mergeAll(Layer.empty, ...["a", "b", "c", "d", "e", "f"].map(ticker)),
   program: ({ chaos }: DataCentre<2>) =>
     Effect.gen(function* () {
-      lateTicks = 0
+      yield* Ref.set(lateTicks, 0)
       yield* chaos({ seconds: 300, interval: "30 seconds", kinds: ["pause", "partition"] })
       // Any pause allows one late tick: its timer fires before the runner can learn that it has lost the lock.
-      assert.isAtMost(lateTicks, 2, "ticks of a singleton that another runner had already taken over")
+      assert.isAtMost(yield* Ref.get(lateTicks), 2, "ticks of a singleton that another runner had already taken over")
     })
 }

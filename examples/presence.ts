@@ -1,4 +1,4 @@
-import { Clock, Effect, Schema } from "effect"
+import { Clock, Duration, Effect, HashMap, Ref, Schema } from "effect"
 import { Rpc, Rpcs } from "glomers"
 
 /** Clients report that a user is online, and list the users who are online. */
@@ -9,19 +9,20 @@ export const Presence = Rpcs.make(
 
 /** A user is online for a minute after the last request. */
 export const layer = Presence.toLayer(
-  Effect.sync(() => {
-    const lastSeen = new Map<string, bigint>()
-    const minute = 60_000_000_000n
+  Effect.gen(function* () {
+    const lastSeen = yield* Ref.make(HashMap.empty<string, bigint>())
     return {
-      online: ({ user }) =>
-        Effect.map(Clock.monotonicTimeNanos, (now) => {
-          lastSeen.set(user, now)
-          return {}
-        }),
-      list: () =>
-        Effect.map(Clock.monotonicTimeNanos, (now) => ({
-          users: [...lastSeen].filter(([, at]) => now - at < minute).map(([user]) => user)
-        }))
+      online: Effect.fn("Presence.online")(function* ({ user }) {
+        const now = yield* Clock.monotonicTimeNanos
+        yield* Ref.update(lastSeen, HashMap.set(user, now))
+        return {}
+      }),
+      list: Effect.fn("Presence.list")(function* () {
+        const now = yield* Clock.monotonicTimeNanos
+        const isRecent = (at: bigint) => Duration.isLessThan(Duration.nanos(now - at), Duration.minutes(1))
+        const online = yield* Ref.updateAndGet(lastSeen, HashMap.filter(isRecent))
+        return { users: [...HashMap.keys(online)].toSorted() }
+      })
     }
   })
 )

@@ -13,7 +13,7 @@ import { usualChangePoints } from "../world/network/DeliveryOrder.ts"
 import { reached } from "../search/Guide.ts"
 import { workloads } from "../workloads/Workloads.ts"
 import { bugs as ofOrder } from "../test/search/numberedBroadcast.ts"
-import type { BrokenNode, Scenario } from "../test/nodes/broken/BrokenNode.ts"
+import type { BrokenNode, Trial } from "../test/nodes/broken/BrokenNode.ts"
 import { scenarios } from "../test/nodes/broken/scenarios.ts"
 import { summary } from "./Summary.ts"
 
@@ -33,7 +33,7 @@ const searches: { readonly [name: string]: Search } = {
 }
 
 /** Bugs that take three messages to overtake a fourth, which latencies of 10 ms do not make in a thousand runs. */
-const overtaken: Scenario = {
+const overtaken: Trial = {
   name: "broadcast with numbered messages",
   workload: "broadcast",
   options: {
@@ -57,7 +57,7 @@ interface Setting {
 
 /** The number of runs until a bug is found, or one more than the limit if it is not found. */
 const runsUntilFound = Effect.fnUntraced(function* (
-  { options: settings, workload }: Scenario,
+  { options: settings, workload }: Trial,
   { finds, layer }: BrokenNode,
   { atMost, operations, search, seed }: Setting & { readonly search: Search; readonly seed: number }
 ) {

@@ -2,7 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Path, Schema } from "effect"
 import { Yaml } from "effect/encoding"
-import { commitSources, ending, run } from "./Sources.ts"
+import * as Packed from "./exports/Packed.ts"
+import { ending, run } from "./Sources.ts"
 
 const Inputs = Schema.Record(Schema.String, Schema.Struct({ default: Schema.optionalKey(Schema.String) }))
 const Step = Schema.Struct({
@@ -13,6 +14,9 @@ const Step = Schema.Struct({
   with: Schema.optionalKey(Schema.Record(Schema.String, Schema.String))
 })
 const Action = Schema.Struct({ inputs: Inputs, runs: Schema.Struct({ steps: Schema.Array(Step) }) })
+
+/** Steps inherit the variables of the workflow that calls the action. */
+const ofCaller = { NODE_ENV: "production" }
 
 /** Runs the steps of `action.yml` that are scripts, as a workflow does; others are actions of their own. */
 const runAction = Effect.fnUntraced(function* (
@@ -34,7 +38,17 @@ const runAction = Effect.fnUntraced(function* (
   for (const { env = {}, "working-directory": cwd = folders.workspace, run: script } of runs.steps) {
     if (script !== undefined && last.code === 0) {
       const variables = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, evaluated(value)]))
-      last = yield* ending(variables, evaluated(cwd), "bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", script)
+      last = yield* ending(
+        { ...ofCaller, ...variables },
+        evaluated(cwd),
+        "bash",
+        "--noprofile",
+        "--norc",
+        "-eo",
+        "pipefail",
+        "-c",
+        script
+      )
     }
   }
   const report = runs.steps.find(({ uses }) => uses?.startsWith("actions/upload-artifact@"))?.with?.["path"] ?? ""
@@ -52,8 +66,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the action", (it) => {
         const action = path.join(folder, "action")
         const temp = path.join(folder, "temp")
         const workspace = path.join(folder, "workspace")
-        yield* commitSources(path.join(folder, "repository"))
-        yield* run(folder, "git", "clone", "--quiet", "repository", "action")
+        yield* run(folder, "git", "clone", "--quiet", yield* Packed.repository, "action")
         yield* fileSystem.makeDirectory(temp)
         yield* fileSystem.makeDirectory(workspace)
         yield* fileSystem.writeFileString(path.join(workspace, "node"), node, { mode: 0o755 })

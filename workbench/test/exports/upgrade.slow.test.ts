@@ -3,6 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import manifest from "../../../package.json" with { type: "json" }
 import { run } from "../Sources.ts"
+import * as Packed from "./Packed.ts"
 
 const managers = [
   { name: "npm", install: ["install", "--no-audit", "--no-fund"] },
@@ -12,14 +13,7 @@ const managers = [
 const entries = ["glomers", "glomers/protocol", "glomers/replication", "glomers/raft", "glomers/workbench"]
 const imports = entries.map((entry) => `import "${entry}"`).join("\n")
 
-/** Packs the sources in a folder, and returns the path of the tarball. */
-const pack = Effect.fnUntraced(function* (sources: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const folder = yield* fileSystem.makeTempDirectoryScoped()
-  yield* run(sources, "npm", "pack", "--pack-destination", folder)
-  return (yield* Path.Path).join(folder, (yield* fileSystem.readDirectory(folder))[0]!)
-})
-
+/** Packs the sources of a commit, and returns the path of the tarball. */
 const packCommit = Effect.fnUntraced(function* (commit: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -29,7 +23,11 @@ const packCommit = Effect.fnUntraced(function* (commit: string) {
   yield* run(".", "git", "archive", "--output", path.join(folder, "sources.tar"), commit)
   yield* run(sources, "tar", "xf", "../sources.tar")
   yield* fileSystem.symlink(path.resolve("node_modules"), path.join(sources, "node_modules"))
-  return yield* pack(sources)
+  yield* run(sources, "npm", "pack", "--pack-destination", folder)
+  return path.join(
+    folder,
+    (yield* fileSystem.readDirectory(folder)).find((name) => name.endsWith(".tgz"))!
+  )
 })
 
 const writeManifest = Effect.fnUntraced(function* (
@@ -45,7 +43,7 @@ const writeManifest = Effect.fnUntraced(function* (
 /** The tarball of this checkout. */
 class Current extends Context.Service<Current, string>()("Current") {}
 
-const services = Layer.provideMerge(Layer.effect(Current, pack(".")), NodeServices.layer)
+const services = Layer.provideMerge(Layer.effect(Current, Packed.tarball), NodeServices.layer)
 
 layer(services, { excludeTestServices: true, timeout: "15 minutes" })("an upgraded project", (it) => {
   it.effect(

@@ -5,7 +5,7 @@ import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import type { BrokenNode, Scenario } from "./broken/BrokenNode.ts"
+import type { BrokenNode, Trial } from "./broken/BrokenNode.ts"
 import { scenarios } from "./broken/scenarios.ts"
 
 /** A bug that shows in none of this many runs counts as not found. */
@@ -15,14 +15,14 @@ const seedLimit = 20
 const fewestSeeds = 5
 
 /** Runs a test and returns its verdict, with or without `--strict`. */
-const run = Effect.fnUntraced(function* (scenario: Scenario, node: NodeLayer, seed: number) {
+const run = Effect.fnUntraced(function* (scenario: Trial, node: NodeLayer, seed: number) {
   const options = TestOptions.make({ ...scenario.options, seed: String(seed) })
   const record = yield* InProcessTest.run(node, workloads[scenario.workload], options)
   return (strict: boolean) => judge(scenario.workload, options, record, { strict })
 })
 
 /** Runs a broken node on one seed after the other until the bug shows. Returns how many seeds that took. */
-const find = Effect.fnUntraced(function* (scenario: Scenario, broken: BrokenNode) {
+const find = Effect.fnUntraced(function* (scenario: Trial, broken: BrokenNode) {
   const { besides = [], finds, layer, strict = false } = broken
   const explained = new Set([finds, ...besides])
   for (let seed = 0; seed < seedLimit; seed++) {

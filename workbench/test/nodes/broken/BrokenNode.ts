@@ -17,7 +17,7 @@ export interface BrokenNode {
 }
 
 /** A test, a node that passes it, and nodes that do not. */
-export interface Scenario {
+export interface Trial {
   readonly name: string
   readonly workload: WorkloadName
   readonly options: Settings

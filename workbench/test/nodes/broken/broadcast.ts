@@ -1,7 +1,7 @@
 /** Broadcast nodes that lose values, or make some up. */
 import { Effect, Schedule, type Schema } from "effect"
 import * as Correct from "../reference/broadcast.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const options = {
   nodeCount: 5,
@@ -15,7 +15,7 @@ const options = {
 } as const
 
 /** The same bugs for broadcast and for sets. */
-const brokenNodes = (make: Correct.Make): Scenario["broken"] => [
+const brokenNodes = (make: Correct.Make): Trial["broken"] => [
   {
     bug: "now and then acknowledges a value and drops it",
     finds: "lost",
@@ -106,7 +106,7 @@ const brokenNodes = (make: Correct.Make): Scenario["broken"] => [
   }
 ]
 
-export const broadcast: Scenario = {
+export const broadcast: Trial = {
   name: "broadcast",
   workload: "broadcast",
   options,
@@ -114,7 +114,7 @@ export const broadcast: Scenario = {
   broken: brokenNodes(Correct.make)
 }
 
-export const growOnlySet: Scenario = {
+export const growOnlySet: Trial = {
   name: "g-set",
   workload: "g-set",
   options,

@@ -7,7 +7,7 @@ import { Node } from "../../../../src/services/Node.ts"
 import { Timers } from "../../../../src/services/Timers.ts"
 import * as Correct from "../reference/counter.ts"
 import * as Stored from "../reference/storedCounter.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const options = {
   nodeCount: 3,
@@ -21,7 +21,7 @@ const options = {
 /** The nodes must tolerate these faults. The store would not: a late duplicate of a write undoes later writes. */
 const faults = { loss: 0.1, duplicate: 0.2, reorder: 0.2 }
 
-export const counter: Scenario = {
+export const counter: Trial = {
   name: "g-counter",
   workload: "g-counter",
   options: { ...options, faults, nemesis: ["partition"], nemesisInterval: "1 second" },
@@ -82,7 +82,7 @@ export const counter: Scenario = {
   ]
 }
 
-export const storedCounter: Scenario = {
+export const storedCounter: Trial = {
   name: "g-counter in a store",
   workload: "g-counter",
   options,
@@ -133,7 +133,7 @@ const readingRounds = Layer.unwrap(
 )
 
 /** Maelstrom's seq-kv shows newer and newer states in the end, so that this bug passes there. */
-export const staleCounter: Scenario = {
+export const staleCounter: Trial = {
   name: "g-counter in a stale store",
   workload: "g-counter",
   options: { ...options, kv: "stale" },
@@ -147,7 +147,7 @@ export const staleCounter: Scenario = {
   ]
 }
 
-export const subtractingCounter: Scenario = {
+export const subtractingCounter: Trial = {
   name: "pn-counter",
   workload: "pn-counter",
   options: { ...options, faults },

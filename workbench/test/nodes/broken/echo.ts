@@ -5,14 +5,14 @@ import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { Crash } from "../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../src/services/Node.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const CarelessEcho = Rpc.make("echo", {
   request: { echo: Schema.Json },
   reply: { echo: Schema.optionalKey(Schema.Json) }
 })
 
-export const echo: Scenario = {
+export const echo: Trial = {
   name: "echo",
   workload: "echo",
   options: { nodeCount: 1, concurrency: 3, rate: 20, timeLimit: "5 seconds" },

@@ -5,7 +5,7 @@ import type { Offsets } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import * as Correct from "../reference/kafka.ts"
 import { think } from "../reference/registers.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 type Records = ReadonlyArray<readonly [offset: number, record: Schema.Json]>
 
@@ -50,7 +50,7 @@ const raise = (committed: Map<string, number>, offsets: Offsets) => {
   }
 }
 
-export const kafka: Scenario = {
+export const kafka: Trial = {
   name: "kafka",
   workload: "kafka",
   options: {
@@ -224,7 +224,7 @@ export const kafka: Scenario = {
   ]
 }
 
-export const durableLog: Scenario = {
+export const durableLog: Trial = {
   name: "kafka with a crash for good",
   workload: "kafka",
   options: {

@@ -4,7 +4,7 @@ import { Abort } from "../../../../src/protocol/RpcError.ts"
 import type { ListOperation } from "../../../../src/protocol/WorkloadCalls.ts"
 import { apply, layer, type Lists, make } from "../reference/lists.ts"
 import { think } from "../reference/registers.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const options = {
   nodeCount: 2,
@@ -21,7 +21,7 @@ const isRead = (transaction: ReadonlyArray<ListOperation>) => transaction.every(
 const atOnce = (lists: Lists, transaction: ReadonlyArray<ListOperation>) =>
   Effect.sync(() => transaction.map((operation) => apply(lists, operation)))
 
-export const listsAtReadCommitted: Scenario = {
+export const listsAtReadCommitted: Trial = {
   name: "txn-list-append under read-committed",
   workload: "txn-list-append",
   options: { ...options, consistencyModels: ["read-committed"] },
@@ -78,7 +78,7 @@ export const listsAtReadCommitted: Scenario = {
   ]
 }
 
-export const lists: Scenario = {
+export const lists: Trial = {
   name: "txn-list-append under strict-serializable",
   workload: "txn-list-append",
   options,

@@ -3,7 +3,7 @@ import { Effect, Semaphore } from "effect"
 import type { CompletedMicroOperation, MicroOperation } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Abort } from "../../../../src/protocol/RpcError.ts"
 import { apply, layer, locked, make, type Registers, think } from "../reference/registers.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const options = { nodeCount: 1, concurrency: 6, rate: 300, timeLimit: "3 seconds", keyCount: 4 } as const
 
@@ -18,7 +18,7 @@ const interleaved = (transaction: ReadonlyArray<MicroOperation>, registers: Regi
 
 const writesNothing = (transaction: ReadonlyArray<MicroOperation>) => transaction.every(([f]) => f === "r")
 
-export const readUncommitted: Scenario = {
+export const readUncommitted: Trial = {
   name: "txn-rw-register under read-uncommitted",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["read-uncommitted"] },
@@ -33,7 +33,7 @@ export const readUncommitted: Scenario = {
   ]
 }
 
-export const readCommitted: Scenario = {
+export const readCommitted: Trial = {
   name: "txn-rw-register under read-committed",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["read-committed"] },
@@ -101,7 +101,7 @@ export const readCommitted: Scenario = {
   ]
 }
 
-export const snapshotIsolation: Scenario = {
+export const snapshotIsolation: Trial = {
   name: "txn-rw-register under snapshot-isolation",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["snapshot-isolation"] },
@@ -174,7 +174,7 @@ export const snapshotIsolation: Scenario = {
   ]
 }
 
-export const strictSerializable: Scenario = {
+export const strictSerializable: Trial = {
   name: "txn-rw-register under strict-serializable",
   workload: "txn-rw-register",
   options: { ...options, nodeCount: 2, latency: "1 milli", consistencyModels: ["strict-serializable"] },

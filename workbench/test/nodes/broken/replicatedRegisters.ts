@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { Abort } from "../../../../src/protocol/RpcError.ts"
 import { think } from "../reference/registers.ts"
 import { atOnce, inOrder, layer, make } from "../reference/replicatedRegisters.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
 const options = {
   nodeCount: 2,
@@ -14,7 +14,7 @@ const options = {
   latency: "5 millis"
 } as const
 
-export const copies: Scenario = {
+export const copies: Trial = {
   name: "txn-rw-register on copies under read-committed",
   workload: "txn-rw-register",
   options: { ...options, latencyDist: "exponential", consistencyModels: ["read-committed"] },
@@ -55,7 +55,7 @@ export const copies: Scenario = {
   ]
 }
 
-export const primary: Scenario = {
+export const primary: Trial = {
   name: "txn-rw-register with a primary under snapshot-isolation",
   workload: "txn-rw-register",
   options: { ...options, latencyDist: "exponential", consistencyModels: ["snapshot-isolation"] },

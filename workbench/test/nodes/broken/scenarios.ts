@@ -1,6 +1,6 @@
 /** All broken nodes, each with the test that finds it. */
 import { broadcast, growOnlySet } from "./broadcast.ts"
-import type { Scenario } from "./BrokenNode.ts"
+import type { Trial } from "./BrokenNode.ts"
 import { counter, staleCounter, storedCounter, subtractingCounter } from "./counter.ts"
 import { echo } from "./echo.ts"
 import { durableLog, kafka } from "./kafka.ts"
@@ -12,7 +12,7 @@ import { storedBroadcast } from "./storedBroadcast.ts"
 import { store } from "./store.ts"
 import { steppingClocks, uniqueIds } from "./uniqueIds.ts"
 
-export const scenarios: ReadonlyArray<Scenario> = [
+export const scenarios: ReadonlyArray<Trial> = [
   echo,
   uniqueIds,
   steppingClocks,

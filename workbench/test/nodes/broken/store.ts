@@ -3,9 +3,9 @@ import { Effect } from "effect"
 import { KeyDoesNotExist, PreconditionFailed, TemporarilyUnavailable } from "../../../../src/protocol/RpcError.ts"
 import { think } from "../reference/registers.ts"
 import { layer, make, type Values } from "../reference/store.ts"
-import { type Scenario, sometimes } from "./BrokenNode.ts"
+import { type Trial, sometimes } from "./BrokenNode.ts"
 
-export const store: Scenario = {
+export const store: Trial = {
   name: "lin-kv",
   workload: "lin-kv",
   options: {

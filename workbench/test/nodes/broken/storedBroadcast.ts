@@ -1,9 +1,9 @@
 /** A broadcast node that keeps its values on its disk, and variants that lose values in crashes or on failing disks. */
 import { Effect } from "effect"
 import * as Correct from "../reference/storedBroadcast.ts"
-import type { Scenario } from "./BrokenNode.ts"
+import type { Trial } from "./BrokenNode.ts"
 
-export const storedBroadcast: Scenario = {
+export const storedBroadcast: Trial = {
   name: "broadcast that is stored",
   workload: "broadcast",
   options: {

@@ -5,9 +5,9 @@ import { TemporarilyUnavailable } from "../../../../src/protocol/RpcError.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
 import { LinTso } from "../../../../src/services/Kv.ts"
 import { Node } from "../../../../src/services/Node.ts"
-import type { Scenario } from "./BrokenNode.ts"
+import type { Trial } from "./BrokenNode.ts"
 
-export const uniqueIds: Scenario = {
+export const uniqueIds: Trial = {
   name: "unique ids",
   workload: "unique-ids",
   options: {
@@ -70,7 +70,7 @@ export const uniqueIds: Scenario = {
   ]
 }
 
-export const steppingClocks: Scenario = {
+export const steppingClocks: Trial = {
   name: "unique ids while clocks step",
   workload: "unique-ids",
   options: {

@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import { challenge6c } from "../../../../src/challenges/6-transactions/challenge.ts"
 import { think } from "../reference/registers.ts"
 import { layer, make } from "../reference/replicatedRegisters.ts"
-import type { Scenario } from "./BrokenNode.ts"
+import type { Trial } from "./BrokenNode.ts"
 
 const { "no-replication": noReplication, replicated, "total-order": totalOrder } = challenge6c.strategies
 
@@ -27,7 +27,7 @@ const options = {
   finalReads: true
 } as const
 
-export const converging: Scenario = {
+export const converging: Trial = {
   name: "txn-rw-register on copies that are to agree in the end",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["read-committed"] },
@@ -83,7 +83,7 @@ const inHalves = make({
 
 const fractured = { bug: "shows one half of a transaction somewhat later than the other", layer: inHalves }
 
-export const monotonicAtomicView: Scenario = {
+export const monotonicAtomicView: Trial = {
   name: "txn-rw-register on copies under monotonic-atomic-view",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["monotonic-atomic-view"] },
@@ -91,7 +91,7 @@ export const monotonicAtomicView: Scenario = {
   broken: [{ ...fractured, finds: "observed-transaction-vanishes" }]
 }
 
-export const readAtomic: Scenario = {
+export const readAtomic: Trial = {
   name: "txn-rw-register on copies under read-atomic",
   workload: "txn-rw-register",
   options: { ...options, consistencyModels: ["read-atomic"] },
@@ -99,7 +99,7 @@ export const readAtomic: Scenario = {
   broken: [{ ...fractured, finds: "fractured-read", besides: ["observed-transaction-vanishes"] }]
 }
 
-export const causal: Scenario = {
+export const causal: Trial = {
   name: "txn-rw-register on copies under causal",
   workload: "txn-rw-register",
   options: { ...options, rate: 1000, consistencyModels: ["causal"] },

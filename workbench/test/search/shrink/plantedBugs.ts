@@ -5,11 +5,11 @@ import * as TestOptions from "../../../run/TestOptions.ts"
 import { judge } from "../../../run/TestResult.ts"
 import * as Shrink from "../../../search/shrink/Shrink.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import type { BrokenNode, Scenario } from "../../nodes/broken/BrokenNode.ts"
+import type { BrokenNode, Trial } from "../../nodes/broken/BrokenNode.ts"
 
 /** Shrinks the first run that shows the bug. */
 export const shrink = Effect.fnUntraced(function* (
-  { options: settings, workload }: Scenario,
+  { options: settings, workload }: Trial,
   { finds, layer }: BrokenNode,
   atMost: Duration.Duration,
   others: Partial<Shrink.Options<never>> = {}
