@@ -1,56 +1,97 @@
-/** Formats evidence as text: an anomaly, the operations that prove it, and the messages between them. */
+/** Formats evidence for a terminal: what the checker proved, the numbered steps, and the facts. */
 import { truncate } from "../../src/protocol/Text.ts"
-import { fate } from "../checkers/findings/fates.ts"
-import type { Operation } from "../record/History.ts"
+import * as Finding from "../checkers/findings/Finding.ts"
 import type { FaultInForce } from "../record/FaultsInForce.ts"
-import type { Evidence } from "./Evidence.ts"
+import type { Operation } from "../record/History.ts"
 import type { Transfer } from "../record/Transfers.ts"
+import type { Evidence } from "./Evidence.ts"
+import type { Change, Explanation, Step } from "./Explanation.ts"
 
-/**
- * The lines for one problem: its sentence, the operations that prove it, the faults in force, the messages that led to
- * it, and the fate of the value concerned.
- */
+/** The lines for one problem. Without steps, they list the operations that prove it and the faults in force. */
 export const lines = (evidence: Evidence): Array<string> => {
-  const { faults = [], faultsLeftOut = 0, life, messages, messagesLeftOut, operations } = evidence
+  const { explanation, faults = [], faultsLeftOut = 0, name, operations } = evidence
+  if (explanation !== undefined) {
+    const lead = `${name}: ${shortened(Finding.lead(evidence))}${more(evidence)}`
+    return [`  ${lead}`, "", ...explained(explanation)]
+  }
   return [
     `  ${headline(evidence)}${more(evidence)}`,
     ...operations.slice(0, operationLimit).map((operation) => `    ${operationLine(operation)}`),
     ...leftOut(operations.length - operationLimit, "operations"),
     ...(faults.length > 0 ? [`    Faults in force ${isOver(evidence) ? "before" : "meanwhile"}:`] : []),
     ...faults.map((fault) => `      ${faultLine(fault)}`),
-    ...leftOut(faultsLeftOut, "faults"),
-    ...(messages.length > 0 ? [`    Messages about it${without(messagesLeftOut)}:`] : []),
-    ...messages.map((transfer) => `      ${transferLine(transfer)}`),
-    ...(life === undefined ? [] : [`    ${fate(evidence)}`])
+    ...leftOut(faultsLeftOut, "faults")
   ]
 }
 
 export const headline = (evidence: Evidence): string => `${evidence.name}: ${sentence(evidence)}`
 
-/** The checker's message, with truncated lines because it can quote values of any length. */
-export const sentence = ({ message }: Evidence): string =>
-  `${message}`
+export const sentence = ({ message }: Evidence): string => shortened(`${message}`)
+
+/** A checker can quote values of any length. */
+const shortened = (text: string): string =>
+  text
     .split("\n")
-    .map((line) => truncate(line, longestLine))
+    .map((line) => truncate(line, 1000))
     .join("\n")
 
-const longestLine = 1000
-
 /** The number of further anomalies of this kind, as a suffix. */
-export const more = ({ count, life }: Evidence): string =>
-  count === 1 ? "" : ` (and ${count - 1} more ${life === undefined ? "of the kind" : "the same way"})`
+export const more = ({ count }: Evidence): string => (count === 1 ? "" : ` (and ${count - 1} more of the kind)`)
 
-/** The fate of a value that nodes lack, if known, and the first fault of each kind that was in force. */
+/** The first fault of each kind among the faults of the evidence, as a further sentence. */
 export const background = (evidence: Evidence): string => {
-  const { faults = [], faultsLeftOut = 0, life } = evidence
-  const lack = life === undefined || life.fate === "everywhere" ? "" : ` ${fate(evidence)}`
+  const { faults = [], faultsLeftOut = 0 } = evidence
   const named = [...Map.groupBy(faults, ({ name }) => name).values()].map(([first]) => first!)
   const more = faults.length - named.length + faultsLeftOut
   const said = named.map((fault) => `${fault.description} (${when(fault)})`)
   return named.length === 0
-    ? lack
-    : `${lack} ${isOver(evidence) ? "Before that" : "Meanwhile"} ${[...said, ...(more > 0 ? [`and ${more} more ${more > 1 ? "faults" : "fault"}`] : [])].join(", ")}.`
+    ? ""
+    : ` ${isOver(evidence) ? "Before that" : "Meanwhile"} ${[...said, ...(more > 0 ? [`and ${more} more ${more > 1 ? "faults" : "fault"}`] : [])].join(", ")}.`
 }
+
+/** The steps as a table, and below them the facts and the first hint. */
+export const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
+  const below = [...facts, ...hints.slice(0, 1).map((hint) => `Hint: ${hint}`)]
+  return [
+    `  ${title}:`,
+    ...(start.length === 0
+      ? []
+      : [truncate(`        Before the first request: ${start.map(changeText).join(", ")}`, width)]),
+    ...table(steps),
+    ...(below.length === 0 ? [] : ["", ...below.map((fact) => `  - ${fact}`)])
+  ]
+}
+
+/** The width of a line, and the last column at which the notes of the steps may begin. */
+const width = 120
+const lastColumn = 64
+
+/** A step's notes begin in its own line if that leaves room for them. */
+const table = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
+  const routeWidth = steps.reduce((widest, step) => Math.max(widest, routeOf(step).length), 0)
+  const rows = steps.map((step, at) => {
+    const time = seconds(step.time) === seconds(steps[at - 1]?.time ?? Number.NaN) ? "" : seconds(step.time)
+    const what = step.event ? `── ${step.text}` : `${routeOf(step).padEnd(routeWidth)}  ${step.text}`
+    const notes = [
+      ...step.changes.map(changeText),
+      ...step.logged.map(({ node, text }) => `${node} logs: ${text}`),
+      ...step.notes
+    ]
+    return { line: `  ${step.isWrong ? "✗" : " "} ${String(at + 1).padStart(2)} ${time.padStart(9)}  ${what}`, notes }
+  })
+  const column = rows.reduce(
+    (last, { line }) => (line.length + 2 > lastColumn ? last : Math.max(last, line.length + 2)),
+    44
+  )
+  return rows.flatMap(({ line, notes }) => {
+    const [first = "", ...others] = line.length + 2 <= column ? notes : ["", ...notes]
+    return [`${line.padEnd(column)}${first}`.trimEnd(), ...others.map((note) => `${" ".repeat(column)}${note}`)]
+  })
+}
+
+const routeOf = ({ message, node }: Step): string => (message ? `${message.src} → ${message.dest}` : node)
+
+const changeText = ({ node, text }: Change): string => `${node}${text.startsWith("[") ? "" : "."}${text}`
 
 /** Whether all faults had ended before the first operation began, as they have in the final phase. */
 const isOver = ({ faults = [], operations }: Evidence): boolean =>
@@ -60,17 +101,21 @@ const operationLimit = 10
 
 const leftOut = (count: number, what: string): Array<string> => (count > 0 ? [`      … ${count} more ${what} …`] : [])
 
-const without = (count: number): string => (count > 0 ? `, ${count} more messages left out` : "")
-
 const operationLine = ({ error, f, index, process, time, type, value }: Operation): string => {
   const result = error === undefined ? json(value) : `${json(value)} error ${json(error)}`
   return brief(`[${index}] ${seconds(time)} ${`${process}`.padStart(4)} ${type.padEnd(6)} ${f} ${result}`)
 }
 
-export const transferLine = ({ lostTo, message: { body, dest, src }, received, sent }: Transfer): string => {
-  const took = received === undefined ? "did not arrive" : `${((received - sent) / 1e6).toFixed(0)} ms`.padStart(7)
-  const fault = lostTo === undefined ? "" : ` (${lostTo})`
-  return brief(`${seconds(sent)} ${`${src} → ${dest}`.padEnd(11)} ${took}${fault} ${json(body)}`)
+export const transferLine = ({
+  isInFlight,
+  lostTo,
+  message: { body, dest, src },
+  received,
+  sent
+}: Transfer): string => {
+  const fate = isInFlight ? "in flight at the end" : `lost${lostTo === undefined ? "" : ` (${lostTo})`}`
+  const took = received === undefined ? fate : `${((received - sent) / 1e6).toFixed(0)} ms`.padStart(7)
+  return brief(`${seconds(sent)} ${`${src} → ${dest}`.padEnd(11)} ${took} ${json(body)}`)
 }
 
 export const faultLine = ({ description, from, to }: FaultInForce): string =>

@@ -1,15 +1,20 @@
-/** A finished test, indexed for the search for evidence. */
-import type { Crash } from "../world/disk/SimulatedDisk.ts"
-import type { Cause } from "../checkers/findings/Cause.ts"
-import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../record/History.ts"
-import { canonical } from "../data/JsonValue.ts"
+/** A finished test with its trace, in which the messages of each operation can be looked up. */
+import { Init } from "../../src/protocol/Message.ts"
+import type { Proved } from "../checkers/findings/Cause.ts"
+import { getOrInsert } from "../data/MultiMap.ts"
+import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
-import type { Faults } from "../world/network/Fate.ts"
-import type { Journal } from "../record/Journal.ts"
+import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
+import type { Journal } from "../record/Journal.ts"
+import * as Trace from "../record/Trace.ts"
+import type { Traced } from "../record/Trace.ts"
+import type { AnyWorkload } from "../workloads/Workload.ts"
+import type { Crash } from "../world/disk/SimulatedDisk.ts"
+import type { Intervention } from "../world/faults/Intervention.ts"
+import type { Watch } from "../world/guests/Watch.ts"
+import type { Faults } from "../world/network/Fate.ts"
 import type { Access } from "../world/stores/Accesses.ts"
-import type { AnyWorkload, Written } from "../workloads/Workload.ts"
-import { counterparts, exchanges, pair, type RawTransfer } from "../record/Transfers.ts"
 
 /** The test in which the anomalies were found. */
 export interface Setting extends ClientBinding {
@@ -24,51 +29,105 @@ export interface Setting extends ClientBinding {
   /** The records of simulated disks and stores, see `TestRecord`. */
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
   readonly accesses?: ReadonlyArray<Access>
+  /** The logs and variables of programs at each moment, if they were recorded. */
+  readonly watch?: Watch
+  /** The faults that were chosen. The history does not name delays of single messages. */
+  readonly interventions?: ReadonlyArray<Intervention>
 }
 
-/**
- * A cause with its proof: messages, the decisive one last, and further operations. If the reason `explainsAll`,
- * other messages about the values concerned are irrelevant.
- */
+export interface Run extends Setting {
+  readonly journal: Journal
+  readonly originNanos: number
+  readonly trace: Trace.Trace
+  readonly nodes: ReadonlyArray<string>
+  readonly calls: ReadonlyArray<Call>
+  readonly periods: ReadonlyArray<FaultsInForce.Period>
+  readonly callAt: (entry: number) => Call | undefined
+  readonly nodeOf: (call: Call) => string
+  /** The requests that the client of an operation sent for it. */
+  readonly requestsOf: (call: Call) => ReadonlyArray<Traced>
+  /** Whether a message initialises a node, or is the reply to that. */
+  readonly isSetup: (traced: Traced) => boolean
+}
+
+/** A cause with the messages that show it, the decisive message last. */
 export interface Reason {
-  readonly cause: Cause
-  readonly messages: ReadonlyArray<RawTransfer>
-  readonly calls?: ReadonlyArray<Call>
-  readonly explainsAll?: true
+  readonly cause: Proved
+  readonly messages: ReadonlyArray<Traced>
 }
 
-export type Run = ReturnType<typeof index>
-
-export const index = (setting: Setting) => {
+export const index = (setting: Setting): Run => {
   const { faults, history, journal = [], originNanos = 0, workload } = setting
-  const transfers = pair(journal, originNanos)
+  const trace = Trace.make(setting)
   const all = calls(history)
-  const exchange = exchanges(setting, transfers, all)
-  const culprits = FaultsInForce.culprits(history, faults)
   const byEntry = new Map<number, Call>()
-  const byValue = new Map<string, Call>()
   for (const call of all) {
     byEntry.set(call.invocation.index, call).set(call.completion?.index ?? -1, call)
-    for (const { key, value } of workload.written?.(call.invocation) ?? []) {
-      byValue.set(canonical([key, value]), call)
-    }
+  }
+  const isSetup = (traced: Traced): boolean => {
+    const { message } = isClient(traced.message.dest) ? (trace.requestOf(traced) ?? traced) : traced
+    return isClient(message.src) && [Init.type, workload.setup?.call.type].includes(message.body.type)
   }
   return {
     ...setting,
-    /** In order of sending. */
-    transfers,
+    journal,
+    originNanos,
+    trace,
     nodes: allNodes(setting),
     calls: all,
-    exchange,
-    counterpart: counterparts(transfers),
-    crashes: FaultsInForce.crashes(history),
-    faultsIn: FaultsInForce.make(history, faults),
-    callAt: (entry: number): Call | undefined => byEntry.get(entry),
-    writerOf: ({ key, value }: Written): Call | undefined => byValue.get(canonical([key, value])),
-    nodeOf: ({ invocation }: Call): string => nodeName(invocation, setting),
-    requestOf: (call: Call): RawTransfer | undefined => exchange(call).find(({ message }) => isClient(message.src)),
-    /** The fault that dropped a message, if any. */
-    culpritOf: ({ message: { dest, src }, loss, received, sent }: RawTransfer) =>
-      received === undefined ? culprits(src, dest, sent, loss) : undefined
+    periods: FaultsInForce.periods(history, faults),
+    callAt: (entry) => byEntry.get(entry),
+    nodeOf: ({ invocation }) => nodeName(invocation, setting),
+    requestsOf: requestFinder(setting, trace, isSetup),
+    isSetup
+  }
+}
+
+/** An operation without a known end may still be running. */
+export const endOf = ({ completion }: Call): number => completion?.time ?? Infinity
+
+/** The messages that were sent during an operation. They must be in order of sending. */
+export const sentDuring = (call: Call, messages: ReadonlyArray<Traced>): ReadonlyArray<Traced> =>
+  messages.slice(
+    firstWhere(messages, ({ sent }) => sent >= call.invocation.time),
+    firstWhere(messages, ({ sent }) => sent > endOf(call))
+  )
+
+/** A message as a cause quotes it. */
+export const sentOf = ({ message: { body, dest, src } }: Traced) => ({ src, dest, body })
+
+/**
+ * A history names processes, whereas messages name clients. A process uses one client from its first request to its
+ * last, and no other process uses that client. So a client belongs to a process if all its requests were sent during
+ * operations of the process.
+ */
+const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run["isSetup"]): Run["requestsOf"] => {
+  const asked = messages.filter(({ message }) => isClient(message.src))
+  const byClient = [...Map.groupBy(asked, ({ message }) => message.src).values()]
+  const byProcess = Map.groupBy(calls(setting.history), ({ invocation }) => invocation.process)
+  const found = new Map<number, ReadonlyArray<Traced>>()
+
+  /** The requests of the client that made these operations, which do not overlap. */
+  const clientOf = (own: ReadonlyArray<Call>, node: string): ReadonlyArray<Traced> => {
+    const isDuring = ({ sent }: Traced) =>
+      (own[firstWhere(own, (call) => endOf(call) >= sent)]?.invocation.time ?? Infinity) <= sent
+    return byClient.find((all) => all[0]!.message.dest === node && all.every(isDuring) && !all.some(isSetup)) ?? []
+  }
+
+  return (call) => {
+    const { f, process } = call.invocation
+    const own = byProcess.get(process) ?? [call]
+    const during = sentDuring(
+      call,
+      getOrInsert(found, process, () => clientOf(own, nodeName(call.invocation, setting)))
+    )
+    // In simulated time, several operations can follow one another in the same instant, with one request each.
+    const touching = own.slice(
+      firstWhere(own, (other) => endOf(other) >= (during.at(-1)?.sent ?? Infinity)),
+      firstWhere(own, ({ invocation }) => invocation.time > (during[0]?.sent ?? -Infinity))
+    )
+    const single = during.length === touching.length ? during[touching.indexOf(call)] : undefined
+    const isNamed = ({ message }: Traced) => message.body.type === f
+    return single !== undefined && (isNamed(single) || !during.some(isNamed)) ? [single] : during
   }
 }

@@ -1,33 +1,29 @@
 /** Explains excess traffic by the messages that make up most of it, and slow values by their route. */
-import { getOrInsert } from "../data/MultiMap.ts"
-import { payload, type Use } from "../checkers/findings/Cause.ts"
-import { isClient } from "../record/isClient.ts"
-import type { Reason, Run } from "./IndexedRun.ts"
-import { arrival, byArrival, isBetweenServers, isLost, type RawTransfer, sentOf } from "../record/Transfers.ts"
-import { valueFinder, verified } from "./ValueLife.ts"
+import { arrival } from "../record/Replies.ts"
+import { contentOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
+import { type Reason, type Run, sentOf } from "./IndexedRun.ts"
+import { chainTo, reach } from "./Knowledge.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
-export const repetition = ({ counterpart, culpritOf, transfers }: Run): Reason | undefined => {
-  const last = transfers.slice(-10_000).filter(isBetweenServers)
-  // A message that was still in flight when the test was stopped has no culprit, and is not lost.
-  const lost = last.filter((transfer) => culpritOf(transfer) !== undefined)
+export const repetition = ({ trace }: Run): Reason | undefined => {
+  const last = trace.messages.slice(-10_000).filter(isBetweenServers)
+  const lost = last.filter((each) => trace.fateOf(each).kind === "lost")
   const suspects = 2 * lost.length > last.length ? lost : last
-  const alike = largest(Map.groupBy(suspects, ({ message }) => payload(message.body)).values())
+  const alike = largest(Map.groupBy(suspects, contentOf).values())
   const onLink = largest(Map.groupBy(alike, ({ message: { dest, src } }) => `${src} ${dest}`).values())
   const [first] = onLink
-  const fault = first && culpritOf(first)?.description
-  if (first && fault && onLink.length >= 3 && onLink.every(isLost)) {
+  const fate = first && trace.fateOf(first)
+  const fault = fate?.kind === "lost" ? fate.fault?.description : undefined
+  if (first && fault && onLink.length >= 3 && lastArrived(onLink, 1).length === 0) {
     const cause = { kind: "repeated-in-vain", ...sentOf(first), count: onLink.length, fault } as const
-    return { cause, messages: onLink.slice(0, 3), explainsAll: true }
+    return { cause, messages: onLink.slice(0, 3) }
   }
   if (first === undefined || alike.length < fewest) {
     const messages = lastArrived(last, 3)
-    return (
-      messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages, explainsAll: true }
-    )
+    return messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages }
   }
-  const asked = first.message.body.in_reply_to === undefined ? undefined : counterpart(first)
-  const returned = first.message.src === first.message.dest ? undefined : lastReturned(alike, last, counterpart)
+  const asked = trace.requestOf(first)
+  const returned = first.message.src === first.message.dest ? undefined : lastReturned(alike, last, trace.replyTo)
   return {
     cause: {
       kind: "repeated-message",
@@ -39,30 +35,27 @@ export const repetition = ({ counterpart, culpritOf, transfers }: Run): Reason |
       ...(asked && { asked: asked.message.body }),
       ...(returned && { returned: sentOf(returned[1]) })
     },
-    messages: returned ?? lastArrived(alike, 2),
-    explainsAll: true
+    messages: returned ?? lastArrived(alike, 2)
   }
 }
 
-const lastArrived = (all: ReadonlyArray<RawTransfer>, count: number) =>
-  all.filter((each) => !isLost(each)).slice(-count)
+const lastArrived = (all: ReadonlyArray<Traced>, count: number) =>
+  all.filter(({ received }) => received !== undefined).slice(-count)
 
 /** The fewest equal messages that count as a repetition. */
 const fewest = 100
 
 /** Whether `next` was sent after `first`, in the opposite direction. */
-const turnsBack = ({ message: first }: RawTransfer, { message: next }: RawTransfer): boolean =>
+const turnsBack = ({ message: first }: Traced, { message: next }: Traced): boolean =>
   next.id > first.id && next.src === first.dest && next.dest === first.src
 
 /** The last of these messages that arrived and was answered, with the answer and the sender's next repetition. */
-const lastReturned = (
-  alike: ReadonlyArray<RawTransfer>,
-  all: ReadonlyArray<RawTransfer>,
-  replyTo: Run["counterpart"]
-) => {
+const lastReturned = (alike: ReadonlyArray<Traced>, all: ReadonlyArray<Traced>, replyTo: Trace["replyTo"]) => {
   for (const asked of alike.toReversed().slice(0, fewest)) {
     const answers = asked.message.body.msg_id === undefined ? all : [replyTo(asked) ?? asked]
-    const answer = answers.find((each) => turnsBack(asked, each) && !isLost(each) && each.sent >= arrival(asked))
+    const answer = answers.find(
+      (each) => turnsBack(asked, each) && each.received !== undefined && each.sent >= arrival(asked)
+    )
     const again = answer && alike.find((each) => turnsBack(answer, each))
     if (again !== undefined) {
       return [asked, answer!, again] as const
@@ -71,76 +64,53 @@ const lastReturned = (
   return undefined
 }
 
-/** The most frequent use of the messages between servers. A reply that adds nothing counts like its request. */
-export const waste = ({ calls, counterpart, transfers, workload }: Run): Reason | undefined => {
-  const written = calls.flatMap(({ invocation }) => workload.written?.(invocation) ?? [])
-  const valuesIn = valueFinder(written, transfers)
-  /** The time from which a node had a value, and from which the sender on a link knew that the receiver had it. */
-  const since = new Map<string, Map<number, number>>()
-  const told = new Map<RawTransfer | undefined, { readonly values: ReadonlyArray<number>; readonly use: Use }>()
-  let replies = 0
-  for (const transfer of transfers.filter(({ message }) => !isClient(message.dest))) {
-    const { body, dest, src } = transfer.message
-    const values = valuesIn(body)
-    const note = (name: string, some: ReadonlyArray<number>) => {
-      const times = getOrInsert(since, name, () => new Map())
-      some.forEach((value) => times.set(value, Math.min(arrival(transfer), times.get(value) ?? Infinity)))
+/** The commonest type of the messages between servers, and how many messages are replies or exact repetitions. */
+export const commonest = ({ trace }: Run): Reason | undefined => {
+  const all = trace.messages.filter(isBetweenServers)
+  const own = all.filter((each) => trace.requestOf(each) === undefined)
+  const alike = largest(Map.groupBy(own, ({ message }) => message.body.type).values())
+  const arrived = new Map<string, number>()
+  const repeats = own.filter((each) => {
+    const key = `${each.message.src} ${each.message.dest} ${contentOf(each)}`
+    const since = arrived.get(key) ?? Infinity
+    arrived.set(key, Math.min(since, arrival(each)))
+    return since <= each.sent
+  })
+  const example = alike[Math.floor(alike.length / 2)]
+  const [share, replies, repeated] = [alike.length, all.length - own.length, repeats.length].map((part) =>
+    percent(part, all.length)
+  )
+  return (
+    example && {
+      cause: { kind: "common-messages", ...sentOf(example), share: share!, replies: replies!, repeated: repeated! },
+      messages: [example]
     }
-    const hasAll = (name: string, at: number) =>
-      values.every((value) => (since.get(name)?.get(value) ?? Infinity) <= at)
-    const novelty = hasAll(dest, transfer.received ?? transfer.sent) ? "known" : "new"
-    const own = values.length === 0 ? "empty" : hasAll(`${src} ${dest}`, transfer.sent) ? "acknowledged" : novelty
-    const request = body.in_reply_to === undefined ? undefined : told.get(counterpart(transfer))
-    told.set(transfer, { values, use: own === "new" ? own : (request?.use ?? own) })
-    note(dest, values)
-    note(`${dest} ${src}`, body.type === "error" ? [] : (request?.values ?? []))
-    replies += request === undefined ? 0 : 1
-  }
-  const all = transfers.filter(isBetweenServers)
-  const byUse = Map.groupBy(all, (each) => told.get(each)!.use)
-  const most = largest(byUse.values())
-  const example = most.findLast((each) => !isLost(each) && each.message.body.in_reply_to === undefined)
-  // If no message seems to bring a new value, the values are in a form that is not recognised.
-  if (example === undefined || !byUse.has("new")) {
-    return undefined
-  }
-  const shares = {
-    use: told.get(example)!.use,
-    share: percent(most.length, all.length),
-    replies: percent(replies, all.length)
-  }
-  return { cause: { kind: "traffic", ...shares, ...sentOf(example) }, messages: [example], explainsAll: true }
+  )
 }
 
-/** The route to the last node of the slowest of some values from the middle of a run. */
+/** Of some writes from the middle of a run, the write whose news needed longest to be able to reach every node. */
 export const slowRoute = (run: Run): Reason | undefined => {
-  const writes = run.calls.filter(({ invocation }) => run.workload.written?.(invocation).length === 1)
-  const born = writes.slice(writes.length / 2, writes.length / 2 + sampleSize).flatMap((call) => {
-    const request = run.requestOf(call)
-    const { key, value } = run.workload.written!(call.invocation)[0]!
-    return request === undefined ? [] : { key, value, request }
-  })
-  const routes = verified(born, run, Infinity).flatMap(({ carriers, fate, value }) => {
-    const firsts = new Map<string, RawTransfer>()
-    for (const each of carriers.toSorted(byArrival)) {
-      getOrInsert(firsts, each.message.dest, () => each)
-    }
-    const hops: Array<RawTransfer> = []
-    let hop = [...firsts.values()].findLast(({ message }) => run.nodes.includes(message.dest))!
-    for (; isBetweenServers(hop); hop = firsts.get(hop.message.src)!) {
-      hops.unshift(hop)
-    }
-    return fate === "everywhere" && hops.length > 0 ? { value, hops, took: arrival(hops.at(-1)!) - arrival(hop) } : []
+  const { journal, nodes, requestsOf, workload } = run
+  const writes = run.calls.filter(({ invocation }) => workload.written?.(invocation).length === 1)
+  const routes = writes.slice(writes.length / 2, writes.length / 2 + sampleSize).flatMap((write) => {
+    const request = requestsOf(write).find(({ received }) => received !== undefined)
+    const isEverywhere = (informed: ReadonlyMap<string, unknown>) => nodes.every((node) => informed.has(node))
+    const reached = request && reach(run, request, journal.length, isEverywhere)
+    const hops = reached && isEverywhere(reached.informed) ? chainTo(reached, [...reached.informed.keys()].at(-1)!) : []
+    const { value } = workload.written!(write.invocation)[0]!
+    return hops.length === 0 ? [] : { value, request: request!, hops, took: arrival(hops.at(-1)!) - arrival(request!) }
   })
   const [slowest] = routes.toSorted((left, right) => right.took - left.took)
   if (slowest === undefined) {
     return undefined
   }
-  const { hops, took, value } = slowest
+  const { hops, request, took, value } = slowest
   const transit = hops.reduce((sum, hop) => sum + arrival(hop) - hop.sent, 0)
   const ends = { src: hops[0]!.message.src, dest: hops.at(-1)!.message.dest }
-  const cause = { kind: "slow-route", value, ...ends, hops: hops.length, took, transit } as const
-  return { cause, messages: hops, explainsAll: true }
+  return {
+    cause: { kind: "slow-route", value, ...ends, hops: hops.length, took, transit },
+    messages: [request, ...hops]
+  }
 }
 
 const sampleSize = 20

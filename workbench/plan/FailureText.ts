@@ -4,15 +4,7 @@ import * as Finding from "../checkers/findings/Finding.ts"
 import type { Evidence } from "../explain/Evidence.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import { limitNames, number, title } from "./ReportTable.ts"
-import {
-  failureRate,
-  idle,
-  type RunFailed,
-  sizeInWords,
-  smallestFolder,
-  type TestReport,
-  verdict
-} from "./TestReport.ts"
+import { idle, type RunFailed, problemsOf, smallestFolder, type TestReport, verdict } from "./TestReport.ts"
 import * as Text from "./Text.ts"
 
 /**
@@ -20,20 +12,11 @@ import * as Text from "./Text.ts"
  * starts glomers in a shell.
  */
 export const details = (report: TestReport, program: ReadonlyArray<string> = ["npx", "glomers"]): string => {
-  const { anomalies, warnings, limits, stored, strict, traffic, valid } = report
+  const { warnings, limits, strict, traffic, valid } = report
   const missed = limits.filter(({ ok }) => !ok)
   const explained = missed.find(({ id }) => id === "serverMessagesPerOperation") ?? missed.at(-1)
-  const faults = untouched(report)
-  // If the smallest run proves the problem, the findings of the whole run get a line each.
-  const told = report.smallest?.evidence === undefined ? EvidenceText.lines : (each: Evidence) => [`  ${oneLine(each)}`]
-  const proofs = [...smallest(report, program), ...(valid ? [] : anomalies.flatMap(told))]
-  const warned =
-    strict || warnings.length === 0
-      ? warnings.flatMap(told)
-      : [
-          "  Warnings (Maelstrom accepts these; --strict fails on them):",
-          ...warnings.map((warning) => `    warning: ${oneLine(warning)}`)
-        ]
+  const faults = idle(report)
+  const warned = strict ? [] : warnings.map((warning) => `    warning: ${oneLine(warning)}`)
   const sections = [
     ...quiet(report),
     ...(faults === undefined ? [] : [`  faults: ${faults}.`]),
@@ -43,8 +26,8 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
         ...(id === explained?.id && traffic?.cause ? [Finding.explanation(traffic)] : [])
       ].join(" ")
     ),
-    // Replies that clients cannot use come before the losses that follow from them.
-    ...(warnings.some((warning) => warning === Finding.first(report)) ? [...warned, ...proofs] : [...proofs, ...warned])
+    ...problems(report, program),
+    ...(warned.length === 0 ? [] : ["  Warnings (Maelstrom accepts these; --strict fails on them):", ...warned])
   ]
   return sections.length === 0
     ? ""
@@ -53,32 +36,33 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
         ...sections,
         ...nextCommand(report, program),
         ...(!valid && report.nodes?.kind === "layer" && report.options?.fibers === "random" ? [toLines] : []),
-        ...(stored === undefined ? [] : [`  Files of this run: ${stored}`])
+        ...(hasOnePid(report) ? [onePid] : [])
       ].join("\n")
 }
 
 /** The command is a minified bundle, so only a test that runs the sources can name lines. */
 const toLines = '  For the lines of a race between fibers, test the layer with it.simulate and fibers: "random".'
 
+const hasOnePid = ({ anomalies, nodes }: TestReport): boolean =>
+  nodes?.kind === "guest" &&
+  nodes.bin.endsWith(".wasm") &&
+  anomalies.some(({ finding }) => finding?.kind === "duplicated-id" && new Set(finding.nodes).size > 1)
+
+const onePid =
+  "  In WebAssembly all nodes have the same process id (os.Getpid() is 3 in Go): build ids from the node's name instead."
+
 const oneLine = (evidence: Evidence): string => `${EvidenceText.headline(evidence)}${EvidenceText.more(evidence)}`
 
 /** Whether {@link details} would print nothing but faults that had no effect. */
 export const isOnlyIdle = (report: TestReport): boolean =>
-  untouched(report) !== undefined && details({ ...report, idleFaults: [] }) === ""
+  idle(report) !== undefined && details({ ...report, idleFaults: [] }) === ""
 
 /** One line for all runs in which the same faults had no effect. */
 export const idleNote = (reports: ReadonlyArray<TestReport>): string =>
-  Array.from(Map.groupBy(reports, untouched), ([text, alike]) => {
+  Array.from(Map.groupBy(reports, idle), ([text, alike]) => {
     const names = new Set(alike.map(({ challenge, workload }) => challenge ?? workload))
     return `In ${[...names].join(" and ")} ${text}.`
   }).join("\n")
-
-const untouched = (report: TestReport): string | undefined => {
-  const text = idle(report)
-  return text !== undefined && !report.strict && report.idleFaults?.includes("partition") ? `${text}${hint}` : text
-}
-
-const hint = " (--strict draws only partitions that cut a link)"
 
 /** Reports that nodes were left alone for less time than Maelstrom would leave them. */
 const quiet = ({ options, recoveryMillis = Number.POSITIVE_INFINITY }: TestReport): ReadonlyArray<string> =>
@@ -89,21 +73,33 @@ const quiet = ({ options, recoveryMillis = Number.POSITIVE_INFINITY }: TestRepor
           `(--recovery ${Duration.toSeconds(options.recovery)} waits as long as Maelstrom does).`
       ]
 
-/** The smallest run that fails in the same way: its size, its steps, the command that repeats it, and its proof. */
-const smallest = ({ smallest: run, stored }: TestReport, program: ReadonlyArray<string>): ReadonlyArray<string> => {
-  if (run === undefined) {
-    return []
+/** The steps of one problem, from the smallest run if there is one, and a line for each problem of the whole run. */
+const problems = (report: TestReport, program: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { smallest, stored, valid, warnings } = report
+  const found = valid ? [] : problemsOf(report)
+  // That nothing was tested follows from the other problems, if there are any.
+  const isTested = (each: Evidence) => Finding.description(each).isUntested !== true
+  const all = found.some(isTested) ? found.filter(isTested) : found
+  if (smallest?.evidence?.explanation !== undefined) {
+    const replay = stored === undefined ? [] : [...program, "replay", `${stored}/${smallestFolder}`]
+    return [
+      ...EvidenceText.lines(smallest.evidence),
+      "",
+      ...(replay.length === 0 ? [] : [`  To run these steps again: ${Text.quoted(replay)}`]),
+      ...(all.length === 0 ? [] : ["  In the whole run:", ...all.map((each) => `    ${oneLine(each)}`)])
+    ]
   }
-  const rate = failureRate(run)
-  const replay = (folder: string) => Text.quoted([...program, "replay", folder])
-  const whole = stored === undefined ? "" : ` (for its proofs: ${replay(stored)})`
+  // Replies that clients cannot use come before the losses that follow from them.
+  const told =
+    [Finding.first(report), ...all, ...warnings].find(
+      (each) => !valid && each?.explanation !== undefined && each.operations.length > 0
+    ) ?? all[0]
   return [
-    `  The ${run.isMinimal ? "smallest run" : "smallest run so far"} with ${run.name} has ${sizeInWords(run)} ` +
-      `(${run.tried} tried${run.isMinimal ? "" : ", then the search was cut off"})${rate ? `; ${rate}` : ""}:`,
-    ...run.steps.map((step) => `    ${step}`),
-    ...(stored === undefined ? [] : [`    ${replay(`${stored}/${smallestFolder}`)}`]),
-    ...(run.evidence === undefined ? [] : EvidenceText.lines(run.evidence)),
-    `  In the whole run${run.evidence === undefined ? "" : whole}:`
+    ...(told === undefined ? [] : EvidenceText.lines(told)),
+    ...(told?.explanation === undefined ? [] : [""]),
+    ...all
+      .filter((each) => each !== told)
+      .flatMap((each) => (each.explanation ? `  ${oneLine(each)}` : EvidenceText.lines(each)))
   ]
 }
 

@@ -33,8 +33,8 @@ import type { AnyWorkload } from "../workloads/Workload.ts"
  * - `tried`: how many runs the search tried.
  * - `isMinimal`: whether nothing more can be left out; false if the search ran out of time.
  * - `fails`: how often it failed when repeated; present if the same test does not always run the same way.
- * - `steps`: what was done to the cluster, in words and in order.
- * - `evidence`: its proof of the anomaly; absent if its report has another headline than that of the whole run.
+ * - `steps`: its operations and faults, in words and in order.
+ * - `evidence`: its proof of the anomaly, with its steps; absent in some runs of format 2 or earlier.
  */
 export const SmallestRun = Schema.Struct({
   name: Schema.String,

@@ -25,8 +25,7 @@ const widthsOf = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<num
 export const wrapped = (text: string, width: number): string =>
   text.replaceAll(new RegExp(`(.{1,${width}})(?: |$)`, "g"), "$1\n").trimEnd()
 
-/** A count with its noun: "no faults", "1 node", "27 orders". */
-export const counted = (count: number, noun: string): string => `${count || "no"} ${noun}${count === 1 ? "" : "s"}`
+export { counted } from "../data/list.ts"
 
 /** A share as a percentage. Only a share of exactly 0 or 1 is shown as 0 % or 100 %. */
 export const percent = (part: number, whole: number): string => {

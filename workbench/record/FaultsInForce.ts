@@ -117,6 +117,9 @@ export interface Period extends Omit<FaultInForce, "description"> {
   readonly struckAt: number
 }
 
+/** Whether a fault ends the processes of its nodes. */
+export const isOutage = ({ effect }: Period): boolean => effect === "crashed" || effect === "stopped"
+
 /** The links that a partition cuts, each from a sender to a receiver. */
 export const linksOf = ({ effect, struck }: Period): ReadonlyArray<readonly [src: string, dest: string]> =>
   Object.entries(effect === "isolated" ? (struck as readonly [unknown, Grudge])[1] : {}).flatMap(([dest, sources]) =>

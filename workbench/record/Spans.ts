@@ -7,6 +7,7 @@
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { Journal, NumberedMessage } from "./Journal.ts"
 import { isClient } from "./isClient.ts"
+import { reaction } from "./Replies.ts"
 import * as Trace from "./Trace.ts"
 
 /**
@@ -39,7 +40,7 @@ export const make = (journal: Journal): ReadonlyArray<Span> => {
 
   const causeOf = (node: string, now: number): number | undefined => {
     const last = latest.get(node)
-    return last !== undefined && now - last.at <= Trace.reaction ? last.cause : [...(open.get(node) ?? [])].at(-1)
+    return last !== undefined && now - last.at <= reaction ? last.cause : [...(open.get(node) ?? [])].at(-1)
   }
 
   for (const { event, message, timeNanos: now } of journal) {

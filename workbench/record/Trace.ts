@@ -4,23 +4,21 @@
  * A journal may hold millions of messages whose bodies are text. So replies are paired only for the links that are
  * asked for, and fates are found on demand.
  */
-import { Function } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
 import { append } from "../data/MultiMap.ts"
 import * as FaultsInForce from "./FaultsInForce.ts"
 import type { History } from "./History.ts"
 import { isClient } from "./isClient.ts"
 import { type Journal, type Loss, type NumberedMessage, SentMessage } from "./Journal.ts"
+import * as Replies from "./Replies.ts"
 
-export interface Trace {
+export interface Trace extends Replies.Replies<Traced> {
   /** In order of sending. */
   readonly messages: ReadonlyArray<Traced>
   readonly byId: (id: number) => Traced | undefined
-  /** The first reply that was sent to a request. The reply has a fate of its own. */
-  readonly replyTo: (request: Traced) => Traced | undefined
-  readonly repliesTo: (request: Traced) => ReadonlyArray<Traced>
-  readonly requestOf: (reply: Traced) => Traced | undefined
   readonly fateOf: (traced: Traced) => Fate
+  /** The requests that initialised nodes again after a crash or a stop. */
+  readonly restarts: ReadonlyArray<Traced>
   /** The crash due to which a node was down at a position of the journal. */
   readonly crashAt: (node: string, position: number) => FaultsInForce.FaultInForce | undefined
 }
@@ -57,7 +55,9 @@ export interface Source {
 
 export const make = ({ faults, history = [], journal = [], originNanos = 0 }: Source): Trace => {
   const timeAt = (position: number) => Math.round(journal[position]!.timeNanos - originNanos)
-  const crashAt = crashFinder(history, journal, timeAt)
+  const outages = FaultsInForce.periods(history).filter(FaultsInForce.isOutage)
+  const starts = outages.length === 0 ? [] : restartsIn(journal)
+  const crashAt = crashFinder(outages, starts, timeAt)
   const sent: Array<{ -readonly [Key in keyof Traced]: Traced[Key] }> = []
   // Ids count from 0, so an array is faster than a map.
   const byId: typeof sent = []
@@ -102,7 +102,8 @@ export const make = ({ faults, history = [], journal = [], originNanos = 0 }: So
     return fault ? { kind: "lost", by: "fault", fault } : { kind: "in-flight" }
   }
 
-  return { messages, byId: (id) => byId[id], ...pairing(messages), fateOf, crashAt }
+  const restarts = starts.map(({ message }) => byId[message.id]!)
+  return { messages, byId: (id) => byId[id], ...Replies.pair(messages), fateOf, restarts, crashAt }
 }
 
 export const isBetweenServers = ({ message: { dest, src } }: Pick<Traced, "message">): boolean =>
@@ -112,17 +113,11 @@ export const isBetweenServers = ({ message: { dest, src } }: Pick<Traced, "messa
 export const isRequest = ({ message: { body } }: Pick<Traced, "message">): boolean =>
   body.msg_id !== undefined && body.in_reply_to === undefined
 
-/** The time of arrival, which is infinite for a message that did not arrive. */
-export const arrival = ({ received = Infinity }: Traced): number => received
-
 /** A body as text, without the ids that differ between repetitions. */
 export const contentOf = ({ message }: Pick<Traced, "message">): string => {
   const { in_reply_to: _answered, msg_id: _id, ...rest } = message.body
   return JSON.stringify(rest)
 }
-
-/** Nanoseconds within which a node is assumed to react to a message. */
-export const reaction = 1e6
 
 /** Whether a server may still wait for a reply: no request with the same content on its link was ever answered. */
 export const isWaiting = (journal: Journal): boolean => {
@@ -132,61 +127,34 @@ export const isWaiting = (journal: Journal): boolean => {
   return [...alike.values()].some((all) => all.flatMap(repliesTo).every(({ received }) => received === undefined))
 }
 
+type Start = Pick<Traced, "message" | "position">
+
+/** Every `init` that a node was sent after its first. */
+const restartsIn = (journal: Journal): ReadonlyArray<Start> => {
+  const inits = journal.flatMap(({ event, message }, position) =>
+    event === "send" && isClient(message.src) && message.body.type === Init.type ? { message, position } : []
+  )
+  return inits.filter((init) => init !== inits.find(({ message }) => message.dest === init.message.dest))
+}
+
 /** A node is down from its crash until it is sent `init` again. It then keeps messages until it has started. */
-const crashFinder = (history: History, journal: Journal, timeAt: (position: number) => number): Trace["crashAt"] => {
+const crashFinder = (
+  outages: ReadonlyArray<FaultsInForce.Period>,
+  starts: ReadonlyArray<Start>,
+  timeAt: (position: number) => number
+): Trace["crashAt"] => {
   const crashes = new Map<string, Array<FaultsInForce.Period>>()
-  for (const period of FaultsInForce.periods(history).filter(({ effect }) => effect === "crashed")) {
+  for (const period of outages.filter(({ effect }) => effect === "crashed")) {
     period.nodes.forEach((node) => append(crashes, node, period))
-  }
-  const starts = new Map<string, Array<number>>()
-  for (const [position, { event, message }] of crashes.size === 0 ? [] : journal.entries()) {
-    if (event === "send" && isClient(message.src) && crashes.has(message.dest) && message.body.type === Init.type) {
-      append(starts, message.dest, position)
-    }
   }
   return (node, position) => {
     const crash = crashes.get(node)?.findLast(({ struckAt }) => struckAt < timeAt(position))
     if (crash === undefined || timeAt(position) >= (crash.to ?? Infinity)) {
       return undefined
     }
-    const hasStarted = starts.get(node)?.some((start) => timeAt(start) >= crash.struckAt && start < position)
+    const hasStarted = starts.some(
+      (start) => start.message.dest === node && start.position < position && timeAt(start.position) >= crash.struckAt
+    )
     return hasStarted ? undefined : FaultsInForce.inWords(crash, new Set([node]))
   }
-}
-
-/** Pairs the requests and replies of a link when one of its messages is first asked for. */
-const pairing = (messages: ReadonlyArray<Traced>): Pick<Trace, "replyTo" | "repliesTo" | "requestOf"> => {
-  const linkOf = ({ message: { dest, src } }: Traced) => (src < dest ? `${src} ${dest}` : `${dest} ${src}`)
-  const byLink = Function.memoize((all: ReadonlyArray<Traced>) => Map.groupBy(all, linkOf))
-  const replies = new Map<Traced, Array<Traced>>()
-  const requests = new Map<Traced, Traced>()
-
-  /** A node may reuse a `msg_id`. Prompt replies then answer its requests in order, and a late reply the last one. */
-  const answeredBy = ({ sent }: Traced, open: Array<Traced>): Traced => {
-    while (open.length > 1 && (replies.has(open[0]!) || arrival(open[0]!) < sent - reaction)) {
-      open.shift()
-    }
-    return arrival(open[0]!) <= sent ? open[0]! : open.at(-1)!
-  }
-
-  const paired = (traced: Traced): Traced => {
-    const [unpaired, link] = [byLink(messages), linkOf(traced)]
-    const open = new Map<string, Array<Traced>>()
-    for (const each of unpaired.get(link) ?? []) {
-      const { body, dest, src } = each.message
-      const candidates = open.get(`${dest} ${JSON.stringify(body.in_reply_to)}`)
-      if (candidates !== undefined) {
-        const request = answeredBy(each, candidates)
-        requests.set(each, request)
-        append(replies, request, each)
-      } else if (body.msg_id !== undefined && each.received !== undefined) {
-        append(open, `${src} ${JSON.stringify(body.msg_id)}`, each)
-      }
-    }
-    unpaired.delete(link)
-    return traced
-  }
-
-  const repliesTo = (request: Traced) => replies.get(paired(request)) ?? []
-  return { repliesTo, replyTo: (request) => repliesTo(request)[0], requestOf: (reply) => requests.get(paired(reply)) }
 }

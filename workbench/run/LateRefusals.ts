@@ -8,7 +8,6 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import { index as indexed, type Setting } from "../explain/IndexedRun.ts"
 import { because } from "../checkers/findings/Finding.ts"
 import { type Call, calls, entries, type History, nodeName } from "../record/History.ts"
-import { isClient } from "../record/isClient.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
@@ -44,14 +43,9 @@ const find = (setting: Setting): ReadonlyArray<Call> => {
   if (unanswered.length === 0) {
     return []
   }
-  const { requestOf, transfers } = indexed(setting)
-  const replies = Map.groupBy(
-    transfers.filter(({ message: { dest } }) => isClient(dest)),
-    ({ message: { body, dest } }) => `${dest} ${JSON.stringify(body.in_reply_to)}`
-  )
+  const { requestsOf, trace } = indexed(setting)
   return unanswered.filter((call) => {
-    const request = requestOf(call)?.message
-    const answers = replies.get(`${request?.src} ${JSON.stringify(request?.body.msg_id)}`) ?? []
+    const answers = requestsOf(call).slice(0, 1).flatMap(trace.repliesTo)
     return answers.length > 0 && answers.every(({ message: { body } }) => isDefinite(body))
   })
 }

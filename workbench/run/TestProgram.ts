@@ -8,7 +8,7 @@ import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import * as Client from "../world/clients/Client.ts"
 import type { Crash } from "../world/disk/SimulatedDisk.ts"
-import { isBetweenServers } from "../record/Transfers.ts"
+import { isBetweenServers, isWaiting } from "../record/Trace.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import type { DeliveryOrder } from "../world/network/DeliveryOrder.ts"
 import { isClientOperation, nodeName, type History } from "../record/History.ts"
@@ -326,22 +326,6 @@ const pollEvery = Duration.millis(50)
  * after two seconds.
  */
 const lossPatience = Duration.seconds(3)
-
-/** Whether a node may be waiting for a reply and ask again later: no request of this type was ever answered. */
-export const isWaiting = (journal: Journal): boolean => {
-  const asked = new Map<string, string>()
-  const answered = new Set<string | undefined>()
-  for (const { event, message } of journal.filter(isBetweenServers)) {
-    const { dest, src } = message
-    const { in_reply_to, msg_id, ...payload } = message.body
-    if (in_reply_to !== undefined && event === "recv") {
-      answered.add(asked.get(`${dest} ${src} ${JSON.stringify(in_reply_to)}`))
-    } else if (in_reply_to === undefined && msg_id !== undefined) {
-      asked.set(`${src} ${dest} ${JSON.stringify(msg_id)}`, `${src} ${dest} ${JSON.stringify(payload)}`)
-    }
-  }
-  return [...asked.values()].some((request) => !answered.has(request))
-}
 
 /**
  * Whether a node that talks to others has sent nothing since the last write of a client. The node may send the write

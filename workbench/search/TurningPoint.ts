@@ -1,10 +1,12 @@
-/** The result of a search for the moment at which a run went wrong: when it was, and what may have caused it. */
+/** The result of a search for the moment at which a run went wrong: when it was, and what happened then. */
 import { Effect, Schema } from "effect"
 import { payloadOf } from "../../src/protocol/Message.ts"
 import { truncate } from "../../src/protocol/Text.ts"
 import * as StoredFormat from "../../src/services/StoredFormat.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
-import { isBetweenServers, pair, parsed, type RawTransfer, Transfer } from "../record/Transfers.ts"
+import * as Trace from "../record/Trace.ts"
+import type { Traced } from "../record/Trace.ts"
+import { Transfer, transferOf } from "../record/Transfers.ts"
 import { allNodes, type ClientBinding } from "../record/History.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { list } from "../data/list.ts"
@@ -13,7 +15,7 @@ import { isClient } from "../record/isClient.ts"
 import type { TestOptions } from "../run/TestOptions.ts"
 import type { TestRecord } from "../run/TestProgram.ts"
 import type { Future } from "../world/time/Seeds.ts"
-import { type Found, type Options, pinpoint, Share, Verdict } from "./pinpoint.ts"
+import { type Found, type Options, pinpoint, Rise, Share } from "./pinpoint.ts"
 
 /**
  * How a run failed. Times are in nanoseconds of the history.
@@ -30,8 +32,8 @@ export const Failure = Schema.Struct({
 })
 export interface Failure extends Schema.Schema.Type<typeof Failure> {}
 
-/** An event that may have decided the run: a fault, the fate of a message, or a client's request. */
-const Cause = Schema.Union([
+/** An event of the stretch: a fault, the fate of a message, or a client's request. Only old results have `arrived`. */
+const Event = Schema.Union([
   Schema.Struct({ kind: Schema.Literals(["crashed", "began", "ended"]), fault: FaultsInForce.FaultInForce }),
   Schema.Struct({
     kind: Schema.Literals(["lost", "held", "asked", "arrived"]),
@@ -39,23 +41,23 @@ const Cause = Schema.Union([
     inFlight: Schema.optionalKey(Transfer)
   })
 ])
-type Cause = typeof Cause.Type
+type Event = typeof Event.Type
 
 /**
  * Times are in nanoseconds of the history.
  *
- * - `causes`: the most likely one first. Absent in files that were stored without them.
- * - `text`: the result, and the first cause if there is one. No code parses it.
+ * - `causes`: the faults, the lost or held message, and the request of the stretch. Absent in files that were stored without them.
+ * - `text`: the result, and the first of these events if there is one. No code parses it.
  * - `events`: a line for each fault and message of the stretch.
  */
 export const TurningPoint = Schema.Struct({
   failure: Failure,
-  verdict: Verdict,
+  verdict: Rise,
   from: Schema.Finite,
   to: Schema.Finite,
   shares: Schema.Array(Share),
   isCutOff: Schema.optionalKey(Schema.Boolean),
-  causes: Schema.optionalKey(Schema.Array(Cause)),
+  causes: Schema.optionalKey(Schema.Array(Event)),
   text: Schema.Array(Schema.String),
   events: Schema.Array(Schema.String)
 })
@@ -70,7 +72,7 @@ export const decode = Schema.decodeOption(Stored)
 /** The run in which the search took place. */
 export type Run = Pick<TestRecord, "history" | "journal" | "originNanos"> &
   ClientBinding &
-  Pick<TestOptions, "changePoints" | "interventions" | "operations" | "schedule">
+  Pick<TestOptions, "changePoints" | "faults" | "interventions" | "operations" | "schedule">
 
 /** Searches a run that failed. `fails` runs a future and tells whether it fails in the same way. */
 export const find = Effect.fn("TurningPoint.find")(function* <E, R>(
@@ -97,9 +99,9 @@ export const make = (
   const { changePoints, originNanos } = run
   const end = high.atNanos - originNanos
   const from = Math.min(end, Math.max(low.atNanos - originNanos, earliest(failure)))
-  const transfers = pair(run.journal, originNanos)
+  const trace = Trace.make(run)
   // A message sent in the stretch takes effect on arrival. With random priorities, that may be much later.
-  const to = transfers.reduce(
+  const to = trace.messages.reduce(
     (last, { received = 0, sent }) =>
       changePoints === undefined && from <= sent && sent < end ? Math.max(last, received) : last,
     end
@@ -117,7 +119,7 @@ export const make = (
     nowhere: `No single moment decided the run, but failure became more likely ${between}. ${replays}`
   }[verdict]
   const isExplained = verdict === "stretch" && end - from < longestExplained
-  const { causes, events } = happened({ from, end, to, transfers, isExplained }, failure, run)
+  const { causes, events } = happened({ from, end, to, trace, isExplained }, failure, run)
   return {
     failure,
     verdict,
@@ -159,75 +161,59 @@ export const lines = ({ events, text, verdict }: TurningPoint, smallest?: Readon
 /** In nanoseconds. In a longer stretch, too much happened to tell what mattered. */
 const longestExplained = 1e9
 
-/** `to` is the time at which the messages of the stretch had arrived. `transfers` are all messages of the run. */
+/** `to` is the time at which the messages of the stretch had arrived. */
 interface Stretch {
   readonly from: number
   readonly end: number
   readonly to: number
-  readonly transfers: ReadonlyArray<RawTransfer>
+  readonly trace: Trace.Trace
   readonly isExplained: boolean
 }
 
-/** The faults of a stretch and, if it is short enough to be explained, its messages and its ranked causes. */
-const happened = ({ end, from, isExplained, to, transfers }: Stretch, { about }: Failure, run: Run) => {
+/** The faults of a stretch and, if it is short enough, its messages. What the messages of nodes say does not matter. */
+const happened = ({ end, from, isExplained, to, trace }: Stretch, { writtenNanos }: Failure, run: Run) => {
   const faults = FaultsInForce.make(run.history)({ from, to: end, nodes: new Set(allNodes(run)) })
   if (!isExplained) {
     return { causes: [], events: faults.slice(0, maxLines).map(EvidenceText.faultLine) }
   }
   const isWithin = (last: number, ...times: ReadonlyArray<number | undefined>) =>
     times.some((time = Number.NaN) => from <= time && time <= last)
-  const carriers = new Set(about.length === 0 ? [] : transfers.filter((each) => carries(each, about)))
-  const reached = new Set(
-    [...carriers].flatMap(({ message, received }) => (received === undefined ? [] : [message.dest]))
-  )
+  const { fateOf, messages } = trace
   // With random priorities, a message may be held back at any moment until it arrives.
-  const [held] = [...carriers]
+  const [held] = messages
     .filter((each) => run.changePoints !== undefined && each.sent < from && each.received! > to)
     .toSorted((left, right) => delayOf(right) - delayOf(left))
-  const decisive = transfers.filter((each) => isWithin(end, each.sent, each.received) && !isSetup(each))
-  const requests = decisive.filter(({ message: { body, src } }) => isClient(src) && body.in_reply_to === undefined)
-  // A write may decide the run because the message that later carries its value has no chance to arrive.
-  const lost =
-    decisive.find((each) => each.received === undefined && (carriers.has(each) || requests.length === 0)) ??
-    [...carriers].find(
-      (each) => each.sent > end && !reached.has(each.message.dest) && requests.some((it) => carriers.has(it))
-    )
-  // Blames a request about another value only if there is exactly one. Futures share only some events at `end`.
+  const within = messages.filter((each) => isWithin(end, each.sent, each.received) && !isSetup(each))
+  const lost = within.filter((each) => fateOf(each).kind === "lost")
+  // Names a request about another value only if there is exactly one. Futures share only some events at `end`.
+  const requests = within.filter(({ message }) => isClient(message.src))
   const others = requests.filter(({ sent }) => sent < end)
-  const asked = requests.find((each) => carriers.has(each)) ?? (others.length === 1 ? others[0] : undefined)
-  const inFlight = asked && inFlightAt(asked, transfers)
-  const arrived = decisive.find((each) => carriers.has(each) && isBetweenServers(each) && isWithin(end, each.received))
+  const asked = requests.find(({ sent }) => sent === writtenNanos) ?? (others.length === 1 ? others[0] : undefined)
+  const inFlight = asked && inFlightAt(asked, messages)
   const crashes = FaultsInForce.crashes(run.history)
-  const culpritOf = FaultsInForce.culprits(run.history)
-  const explained = (each: RawTransfer): Transfer =>
-    parsed(
-      each,
-      each.received === undefined ? culpritOf(each.message.src, each.message.dest, each.sent)?.description : undefined
-    )
-  const causes: ReadonlyArray<Cause | undefined> = [
+  const stored = (each: Traced): Transfer => transferOf(trace, each)
+  const causes: ReadonlyArray<Event | undefined> = [
     ...faults
       .filter((fault) => isWithin(end, fault.from, fault.to))
-      .map((fault): Cause => {
+      .map((fault): Event => {
         const isCrash = fault.nodes.length > 0 && fault.nodes.every((node) => crashes.get(node)?.includes(fault.from))
         return { kind: fault.from < from ? "ended" : isCrash ? "crashed" : "began", fault }
       }),
-    lost && { kind: "lost", transfer: explained(lost) },
-    held && { kind: "held", transfer: parsed(held) },
-    asked && { kind: "asked", transfer: parsed(asked), ...(inFlight && { inFlight: parsed(inFlight) }) },
-    arrived && { kind: "arrived", transfer: parsed(arrived) }
+    lost[0] && { kind: "lost", transfer: stored(lost[0]) },
+    held && { kind: "held", transfer: stored(held) },
+    asked && { kind: "asked", transfer: stored(asked), ...(inFlight && { inFlight: stored(inFlight) }) }
   ]
-  const shown = transfers.filter(
-    (each) => each === held || each === lost || (isWithin(to, each.sent, each.received) && !isSetup(each))
-  )
+  const shown = messages.filter((each) => each === held || (isWithin(to, each.sent, each.received) && !isSetup(each)))
+  const named = new Set([held, asked, ...lost])
   return {
     causes: causes.filter((cause) => cause !== undefined),
     events: [
       ...faults.map(EvidenceText.faultLine),
       ...shown
-        .toSorted((left, right) => Number(carriers.has(right)) - Number(carriers.has(left)))
+        .toSorted((left, right) => Number(named.has(right)) - Number(named.has(left)))
         .slice(0, maxLines)
         .toSorted((left, right) => left.message.id - right.message.id)
-        .map((each) => EvidenceText.transferLine(explained(each))),
+        .map((each) => EvidenceText.transferLine(stored(each))),
       ...(shown.length > maxLines ? [`… ${shown.length - maxLines} more messages …`] : [])
     ]
   }
@@ -235,27 +221,19 @@ const happened = ({ end, from, isExplained, to, transfers }: Stretch, { about }:
 
 const maxLines = 12
 
-const isSetup = ({ message }: RawTransfer): boolean => /^(init|topology)(_ok)?$/.test(String(message.body.type))
-
-/** Whether the payload of a message has one of the values, which are JSON. Its `msg_id` does not count. */
-const carries = ({ message: { body } }: RawTransfer, values: ReadonlyArray<string>): boolean => {
-  const tokens = new Set(tokensOf(JSON.stringify(payloadOf(body))))
-  return values.some((value) => tokensOf(value).every((token) => tokens.has(token)))
-}
-
-const tokensOf = (json: string): ReadonlyArray<string> => json.match(/[\w"-]+/g) ?? []
+const isSetup = ({ message }: Traced): boolean => /^(init|topology)(_ok)?$/.test(String(message.body.type))
 
 /** The latest message between the asked node and another server that was in flight when the request arrived. */
-const inFlightAt = ({ message: { dest: node }, received: time = 0 }: RawTransfer, all: ReadonlyArray<RawTransfer>) =>
+const inFlightAt = ({ message: { dest: node }, received: time = 0 }: Traced, all: ReadonlyArray<Traced>) =>
   all.findLast(
     (each) =>
       each.sent < time &&
       each.received! > time &&
-      isBetweenServers(each) &&
+      Trace.isBetweenServers(each) &&
       [each.message.src, each.message.dest].includes(node)
   )
 
-const sentence = (cause: Cause): string => {
+const sentence = (cause: Event): string => {
   switch (cause.kind) {
     case "crashed":
       return `Then ${list(cause.fault.nodes)} crashed.`
@@ -268,7 +246,6 @@ const sentence = (cause: Cause): string => {
     case "held":
       return `The ${nameOf(cause.transfer)} was held back for ${(delayOf(cause.transfer) / 1e6).toFixed(0)} ms.`
     case "arrived":
-      return `Then the value arrived in the ${nameOf(cause.transfer)}.`
     case "asked": {
       const { body, dest } = cause.transfer.message
       const request = [body.type, ...Object.values(payloadOf(body)).map((field) => JSON.stringify(field))].join(" ")
@@ -280,4 +257,4 @@ const sentence = (cause: Cause): string => {
 
 const nameOf = ({ message: { body, dest, src } }: Transfer): string => `${body.type} message from ${src} to ${dest}`
 
-const delayOf = ({ received, sent }: Transfer | RawTransfer): number => received! - sent
+const delayOf = ({ received, sent }: Transfer | Traced): number => received! - sent

@@ -1,13 +1,17 @@
 /** Finds the smallest run that fails in the same way as another. It is easier to read than the original. */
-import { Array, Cause, Duration, Effect } from "effect"
-import type { Verdict } from "../checkers/Verdict.ts"
+import { Array, Cause, Duration, Effect, Order } from "effect"
+import type { Anomaly, Verdict } from "../checkers/Verdict.ts"
+import * as Evidence from "../explain/Evidence.ts"
+import { index } from "../explain/IndexedRun.ts"
+import * as Proof from "../explain/Proof.ts"
+import * as Stores from "../explain/Stores.ts"
 import * as Intervention from "../world/faults/Intervention.ts"
 import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
 import type { Progress, TestRecord } from "../run/TestProgram.ts"
 import { judge } from "../run/TestResult.ts"
 import * as Shrink from "./shrink/Shrink.ts"
 import { workloads } from "../workloads/Workloads.ts"
-import { execute } from "../plan/execute.ts"
+import { execute, reportOf } from "../plan/execute.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
 import { mainProblem, problemsOf, type SmallestRun, type TestReport } from "../plan/TestReport.ts"
 
@@ -39,15 +43,29 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
   const isRepeatable = plan.nodes.kind !== "process"
   const { atMost, each, last } = isRepeatable ? simulated : ofProcesses
   const { options, strict, workload } = plan
-  const name = mainProblem(report)?.name
-  if (name === undefined) {
+  const problem = mainProblem(report)
+  if (problem === undefined) {
     return undefined
+  }
+  const { name } = problem
+  /** A lost update and a stale read give the same wrong total, but they are different bugs. */
+  const isAlike = (options: TestOptions, record: TestRecord, found: ReadonlyArray<Anomaly>): boolean => {
+    const named = found.filter((anomaly) => anomaly.name === name)
+    if (named.length === 0 || !Stores.causeKinds.has(problem.cause?.kind)) {
+      return true
+    }
+    const run = index({ ...record, ...options, workload: workloads[workload] })
+    const smallest = named.reduce((least, next) => (next.operations.length < least.operations.length ? next : least))
+    return Stores.reasonFor(run, Proof.make(run, smallest, true))?.cause.kind === problem.cause?.kind
   }
   const runOf = (
     options: TestOptions,
     record: TestRecord,
     found: Pick<Verdict, "anomalies" | "warnings">
-  ): Shrink.Run => ({ options, record, anomalies: problemsOf({ ...found, strict }) })
+  ): Shrink.Run => {
+    const anomalies = problemsOf({ ...found, strict })
+    return { options, record, anomalies: isAlike(options, record, anomalies) ? anomalies : [] }
+  }
   const once = (options: TestOptions) =>
     execute({ ...plan, options }).pipe(
       Effect.map((record) => runOf(options, record, judge(workload, options, record, { strict }))),
@@ -99,6 +117,24 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
   const { failing = [] } = yield* several(smallest, last)
   return described(shrunk, { times: failing.length, of: last })
 })
+
+/**
+ * The report of a smallest run, and its description with its evidence. The record should be watched, so that the steps
+ * show variables. The run may have further anomalies, but the one that it was shrunk for comes first.
+ */
+export const reportOfSmallest = (
+  plan: TestPlan,
+  { options, record, said }: Smallest
+): { readonly report: TestReport; readonly said: SmallestRun } => {
+  const judged = reportOf({ ...plan, options, limits: null }, record)
+  const sorted = (all: ReadonlyArray<Evidence.Evidence>) =>
+    Array.sortWith(all, ({ name }) => name !== said.name, Order.Boolean).map((each) =>
+      each.name === said.name ? Evidence.ofSmallest(each, said, options) : each
+    )
+  const report = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
+  const evidence = problemsOf(report).find(({ name }) => name === said.name)
+  return { report, said: { ...said, ...(evidence && { evidence }) } }
+}
 
 /**
  * How long the search may take, in CPU time if simulated, and how often a test runs. Processes never run the same way

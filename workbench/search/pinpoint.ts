@@ -13,12 +13,12 @@ export const Share = Schema.Struct({ atNanos: Schema.Finite, fails: Schema.Int, 
 export interface Share extends Schema.Schema.Type<typeof Share> {}
 
 /** Whether the share rises in a stretch, is high from the start, or rises little by little. */
-export const Verdict = Schema.Literals(["stretch", "always", "nowhere"])
-export type Verdict = typeof Verdict.Type
+export const Rise = Schema.Literals(["stretch", "always", "nowhere"])
+export type Rise = typeof Rise.Type
 
 /** `low` and `high` bound the stretch, or the likeliest rise, and count all futures from before and from after it. */
 export interface Found {
-  readonly verdict: Verdict
+  readonly verdict: Rise
   readonly low: Share
   readonly high: Share
   /** The share at each moment that was tried, in order. */

@@ -8,6 +8,8 @@
  * - `sentence`: one case in words, without the full stop.
  * - `remark`: a caption for the wrong reply.
  * - `questions`: hints for the author of the node, from a question to the usual solution.
+ * - `isOfCluster`: the questions are about several nodes.
+ * - `isUntested`: the anomaly only says that too few operations succeeded to test anything.
  * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
  * - `blames`: the replies that are wrong, instead of the reply at `entry` or the last reply.
  * - `calls`: the requests that show the anomaly, instead of those that the operations are named after.
@@ -19,6 +21,8 @@ export interface Description<Facts = never> {
   readonly sentence: (facts: Facts, cite: Citations) => string
   readonly remark?: (facts: Facts) => string
   readonly questions?: ReadonlyArray<string>
+  readonly isOfCluster?: boolean
+  readonly isUntested?: true
   readonly isRoot?: true
   readonly blames?: "all" | "none"
   readonly calls?: ReadonlyArray<string>

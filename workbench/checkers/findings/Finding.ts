@@ -9,7 +9,6 @@ import type { Anomaly } from "../Verdict.ts"
 import type { Operation } from "../../record/History.ts"
 import * as Cause from "./Cause.ts"
 import type { Description } from "./Description.ts"
-import { fate, type Proof, questionsOn } from "./fates.ts"
 import { type Finding, kinds } from "./kinds.ts"
 
 export type { Finding }
@@ -29,7 +28,7 @@ export const found = (
 })
 
 /** An anomaly with its cause. */
-export const because = <A extends Anomaly>(anomaly: A, cause: Cause.Cause): A => ({
+export const because = <A extends Anomaly>(anomaly: A, cause: Cause.Proved): A => ({
   ...anomaly,
   message: `${anomaly.message} ${Cause.sentence(cause)}`,
   cause
@@ -82,23 +81,28 @@ export const headline = (anomaly: Anomaly): string => {
 const unknown = "The checker found an anomaly."
 
 /** The finding and its cause, for readers who do not see the history. */
-export const lead = ({ cause, finding, message }: Proof): string =>
-  finding === undefined ? `${message}` : [sentence(finding, false), ...(cause ? [Cause.sentence(cause)] : [])].join(" ")
+export const lead = (anomaly: Anomaly): string => {
+  const { cause, finding, message } = anomaly
+  if (finding === undefined || (cause !== undefined && explanation(anomaly) === undefined)) {
+    return `${message}`
+  }
+  const [own, ...log] = sentence(finding, false).split("\n")
+  return [cause ? `${own} ${explanation(anomaly)}` : own, ...log].join("\n")
+}
 
-/** The cause, or else the fate of the value in question. */
-export const explanation = (proof: Proof): string | undefined =>
-  proof.cause ? Cause.sentence(proof.cause) : fate(proof)
+/** The sentence of the cause, in the words with which it was stored. */
+export const explanation = ({ cause, finding, message }: Anomaly): string | undefined => {
+  const [said = "", own = ""] = [`${message}`, finding && sentence(finding)].map((text) => text?.split("\n")[0])
+  return cause !== undefined && said.startsWith(`${own} `) ? said.slice(own.length + 1) : undefined
+}
 
 /** A caption for the wrong reply. */
 export const remark = ({ finding }: Anomaly): string | undefined => finding && described(finding).remark?.(finding)
 
-/** Hints for the author of the node, from a question to the usual solution. A known cause replaces them. */
-export const questions = (evidence: Proof): ReadonlyArray<string> => {
-  const { cause, life } = evidence
-  const own = life?.fate === "forgotten" ? undefined : description(evidence).questions
-  const ofCause = cause ? Cause.questions(cause) : []
-  return ofCause.length > 0 ? ofCause : (own ?? (life ? questionsOn(life) : []))
-}
+/** Hints for the author of the node, from a question to the usual solution. Those of an explanation fit its run. */
+export const questions = (
+  evidence: Anomaly & { readonly explanation?: { readonly hints: ReadonlyArray<string> } }
+): ReadonlyArray<string> => evidence.explanation?.hints ?? description(evidence).questions ?? []
 
 /** The property that a valid run has shown, chosen by its operations. `shown` is part of a sentence. */
 export const passed = (operations: ReadonlySet<string>): { readonly headline: string; readonly shown: string } => {

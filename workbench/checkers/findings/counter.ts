@@ -8,11 +8,7 @@ type Total = { node: string; returned: unknown }
 const ranges = ({ expected }: { expected: IntegerRanges }): string =>
   expected.map(([lower, upper]) => (lower === upper ? `${lower}` : `${lower} to ${upper}`)).join(" or ")
 
-const questions = [
-  "Where do the additions of all nodes come together? Can one replace another there, or count twice?",
-  "Use compare-and-set in a loop, or give every node a key of its own and add them up in a read.",
-  "If only the answer of a store was lost, an addition that is sent again counts twice."
-]
+const questions = ["Where do the additions come together? Can one be left out there, replace another, or count twice?"]
 
 export const counter = {
   "final-read-unacceptable": {
@@ -31,9 +27,10 @@ export const counter = {
   },
   "went-back": {
     headline: "The total went back.",
-    meaning: "A node returned less than before, though the counter only grows.",
+    meaning: "A node returned less than before, though the counter only grows. A restart of the node is no excuse.",
     sentence: ({ before, node, returned }: Total & { before: number }) =>
-      `${node} returned ${returned} after it had returned ${before}, though nothing was subtracted`
+      `${node} returned ${returned} after it had returned ${before}, though nothing was subtracted`,
+    questions: ["Can a node answer from an older total than the one that it has returned before?"]
   },
   "totals-disagree": {
     name: "final-reads-disagree",

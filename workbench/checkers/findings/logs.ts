@@ -30,7 +30,7 @@ const skip = {
   headline: "A record was passed over.",
   remark: ({ offsets }: Skip) => `It skips offset ${list(offsets)}.`,
   questions: [
-    "A client got records on both sides of the missing one. Did the node leave it out, or did it receive it later than the others?",
+    "Did the node leave the skipped record out, or did it get that record only after a later one?",
     "Clients continue after the last offset that they got. So a poll may return a record only if the node has all records before it."
   ]
 }
@@ -45,14 +45,15 @@ const skipWithin = (f: string) => ({
 })
 
 const backWithin = (f: string) => ({
-  headline: "The order has changed.",
+  headline: ({ isRepeated }: { isRepeated: boolean }) =>
+    isRepeated ? "A record appears twice." : "The order has changed.",
   meaning: `The records of one ${f} are not in the order of the log.`,
-  questions: ["Two records may reach two nodes in different orders. Which node decides their order in the log?"],
+  questions: ["Does every record get into a log once, and at the offset that its send returned?"],
   sentence: (facts: Step & { isRepeated: boolean }, { by }: Citations) =>
     `One ${f}${by(facts.process)} ` +
     (facts.isRepeated
       ? `repeated ${canonical(facts.from)} of ${log(facts)}`
-      : `went back from record ${canonical(facts.from)} to record ${canonical(facts.to)} of ${log(facts)}, which comes before it in the log`)
+      : `went back from record ${canonical(facts.from)} to record ${canonical(facts.to)} of ${log(facts)}, which is not later in the log`)
 })
 
 const ofCommits = ["commit_offsets", "list_committed_offsets"]
@@ -64,6 +65,7 @@ const lostCommit = {
     "A client commits how far it has read. Does the node that is asked later know that offset, even if another client has committed a lower one?",
     "Let one node keep the commits of a log, or a store that always returns the latest value, such as lin-kv. Keep the greatest offset."
   ],
+  isOfCluster: true,
   calls: ofCommits
 }
 
@@ -71,11 +73,13 @@ export const logs = {
   "inconsistent-offsets": {
     headline: "One offset, several records.",
     meaning: "One offset of a log holds different records.",
-    sentence: (facts: Records & { offset: string }) => `Offset ${facts.offset} of ${log(facts)} holds ${some(facts)}`,
+    sentence: (facts: Records & { offset: string }) =>
+      `Offset ${facts.offset} of ${log(facts)} was given to several records: ${some(facts)}`,
     questions: [
       "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
       "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
     ],
+    isOfCluster: true,
     blames: "all"
   },
   duplicate: {
@@ -171,16 +175,14 @@ export const logs = {
     meaning: "A record was acknowledged and never polled, though later records of its log were.",
     sentence: (facts: OneRecord) =>
       `Record ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later records of that log were`,
-    questions: [
-      "An acknowledged offset must never be assigned again. Which node assigns offsets, and what does it know after a restart?"
-    ]
+    questions: ["Can an offset be assigned again after it was acknowledged?"]
   },
   unseen: {
     headline: "A record was never seen.",
-    meaning: "A record was acknowledged, and no poll returned it.",
+    meaning:
+      "A record was acknowledged, and no successful poll returned it. A poll fails if the commit after it fails.",
     sentence: (facts: OneRecord) =>
-      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no poll returned it`,
-    remark: () => "No reader ever gets it.",
+      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no client both polled it and finished that operation`,
     questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
     blames: "none"
   },

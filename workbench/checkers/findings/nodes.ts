@@ -38,6 +38,7 @@ export const nodes = {
   },
   "no-operations": {
     headline: "Nothing was tested.",
+    isUntested: true,
     meaning: "No operation ended.",
     sentence: () => "No operation ended, so that nothing was tested"
   },
@@ -51,7 +52,8 @@ export const nodes = {
     questions: [
       "What does a node wait for before it answers, and could it answer without that?",
       "A node that needs a majority, or a store, fails while it cannot reach them. Where the task allows it, answer first and replicate later."
-    ]
+    ],
+    isOfCluster: true
   },
   "malformed-reply": {
     headline: "The client cannot read the answer.",
@@ -150,6 +152,7 @@ export const nodes = {
       "What makes an id different from those of the other nodes, and from those that the same node gave out before?",
       "Put the name of the node in front of a number that it never uses twice, and remember after a restart where it was."
     ],
+    isOfCluster: true,
     blames: "all"
   },
   "null-id": {

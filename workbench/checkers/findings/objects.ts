@@ -59,7 +59,8 @@ const nonlinearizable = {
   questions: [
     "Could the answer be older than a write that was acknowledged before the request?",
     "Let one node answer all requests for a key, or let a majority confirm each answer."
-  ]
+  ],
+  isOfCluster: true
 }
 
 const undecided = {

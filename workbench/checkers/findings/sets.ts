@@ -1,4 +1,4 @@
-/** Anomalies of growing sets. Their hints depend on the fate of the value, see `fates.ts`. */
+/** Anomalies of growing sets. */
 import { canonical, kind } from "../../data/JsonValue.ts"
 import type { Descriptions } from "./Description.ts"
 
@@ -25,6 +25,7 @@ export const sets = {
   },
   "never-read": {
     headline: "Nothing was tested.",
+    isUntested: true,
     meaning: "The last reads contained none of the values. The verdict is unknown.",
     sentence: () => "The last reads confirmed no value, so nothing was tested"
   },
@@ -32,15 +33,13 @@ export const sets = {
     headline: "One number, twice.",
     meaning: "One read contains a value twice.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)} more than once`,
-    questions: [
-      "A value may arrive more than once: from two other nodes, or from the node itself. Does the node add a value that it has already?"
-    ]
+    questions: ["Does the node add a value that it has already?"]
   },
   phantom: {
     headline: "No client sent that.",
     meaning: "A read contains a value that no client had sent by then.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)}, which no client had sent`,
-    questions: ["The list has something that no client sent. What does the node add to it?"],
+    questions: ["What does the node add to the list besides the values of clients?"],
     isRoot: true
   },
   "wrong-type": {

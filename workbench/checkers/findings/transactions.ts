@@ -61,21 +61,26 @@ const dependency = (step: Dependency): string => {
 }
 
 const atomicWrites = [
-  "Each transaction came before the other on some key. Are the writes of a transaction applied together, and in the same order on every node?",
-  "Apply all writes of a transaction in one step, with one version for all of them, and let the highest version win."
+  "Are the writes of a transaction applied together, and always in the same order?",
+  "Apply all writes of a transaction in one step. Give copies one version for all of them, and let the highest win."
 ]
 
 const oneOrder = [
-  "Neither transaction saw what the other changed. Which node knew of both before they were answered?",
+  "Which node knew of all these transactions before they were answered?",
   "One node that orders all transactions prevents this, or a majority that agrees on their order, as in Raft. Nodes that answer alone can only promise less, such as read committed."
 ]
 
 const convergence = [
-  "Did every node receive every update, and do all nodes keep the same one of two that cross on the way?",
-  "Send an update again until it is acknowledged, and give each a version, so that the order of arrival does not matter."
+  "Do all nodes keep the same one of two updates, in any order of arrival? Can two updates have the same version?",
+  "Give each update a version that no other has: a number above all that the node has seen, and the name of the node."
 ]
 
-const contradiction = { headline: "Both cannot be right.", questions: oneOrder, blames: "all" } as const
+const contradiction = {
+  headline: "Both cannot be right.",
+  questions: oneOrder,
+  isOfCluster: true,
+  blames: "all"
+} as const
 
 const cycle = (meaning: string) => ({
   ...contradiction,
@@ -94,7 +99,7 @@ const changed = (meaning: string) => ({
     `${T(1)} was asked for as ${canonical(asked)} and came back as ${canonical(answered)}`
 })
 
-const lostWrite = { name: "lost-write", headline: "A write is gone.", questions: convergence }
+const lostWrite = { name: "lost-write", headline: "A write is gone.", questions: convergence, isOfCluster: true }
 
 export const transactions = {
   G0: { ...cycle("Dirty write: two transactions write the same two keys, and each wins one."), ...dirtyWrite },
@@ -273,6 +278,7 @@ export const transactions = {
       `The final reads disagree on ${facts.count} of ${facts.of} keys: of key ${label(facts.key)}, ` +
       facts.reads.map(({ node, read }) => `${node} says ${content({ ...facts, read })}`).join(", "),
     questions: convergence,
+    isOfCluster: true,
     blames: "all"
   },
   "unheard-writes": {
@@ -318,8 +324,9 @@ export const transactions = {
   },
   "empty-transaction-graph": {
     headline: "Nothing was tested.",
+    isUntested: true,
     meaning: "No transaction read or replaced a write of another. The verdict is unknown.",
-    sentence: () =>
-      "No transaction depends on any other, so nothing was tested. A longer test, fewer keys or fewer faults would help"
+    sentence: () => "No transaction that succeeded depends on any other, so nothing was tested",
+    questions: ["Did enough transactions succeed? If so, would a longer test or fewer keys let them meet?"]
   }
 } satisfies Descriptions

@@ -1,16 +1,15 @@
 /** Carries out a plan: runs the test, judges it, and stores the results. */
-import { Array, Clock, Console, Effect, Order, Path, SubscriptionRef } from "effect"
+import { Clock, Console, Effect, Path, SubscriptionRef } from "effect"
 import * as Drawings from "../../pages/files/Drawings.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
 import * as ReportPage from "../../pages/data/ReportPage.ts"
 import { CannotRun } from "../../plan/CannotRun.ts"
 import { execute, reportOf, watched } from "../../plan/execute.ts"
-import { findSmallest, type Smallest } from "../../search/findSmallest.ts"
+import { findSmallest, reportOfSmallest, type Smallest } from "../../search/findSmallest.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import { RunFailed } from "../../plan/TestReport.ts"
-import * as Finding from "../../checkers/findings/Finding.ts"
 import { NodeFailed } from "../../world/hosts/NodeHost.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
 import type { Progress, TestRecord } from "../../run/TestProgram.ts"
@@ -100,17 +99,10 @@ const storeWhole = Effect.fnUntraced(function* (
 ) {
   let whole = report
   if (smallest !== undefined) {
-    const { options, said } = smallest
-    const record = yield* watched({ ...plan, options }, smallest.record).pipe(withPrograms({}))
-    const judged = yield* Computation.run(() => reportOf({ ...plan, options, limits: null }, record))
-    // The smallest run may have further anomalies. Its headline is the one that it was shrunk for.
-    const sorted = (all: typeof judged.anomalies) =>
-      Array.sortWith(all, ({ name }) => name !== said.name, Order.Boolean)
-    const small = { ...judged, anomalies: sorted(judged.anomalies), warnings: sorted(judged.warnings) }
+    const record = yield* watched({ ...plan, options: smallest.options }, smallest.record).pipe(withPrograms({}))
+    const { report: small, said } = yield* Computation.run(() => reportOfSmallest(plan, { ...smallest, record }))
     yield* store((yield* Path.Path).join(stored, TestReport.smallestFolder), small, record, RunFolder.writeFiles)
-    const evidence = TestReport.mainProblem(small)
-    const isAlike = evidence?.name === said.name && Finding.first(small)?.name === Finding.first(report)?.name
-    whole = { ...report, smallest: { ...said, ...(isAlike && { evidence }) } }
+    whole = { ...report, smallest: said }
   }
   yield* store(stored, whole, record, RunFolder.write)
   return whole

@@ -2,7 +2,7 @@
 import { Predicate, type Types } from "effect"
 import { truncate } from "../../../src/protocol/Text.ts"
 import { prefixOf } from "../../data/GrowingList.ts"
-import { pair } from "../../record/Transfers.ts"
+import * as Trace from "../../record/Trace.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import { allNodes, calls, type ClientBinding, type History, nodeIndex, nodeName } from "../../record/History.ts"
 import * as FaultsInForce from "../../record/FaultsInForce.ts"
@@ -29,7 +29,7 @@ const maxBodies = 12_000_000
 const maxLines = 2_000_000
 
 export const make = (summary: Summary, run: RecordedRun): PageData => {
-  const transfers = pair(run.journal, run.originNanos)
+  const transfers = Trace.make(run).messages
   const nodes = allNodes(run)
   const seen = [...new Set(transfers.flatMap(({ message }) => [message.src, message.dest]))]
   const parties = [...new Set<string>([...nodes, ...seen.filter((name) => !isClient(name)), ...seen])]

@@ -67,14 +67,15 @@ describe("the fate of a message", () => {
 
   it("is a loss if its receiver is down, unless a copy arrives after the node was started again", () => {
     const journal = journalOf(
+      ["c0 n1", { type: "init" }, [0, 0]],
       ["n0 n1", news, [1, 20]],
       ["n0 n1", news, [2, 20, 60]],
       ["c1 n1", { type: "init" }, [40, 55]],
       ["n0 n1", news, [45, 50]]
     )
     const history = fault("crash", 10, 58, ["crashed", ["n1"]])
-    assert.deepStrictEqual(fates({ journal, history }), ["crash: crash", "arrived", "arrived", "arrived"])
-    assert.strictEqual(Trace.make({ journal, history }).byId(1)?.received, 60)
+    assert.deepStrictEqual(fates({ journal, history }), ["arrived", "crash: crash", "arrived", "arrived", "arrived"])
+    assert.strictEqual(Trace.make({ journal, history }).byId(2)?.received, 60)
   })
 })
 

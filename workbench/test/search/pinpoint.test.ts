@@ -8,7 +8,7 @@ import type { TestPlan } from "../../plan/TestPlan.ts"
 import { mainProblem } from "../../plan/TestReport.ts"
 import { failureOf, tryFuture } from "../../search/tryFuture.ts"
 import * as TurningPoint from "../../search/TurningPoint.ts"
-import { pair } from "../../record/Transfers.ts"
+import * as Trace from "../../record/Trace.ts"
 import type { JournalEntry, NumberedMessage } from "../../record/Journal.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
@@ -272,8 +272,8 @@ describe("a broadcast that mistakes an overtaken message for a duplicate", () =>
     Effect.gen(function* () {
       const options = TestOptions.make({ ...bug.options, timeLimit: "5 seconds", changePoints: 3, seed: "0" })
       const record = yield* InProcessTest.run(bug.nodes(), workloads[bug.workload], options)
-      const held = pair(record.journal, record.originNanos)
-        .filter(({ message: { body }, received }) => body.type === "news" && received !== undefined)
+      const held = Trace.make(record)
+        .messages.filter(({ message: { body }, received }) => body.type === "news" && received !== undefined)
         .reduce((longest, each) => (each.received! - each.sent > longest.received! - longest.sent ? each : longest))
       const { body, dest, src } = held.message
       const at = (part: number) => held.sent + record.originNanos + part * (held.received! - held.sent)

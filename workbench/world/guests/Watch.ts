@@ -24,6 +24,8 @@ export interface Turn {
   readonly position: number
   readonly timeNanos: number
   readonly logged: Array<string>
+  /** Whether the lines were read a moment after the arrival that caused them, as those of a process are. */
+  readonly isLate?: boolean
   /** Copies of the variables at the end of the turn. Maps have become objects. */
   readonly variables: Record<string, unknown>
 }
@@ -41,7 +43,7 @@ export const around = (program: Program, watch: Watch, now: () => Now): Program 
       return code
     }
     watch.sources.set(file, source)
-    const getters = Array.from(source.matchAll(declaration), ([, name]) => `${name}: () => ${name}`)
+    const getters = namesIn(source).map((name) => `${name}: () => ${name}`)
     const reporting = code.replace(/^(\s*["']use strict["'])?/, (strict) => `${strict};__watch({${getters.join()}});`)
     return `${reporting}\n//# sourceURL=${file}`
   }
@@ -104,7 +106,14 @@ export const noteLog = (
   )
   const isHandling = latest >= 0 && journal[latest]!.timeNanos >= timeNanos - handlingNanos
   const logged = lines.slice(-maxLoggedLines).map((line) => truncate(line, 200))
-  watch.turns.push({ node, position: isHandling ? latest + 1 : journal.length, timeNanos, logged, variables: {} })
+  watch.turns.push({
+    node,
+    position: isHandling ? latest + 1 : journal.length,
+    timeNanos,
+    logged,
+    isLate: isHandling,
+    variables: {}
+  })
 }
 
 /** The time within which a line is read after its cause, even on a busy machine. */
@@ -118,8 +127,21 @@ export const maxLoggedLines = 6
 
 const isLibrary = /node_modules|\bmaelstrom\.\w+$|\.json$/
 
-/** A variable at the top of a module, unless it is an import or the library's `Node`. */
-const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)([\w$]+)\b(?!.*(?:new Node\b|require\())/gm
+/** The variables at the top of a module, except imports and the library's `Node`. */
+const namesIn = (source: string): ReadonlyArray<string> =>
+  Array.from(source.matchAll(declaration), ([, line]) => {
+    // Without its strings, comments and brackets, a declaration has commas only between its variables.
+    let flat = line!.replaceAll(/(["'`])(?:\\.|(?!\1).)*\1|\/\/.*/g, "")
+    for (let before = ""; before !== flat;) {
+      ;[before, flat] = [flat, flat.replaceAll(/\([^()]*\)|\[[^[\]]*\]|\{[^{}]*\}|<[^<>=]*>/g, "")]
+    }
+    return Array.from(
+      flat.split(/[([{;`]/)[0]!.matchAll(/(?:^|,)\s*([a-z_$][\w$]*)\s*(?=[=,:]|$)/gi),
+      ([, name]) => name!
+    )
+  }).flat()
+
+const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)(?!.*(?:new Node\b|require\())([\w$].*)/gm
 
 /** The innermost line of the program on the stack, outside its own function for sending if it has one. */
 const callerIn = (sources: Watch["sources"]) => {
@@ -133,6 +155,9 @@ const callerIn = (sources: Watch["sources"]) => {
   const frame = frames.find(([text]) => !/\b(send|call|rpc|reply|Promise)[ @]/.test(text)) ?? frames[0]
   return frame && { file: frame[1]!, line: Number(frame[2]) }
 }
+
+/** A Map tells `8` from `"8"`, so a string that looks like a number keeps its quotes. */
+const keyOf = (key: unknown): unknown => (typeof key === "string" && /^-?\d+$/.test(key) ? `"${key}"` : key)
 
 /** Copies the data in a value of any realm. Functions and effects become undefined. */
 const copy = (value: unknown, depth = 0): unknown => {
@@ -149,7 +174,7 @@ const copy = (value: unknown, depth = 0): unknown => {
   }
   const entries: ReadonlyArray<readonly [unknown, unknown]> =
     kind === "[object Map]"
-      ? [...(value as Map<unknown, unknown>)]
+      ? Array.from(value as Map<unknown, unknown>, ([key, field]) => [keyOf(key), field])
       : Object.entries(Object.getOwnPropertyDescriptors(value)).map(([name, field]) => [name, field.value])
   const data = entries.map(([name, field]) => [name, copy(field, depth + 1)]).filter(([, field]) => field !== undefined)
   return data.length === 0 && entries.length > 0 ? undefined : Object.fromEntries(data)

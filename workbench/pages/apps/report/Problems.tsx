@@ -1,7 +1,6 @@
 /** Each anomaly with its proof: a drawing, the messages that led to it, and hints that open one after another. */
 import type { Evidence } from "../../../explain/Evidence.ts"
 import { seconds } from "../../../checkers/findings/Description.ts"
-import { fate } from "../../../checkers/findings/fates.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { Fold } from "../../views/Fold.tsx"
 import { Copy } from "../../views/Copy.tsx"
@@ -76,7 +75,6 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
           {messagesLeftOut > 0 && <p class="muted">{messagesLeftOut} more messages are left out.</p>}
         </>
       )}
-      {life !== undefined && <p class="last-word">{fate(evidence)}</p>}
       {count > 1 && causes.length > 0 && <p>First lost to {lostTo.join("; to ")}.</p>}
       {faults.length > 0 && (
         <details>

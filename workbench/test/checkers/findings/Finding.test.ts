@@ -1,20 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Finding from "../../../checkers/findings/Finding.ts"
-import type { ValueLife } from "../../../explain/ValueLife.ts"
-
-/** The value of a key that all nodes received. */
-const life = { value: 3, key: "7", fate: "everywhere", had: [["n0", 1]], lacked: [] } as const satisfies ValueLife
 
 const proof = (finding: Finding.Finding) => ({ ...Finding.found(finding), count: 1, messages: [], messagesLeftOut: 0 })
 
 describe("the hints for an anomaly", () => {
   it.each([
-    { name: "int-poll-skip", hint: /records on both sides of the missing one/ },
+    { name: "int-poll-skip", hint: /leave the skipped record out/ },
     { name: "G1b", hint: /a client read the first value/ },
     { name: "G1c", hint: /applied together/ },
-    { name: "G-single-item-realtime", hint: /^Neither transaction saw/ }
+    { name: "G-single-item-realtime", hint: /^Which node knew of all/ }
   ])("are about what $name means", ({ hint, name }) => {
-    const evidence = { name, message: "", count: 1, operations: [], messages: [], messagesLeftOut: 0, life }
+    const evidence = { name, message: "", count: 1, operations: [], messages: [], messagesLeftOut: 0 }
     assert.match(Finding.questions(evidence)[0]!, hint)
   })
 
@@ -28,7 +24,7 @@ describe("the hints for an anomaly", () => {
 
   it("do not claim that a value never arrived if only the final reads are known", () => {
     const evidence = proof({ kind: "copies-disagree", over: "registers", key: 7, count: 1, of: 1, reads: [] })
-    assert.match(Finding.questions(evidence)[0]!, /^Did every node receive every update/)
+    assert.match(Finding.questions(evidence)[0]!, /Can two updates have the same version/)
   })
 })
 

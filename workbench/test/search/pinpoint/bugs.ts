@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { pair } from "../../../record/Transfers.ts"
+import * as Trace from "../../../record/Trace.ts"
 import { crashes } from "../../../record/FaultsInForce.ts"
 import { isClient } from "../../../record/isClient.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
@@ -51,8 +51,8 @@ const ofCrashes: Bug["causes"] = ({ history, originNanos }) =>
 
 /** The first messages that carried the value, if they were lost. */
 const ofLosses: Bug["causes"] = ({ journal, originNanos }, about) =>
-  pair(journal, originNanos)
-    .filter(
+  Trace.make({ journal, originNanos })
+    .messages.filter(
       ({ message: { body, dest, src }, received }) =>
         received === undefined &&
         !isClient(src) &&

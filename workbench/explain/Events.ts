@@ -1,0 +1,133 @@
+/** The events of a run in the order in which they took effect: messages, faults, and what nodes did on their own. */
+import { Predicate } from "effect"
+import { list } from "../data/list.ts"
+import { firstWhere } from "../data/Sorted.ts"
+import { inWords, isOutage, linksOf, type Period } from "../record/FaultsInForce.ts"
+import { isClient } from "../record/isClient.ts"
+import type { Traced } from "../record/Trace.ts"
+import type { ClockSetting } from "../world/time/VirtualTime.ts"
+import type { FaultEvent } from "./Explanation.ts"
+import type { Run } from "./IndexedRun.ts"
+import * as Reactions from "./Reactions.ts"
+
+/**
+ * - `order`: its position in the journal, or a fraction if it happened between two entries.
+ * - `node`: where it took effect; empty for a fault.
+ */
+export interface Event {
+  readonly order: number
+  readonly time: number
+  readonly node: string
+  readonly traced?: Traced
+  /** Whether `traced` arrives here. A message that goes to a client or has not arrived is an event when it is sent. */
+  readonly isArrival?: boolean
+  readonly fault?: Fault
+  readonly reaction?: Reactions.Reaction | undefined
+}
+
+/** A change of the faults in force, with the `periods` that begin or end in it. */
+export interface Fault extends FaultEvent {
+  readonly text: string
+  readonly periods: ReadonlyArray<Period>
+}
+
+/** The events up to a position of the journal, with those of the given messages only. */
+export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): ReadonlyArray<Event> => {
+  const { journal, originNanos, trace } = run
+  const reactions = Reactions.of(run)
+  const events: Array<Event> = []
+  for (let order = 0; order <= end; order++) {
+    const { event, message, timeNanos } = journal[order]!
+    const traced = trace.byId(message.id)!
+    const isWhenSent = isClient(message.dest) || (traced?.receivedAt ?? Infinity) > end
+    const isArrival = event === "recv"
+    if (messages.has(traced) && isArrival !== isWhenSent && !(isArrival && trace.crashAt(message.dest, order))) {
+      const [time, node] = [Math.round(timeNanos - originNanos), isArrival ? message.dest : message.src]
+      events.push({ order, time, node, traced, isArrival, reaction: reactions.at.get(order) })
+    }
+  }
+  const own = reactions.own.map((reaction): Event => ({
+    order: reaction.position - 0.5,
+    time: reaction.time,
+    node: reaction.node,
+    reaction
+  }))
+  const restarts = trace.restarts.map(({ message: { dest }, position, sent }): Event => {
+    const fault = { kind: "restart", nodes: [dest], links: [], text: `${dest} starts again`, periods: [] } as const
+    return { order: position, time: sent, node: dest, fault, reaction: reactions.at.get(position) }
+  })
+  const lossTimes = new Set([...messages].flatMap(({ received, sent }) => (received === undefined ? sent : [])))
+  const faults = [...ofLinks(run), ...run.periods.flatMap(ofNodes)].map(([time, fault]): Event => {
+    // What happened at the instant of a crash happened before it, and so did a loss at the instant of a healing.
+    const isLast = fault.kind === "crash" || (fault.kind === "heal" && lossTimes.has(time))
+    const next = firstWhere(journal, ({ timeNanos }) => Math.round(timeNanos - originNanos) >= time + Number(isLast))
+    const restart =
+      fault.kind === "crash" ? restarts.find((each) => each.time >= time && fault.nodes.includes(each.node)) : undefined
+    return { order: Math.min(next, restart?.order ?? Infinity) - 0.5, time, node: "", fault }
+  })
+  return [...faults, ...restarts, ...own, ...events]
+    .filter(({ order }) => order < end + 1)
+    .toSorted((left, right) => left.order - right.order || left.time - right.time)
+}
+
+type Timed = readonly [time: number, fault: Fault]
+
+/** The history records a change of the cut links as a healing and a new cut, which become one event. */
+const ofLinks = ({ nodes, periods }: Run): ReadonlyArray<Timed> => {
+  const cuts = periods.filter(({ effect, from, to }) => effect === "isolated" && from !== to)
+  const times = new Set(cuts.flatMap(({ from, to }) => (to === undefined ? [from] : [from, to])))
+  return Array.from(times, (time): Timed => {
+    const changed = cuts.filter(({ from, to }) => from === time || to === time)
+    const now = cuts.filter(({ from, to = Infinity }) => from <= time && time < to)
+    const said = now.map((period) => present(inWords(period, new Set(nodes)).description)).join("; ")
+    const isNew = changed.every(({ from }) => from === time)
+    const text = now.length === 0 ? "the network heals" : isNew ? said : `the cuts change: now ${said}`
+    const struck = [...new Set(changed.flatMap((period) => period.nodes))]
+    return [
+      time,
+      { kind: now.length === 0 ? "heal" : "cut", nodes: struck, links: now.flatMap(linksOf), text, periods: changed }
+    ]
+  })
+}
+
+/** The beginning and the end of a fault other than a cut. The loss of one message is shown with that message. */
+const ofNodes = (period: Period): ReadonlyArray<Timed> => {
+  const { effect, from, nodes, struck, struckAt, to } = period
+  const at = (time: number, text: string, kind: Fault["kind"] = "other"): Timed => [
+    time,
+    { kind, nodes, links: [], text, periods: [period] }
+  ]
+  const they = (one: string, many: string) => `${list(nodes)} ${nodes.length > 1 ? many : one}`
+  if (isOutage(period)) {
+    const text = effect === "crashed" ? they("crashes", "crash") : they("is told to stop", "are told to stop")
+    return [at(struckAt, text, "crash")]
+  }
+  if (effect === "isolated" || effect === "lost") {
+    return []
+  }
+  const clocks = effect === "skewed" ? (struck as readonly [unknown, unknown])[1] : undefined
+  const text = Predicate.isObject(clocks)
+    ? Object.entries(clocks)
+        .map(([node, clock]) => clockText(node, clock as ClockSetting))
+        .join("; ")
+    : present(inWords(period, new Set(nodes)).description)
+  const over =
+    effect === "paused"
+      ? they("resumes", "resume")
+      : clocks
+        ? they("has the right time again", "have the right time again")
+        : `no longer: ${text}`
+  return [at(from, text), ...(to === undefined ? [] : [at(to, over)])]
+}
+
+const clockText = (node: string, { aheadMillis, driftPpm }: ClockSetting): string =>
+  `the clock of ${node} is ${Number(Math.abs(aheadMillis).toFixed(1))} ms ${aheadMillis < 0 ? "behind" : "ahead"}` +
+  (driftPpm === 0
+    ? ""
+    : ` and runs ${Number((Math.abs(driftPpm) / 1e4).toPrecision(2))} % ${driftPpm < 0 ? "slow" : "fast"}`)
+
+const present = (text: string): string =>
+  text
+    .replaceAll(/\bwas\b/g, "is")
+    .replaceAll(/\bwere\b/g, "are")
+    .replaceAll(/\barrived\b/g, "arrive")

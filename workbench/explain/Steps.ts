@@ -1,0 +1,198 @@
+/** Puts the rows of an explanation into words. */
+import { Function } from "effect"
+import { truncate } from "../../src/protocol/Text.ts"
+import { seconds } from "../checkers/findings/Description.ts"
+import { isClient } from "../record/isClient.ts"
+import { linkNumbers } from "../record/Journal.ts"
+import { isBetweenServers, type Traced } from "../record/Trace.ts"
+import type { Crash } from "../world/disk/SimulatedDisk.ts"
+import type { Event } from "./Events.ts"
+import type { Change, Sent, Step } from "./Explanation.ts"
+import type { Run } from "./IndexedRun.ts"
+import type { Proof } from "./Proof.ts"
+import * as Reactions from "./Reactions.ts"
+import { changesIn, isBare, ownEvents, type Row } from "./Rows.ts"
+import * as Stores from "./Stores.ts"
+import { bodyText, changeOf, textOf } from "./Values.ts"
+
+/** `remark` says what is wrong with the last wrong reply. */
+export const make = (
+  run: Run,
+  proof: Proof,
+  rows: ReadonlyArray<Row>,
+  remark: string | undefined
+): ReadonlyArray<Step> =>
+  rows.map((row): Step => {
+    const { fault, node, time, traced } = row.event
+    const events = ownEvents(row)
+    const message = traced && sentOf(run, traced)
+    const answer = row.answer && sentOf(run, row.answer.traced!, message!.type)
+    const number = traced && proof.transactions.get(run.trace.requestOf(traced) ?? traced)
+    const changes = changesIn(run, row)
+    const shown = changes.length > maxChanges ? changes.slice(0, maxChanges - 1) : changes
+    const notes = [
+      ...events.flatMap((event) =>
+        fateNotes(run, event).map((note) => (event === row.answer ? `the reply: ${note}` : note))
+      ),
+      ...orderNotes(rows, row),
+      isIgnored(run, row) && `no change is seen in the variables of ${node}`,
+      shown.length < changes.length && `and ${changes.length - shown.length} more changes`,
+      ...(fault?.kind === "crash" ? fault.nodes.flatMap((name) => diskNotes(name, crashOf(run, name, time))) : []),
+      row.repeats.length > 0 && repeatNote(row),
+      remark !== undefined &&
+        events.some((event) => event.traced === proof.answer && event.traced) &&
+        `WRONG: ${remark}`
+    ]
+    return {
+      time,
+      position: Math.ceil(
+        events.reduce(
+          (last, { isArrival, order, reaction }) =>
+            Math.max(last, order + Number(isArrival === true), reaction?.position ?? 0),
+          0
+        )
+      ),
+      node,
+      text:
+        fault?.text ??
+        `${number ? `T${number}: ` : ""}${message?.text ?? "wakes up"}${answer ? `  ⇒ ${answer.text}` : ""}`,
+      ...(message && { message }),
+      ...(answer && { answer }),
+      ...(fault && { event: { kind: fault.kind, nodes: fault.nodes, links: fault.links } }),
+      changes: shown,
+      logged: events
+        .flatMap(({ node, reaction }) => reaction?.logged.map((line) => ({ node, text: truncate(line, 160) })) ?? [])
+        .slice(0, maxLogged),
+      notes: notes.filter((note) => note !== false),
+      repeats: row.repeats.length,
+      isWrong: events.some((event) => proof.wrong.includes(event.traced!))
+    }
+  })
+
+const maxChanges = 6
+const maxLogged = 3
+
+/** The numbers and texts that nodes held before the first request, unless they are 0 or empty. */
+export const start = ({ originNanos, watch }: Run, rows: ReadonlyArray<Row>): ReadonlyArray<Change> =>
+  [...new Set(rows.map(({ event }) => event.node))].toSorted().flatMap((node) => {
+    const first = rows[0]!.event.order
+    const turn = watch?.turns.findLast(
+      (each) => each.node === node && each.timeNanos <= originNanos && each.position <= first + 0.5
+    )
+    return Object.entries(turn?.variables ?? {}).flatMap(([name, value]) =>
+      value && typeof value !== "object" && value !== node ? changeOf(node, name, undefined, value) : []
+    )
+  })
+
+/** The record of a node's disk for its crash at this time. */
+export const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash | undefined =>
+  disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - time) < 1e3)
+
+const sentOf = ({ trace }: Run, traced: Traced, asked?: string): Sent => {
+  const { body, dest, id, src } = traced.message
+  const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, asked)
+  return { id, src, dest, type: String(body.type), text, fate: trace.fateOf(traced).kind }
+}
+
+const fateNotes = (run: Run, { isArrival, node, order, time, traced }: Event): ReadonlyArray<string> => {
+  if (traced === undefined) {
+    return []
+  }
+  const isPaused = run.periods.some(
+    ({ effect, nodes, struckAt, to = Infinity }) =>
+      effect === "paused" && nodes.includes(node) && struckAt < time && time < to
+  )
+  const [delay, newer] = [delaysOf(run).get(traced), Stores.newerThan(run, traced)]
+  return [
+    !isArrival && !isClient(traced.message.dest) && whyNotThere(run, traced),
+    isArrival === true && order !== traced.receivedAt && "DUPLICATE: arrives once more",
+    isArrival === true && isPaused && `waits: ${node} is paused`,
+    delay !== undefined && order === traced.receivedAt && `DELAYED by ${Number(delay.toFixed(1))} ms`,
+    newer !== undefined && `OUT OF DATE: the store has ${newer}`,
+    isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && "NEVER ANSWERED"
+  ].filter((note) => note !== false)
+}
+
+const whyNotThere = ({ trace }: Run, traced: Traced): string => {
+  const fate = trace.fateOf(traced)
+  if (fate.kind !== "lost") {
+    return traced.received === undefined
+      ? "has not arrived when the test ends"
+      : `arrives only at ${seconds(traced.received)}`
+  }
+  return {
+    cut: `LOST: the link is cut${(fate.fault?.from ?? 0) > traced.sent ? " before it arrives" : ""}`,
+    crash: `LOST: ${traced.message.dest} is down when it arrives`,
+    chance: "LOST: the network drops it",
+    fault: "LOST during a fault"
+  }[fate.by]
+}
+
+/** The milliseconds that interventions chose for single messages. */
+const delaysOf = Function.memoize(({ interventions = [], trace }: Run): ReadonlyMap<Traced, number> => {
+  const delays = interventions.flatMap((each) =>
+    each.what === "delay" ? [[`${each.src} ${each.dest} ${each.nth}`, each.millis] as const] : []
+  )
+  const [chosen, numberOf] = [new Map(delays), linkNumbers()]
+  return new Map(
+    (chosen.size === 0 ? [] : trace.messages).flatMap((traced) => {
+      const { dest, src } = traced.message
+      const millis = chosen.get(`${src} ${dest} ${numberOf(src, dest)}`)
+      return millis === undefined ? [] : [[traced, millis] as const]
+    })
+  )
+})
+
+/** A message is shown when it arrives, so the reader must be told if its sender has moved on since it sent it. */
+const orderNotes = (
+  rows: ReadonlyArray<Row>,
+  { event: { isArrival, order, time, traced } }: Row
+): ReadonlyArray<string> => {
+  if (!isArrival || !isBetweenServers(traced!)) {
+    return []
+  }
+  const { message, position, sent } = traced!
+  const later = rows.findIndex(
+    ({ event }) =>
+      position < event.order &&
+      event.order < order &&
+      event.node === message.src &&
+      (event.traced === undefined || isClient(event.traced.message.src) || !Reactions.isQuiet(event.reaction))
+  )
+  return later >= 0 ? [`sent before step ${later + 1}`] : time - sent > 250e6 ? [`sent at ${seconds(sent)}`] : []
+}
+
+/** Whether a node handled news from another node without changing a variable. A question need not change any. */
+const isIgnored = (run: Run, { event: { isArrival, reaction, traced }, isLoose }: Row): boolean => {
+  if (
+    !isArrival ||
+    isLoose ||
+    reaction?.changes.length !== 0 ||
+    !Reactions.of(run).hasChanges ||
+    !isBetweenServers(traced!)
+  ) {
+    return false
+  }
+  const reply = run.trace.replyTo(traced!)
+  return run.trace.requestOf(traced!) === undefined && (reply === undefined || isBare(reply))
+}
+
+const diskNotes = (node: string, crash: Crash | undefined): ReadonlyArray<string> => {
+  const short = (file: string) => file.replace(new RegExp(`^/?home/${node}/`), "")
+  const left = (crash?.left ?? []).map(
+    ({ file, size, text }) =>
+      `${short(file)}: ${size === 0 ? "empty" : text !== undefined && text.length <= 30 ? textOf(text) : `${size} bytes`}`
+  )
+  return crash === undefined
+    ? []
+    : [
+        ...crash.files.slice(0, 3).map(({ file, lost }) => `${node} loses ${lost} data of ${short(file)}`),
+        `left on the disk of ${node}: ${left.length > 4 ? `${left.length} files` : left.join(", ") || "no file"}`
+      ]
+}
+
+const repeatNote = ({ isLoose, repeats }: Row): string => {
+  const last = seconds(repeats.reduce((latest, { event }) => Math.max(latest, event.time), 0))
+  const same = repeats.length > 1 ? `the same ${repeats.length} more times` : "the same once more"
+  return `↻ ${isLoose ? `${repeats.length} more of this kind` : same}, ${repeats.length > 1 ? "until" : "at"} ${last}`
+}

@@ -1,0 +1,99 @@
+/** Formats variables and message bodies as short texts, and finds what has changed in a variable. */
+import { Predicate } from "effect"
+import type { Body } from "../../src/protocol/Message.ts"
+import { truncate } from "../../src/protocol/Text.ts"
+import { isExactNumber } from "../data/ExactNumber.ts"
+import type { Change } from "./Explanation.ts"
+
+/** A value as JavaScript would write it. A list or an object shows at most `room` items, from both ends. */
+export const textOf = (value: unknown, room: number = Infinity): string => {
+  if (isList(value)) {
+    const items = some([...value], room, (item) => textOf(item, room))
+    return value instanceof Set ? `{${items}}` : `[${items}]`
+  }
+  if (isRecord(value)) {
+    return `{${some(Object.entries(value), room, ([name, field]) => `${name}: ${textOf(field, room)}`)}}`
+  }
+  return Predicate.isString(value) || isExactNumber(value) ? JSON.stringify(value) : String(value)
+}
+
+/** A body without its ids. A single field needs no name, and the usual reply to a request of type `asked` no type. */
+export const bodyText = (body: Body, length: number, asked?: string): string =>
+  fitted(length, (room) => {
+    if (body.type === "error") {
+      return `error ${textOf(body["code"])} ${textOf(body["text"] ?? "")}`
+    }
+    const fields = fieldsOf(body)
+    const texts = fields.map(([name, field]) => `${fields.length > 1 ? `${name}=` : ""}${textOf(field, room)}`)
+    return body.type === `${asked}_ok` ? texts.join(" ") || "ok" : [body.type, ...texts].join(" ")
+  })
+
+/** The fields of a body, without its type and ids. */
+export const fieldsOf = ({ in_reply_to: _answered, msg_id: _id, type: _type, ...rest }: Body) => Object.entries(rest)
+
+/** The entries that differ between two values of a node's variables, down to the third level. */
+export const changesOf = (
+  node: string,
+  before: unknown,
+  after: unknown,
+  name = "",
+  depth = 0
+): ReadonlyArray<Change> => {
+  if (isRecord(before) && isRecord(after) && depth < 3) {
+    return [...new Set([...Object.keys(before), ...Object.keys(after)])].flatMap((key) =>
+      changesOf(node, before[key], after[key], entryOf(name, key), depth + 1)
+    )
+  }
+  return textOf(before) === textOf(after) ? [] : [changeOf(node, name, before, after)]
+}
+
+export const changeOf = (node: string, name: string, before: unknown, after: unknown): Change => ({
+  node,
+  name,
+  ...(before !== undefined && { before: shortText(before) }),
+  ...(after !== undefined && { after: shortText(after) }),
+  text: fitted(Math.max(maxLength, name.length + 30), (room) => {
+    if (before === undefined || after === undefined) {
+      return after === undefined ? `${name} is gone (${textOf(before, room)})` : `${name} = ${textOf(after, room)}`
+    }
+    if (isList(before) && isList(after) && room < Infinity) {
+      const parts = Object.entries({ gains: without(after, before), loses: without(before, after) })
+      const said = parts.flatMap(([verb, all]) => (all.length > 0 ? `${verb} ${textOf(all, room).slice(1, -1)}` : []))
+      return `${name} ${said.join(" and ") || "is reordered"}`
+    }
+    return `${name}: ${textOf(before, room)} → ${textOf(after, room)}`
+  })
+})
+
+export const shortText = (value: unknown): string => fitted(maxLength, (room) => textOf(value, room))
+
+const maxLength = 70
+
+/** The name of an entry of a variable, or of a variable if `name` is empty. A key may already have its quotes. */
+export const entryOf = (name: string, key: string): string =>
+  /^[a-z_$][\w$]*$/i.test(key)
+    ? [name, key].filter(Boolean).join(".")
+    : `${name}[${/^-?\d+$|^".*"$/.test(key) ? key : JSON.stringify(key)}]`
+
+/** Prints with ever fewer items of lists and objects, until the text has at most this length. */
+const fitted = (length: number, print: (room: number) => string): string =>
+  truncate(
+    [8, 4, 2].reduce((text, room) => (text.length <= length ? text : print(room)), print(Infinity)),
+    length
+  )
+
+const some = <A>(all: ReadonlyArray<A>, room: number, print: (item: A) => string): string =>
+  (all.length <= room + 1
+    ? all.map(print)
+    : [...all.slice(0, room / 2).map(print), `…${all.length - room} more`, ...all.slice(-room / 2).map(print)]
+  ).join(", ")
+
+const without = (all: Iterable<unknown>, others: Iterable<unknown>): ReadonlyArray<unknown> => {
+  const left = Map.groupBy(others, (item) => textOf(item))
+  return [...all].filter((item) => !left.get(textOf(item))?.splice(0, 1).length)
+}
+
+const isList = (value: unknown): value is Iterable<unknown> => Array.isArray(value) || value instanceof Set
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  Predicate.isObject(value) && !isList(value) && !isExactNumber(value)
