@@ -5,6 +5,7 @@ import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
 import * as sequential from "./further/sequential.ts"
 import * as snowflake from "./further/snowflake.ts"
+import * as uuid from "./published/uuid.ts"
 
 /** 2: three nodes, totally available during partitions. */
 export const challenge2: Challenge = {
@@ -23,6 +24,7 @@ export const challenge2: Challenge = {
       layer: snowflake.layer,
       survivesCrash: true
     },
-    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, survivesCrash: true }
+    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, survivesCrash: true },
+    uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, survivesCrash: true, isPublished: true }
   }
 }

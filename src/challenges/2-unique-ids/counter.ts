@@ -1,15 +1,22 @@
 /**
- * Unique ids from a counter in each node: `n1-1a2b3c4d5e-42`. No messages and no store, so it is available in any
- * partition.
+ * Unique ids from a counter in each node: `n1-1a2b3c4d5e-42`. It needs no messages and no store, so it is available in
+ * any partition.
  *
- * A restarted node counts from 1 again, but under a new incarnation. An incarnation consists of the start time and
- * random bits, so two incarnations differ even if the clock was set back between them.
+ * No two nodes have the same name. A restarted node counts from 1 again, but under a new incarnation, which consists of
+ * the start time and random bits. So two incarnations differ even if the clock was set back between them.
+ *
+ * Not guaranteed: any order of the ids. They repeat if a node starts twice within the same 10 ms of its clock, and
+ * draws the same of 16,384 numbers.
  */
-import { Effect } from "effect"
+import { Effect, type Layer } from "effect"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { UniqueIds } from "../../protocol/WorkloadCalls.ts"
-import { makeIds } from "../../services/Incarnation.ts"
+import { idGenerator } from "../../services/Incarnation.ts"
+import type { Node } from "../../services/Node.ts"
 
-/** Ids stay unique if any number of nodes restart and their clocks jump. */
-export const layer = UniqueIds.toLayer(
-  Effect.map(makeIds, (nextId) => ({ generate: () => Effect.sync(() => ({ id: nextId() })) }))
+export const layer: Layer.Layer<never, never, RpcServer | Node> = UniqueIds.toLayer(
+  Effect.gen(function* () {
+    const nextId = yield* idGenerator
+    return { generate: () => Effect.map(nextId, (id) => ({ id })) }
+  })
 )

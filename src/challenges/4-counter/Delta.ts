@@ -1,30 +1,40 @@
 /** Exact sums: validates additions, and never rounds a total. */
-import { Effect } from "effect"
+import { Array, Result } from "effect"
 import { Abort, MalformedRequest, type RpcError } from "../../protocol/RpcError.ts"
 
 /** A grow-only counter rejects negative deltas. A PN-counter (positive–negative) accepts them. */
 export type Kind = "grow-only" | "positive-negative"
 
-/**
- * Returns the new total. Fails with `MalformedRequest` if this kind of counter does not allow `delta`, and with `Abort`
- * if a JSON number could not hold the new total exactly.
- */
-export const add = (kind: Kind, total: number | bigint, delta: number): Effect.Effect<number, RpcError> =>
-  kind === "grow-only" && delta < 0
-    ? Effect.fail(new MalformedRequest({ text: `delta: a grow-only counter cannot take ${delta}` }))
-    : exact(BigInt(total) + BigInt(delta))
+/** A total, or the reason why there is none. */
+export type Outcome = Result.Result<number, RpcError>
 
-/** The sum of all totals. Fails with `Abort` if a JSON number cannot hold it exactly. */
-export const sum = (totals: Iterable<number>): Effect.Effect<number, RpcError> => {
-  let sum = 0n
-  for (const total of totals) {
-    sum += BigInt(total)
-  }
-  return exact(sum)
-}
+/** Returns the delta. Fails with `MalformedRequest` if this kind of counter does not allow it. */
+export const validate = (kind: Kind, delta: number): Outcome =>
+  kind === "grow-only" && delta < 0
+    ? Result.fail(new MalformedRequest({ text: `delta: a grow-only counter cannot take ${delta}` }))
+    : Result.succeed(delta)
+
+/** Returns the new total. Fails like {@link validate} and {@link exact}. */
+export const add = (kind: Kind, total: number | bigint, delta: number): Outcome =>
+  Result.flatMap(validate(kind, delta), () => exact(BigInt(total) + BigInt(delta)))
+
+/** Applies all valid additions in order. Returns the final total, and the outcome of each addition. */
+export const addAll = (
+  kind: Kind,
+  total: number,
+  deltas: ReadonlyArray<number>
+): readonly [total: number, outcomes: ReadonlyArray<Outcome>] =>
+  Array.mapAccum(deltas, total, (before, delta) => {
+    const outcome = add(kind, before, delta)
+    return [Result.getOrElse(outcome, () => before), outcome]
+  })
+
+/** The sum of all totals. Fails like {@link exact}. */
+export const sum = (totals: ReadonlyArray<number>): Outcome =>
+  exact(totals.reduce((sum, total) => sum + BigInt(total), 0n))
 
 /** Converts a sum to a JSON number. Fails with `Abort` if the conversion would round. */
-export const exact = (sum: bigint): Effect.Effect<number, RpcError> =>
+export const exact = (sum: bigint): Outcome =>
   Number.isSafeInteger(Number(sum))
-    ? Effect.succeed(Number(sum))
-    : Effect.fail(new Abort({ text: `${sum} is too large for an exact JSON number` }))
+    ? Result.succeed(Number(sum))
+    : Result.fail(new Abort({ text: `${sum} is too large for an exact JSON number` }))

@@ -9,7 +9,7 @@ import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as cas from "./further/cas.ts"
 import * as leaderless from "./leaderless.ts"
-import * as Logs from "./Logs.ts"
+import * as leader from "./further/leader.ts"
 import * as primary from "./published/primary.ts"
 import * as raft from "./further/raft.ts"
 import * as readReplicas from "./further/readReplicas.ts"
@@ -34,7 +34,7 @@ export const challenge5b: Challenge = {
   strategies: {
     sharded: {
       summary: "each log has an owner, by rendezvous hashing, which stores segments in lin-kv",
-      layer: sharded.layer(Logs.rendezvous),
+      layer: sharded.layer,
       survivesCrash: true
     },
     simple: {
@@ -49,7 +49,7 @@ export const challenge5b: Challenge = {
     },
     leader: {
       summary: "the first node owns all logs and stores segments in lin-kv",
-      layer: sharded.layer(Logs.leader),
+      layer: leader.layer,
       survivesCrash: true
     },
     cas: {

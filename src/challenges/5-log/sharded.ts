@@ -2,120 +2,137 @@
  * Challenge 5b: logs in `lin-kv`, each with an owner.
  *
  * Each node has a write-ahead log in the store (`StoredLog`). The owner of a log assigns offsets by storing the records
- * in its write-ahead log, and then acknowledges them. Records that arrive meanwhile are stored together. Other nodes
- * forward sends and polls to the owner, which answers polls from memory.
+ * in its write-ahead log, and then acknowledges them, so a crash loses nothing. Other nodes forward sends and polls to
+ * the owner, which answers polls from memory.
  *
  * Ownership saves messages, but correctness does not depend on it. If an owner does not answer, the forwarding node
  * appends to the owner's write-ahead log itself, or replays it to answer the poll. A send that both nodes append is
- * stored once, because its name is stored with it. So requests are answered as long as the store is available, even in
+ * stored once, because its id is stored with it. So requests are answered as long as the store is available, even in
  * partitions or if a node never returns.
  *
  * A node stores the commits that it receives in its own log, together with its records. To list committed offsets it
  * asks all peers, and replays the logs of those that do not answer.
+ *
+ * Not guaranteed: sends and commits while the store is silent. They fail with a timeout, and may still take effect. An
+ * idle owner may take two seconds to show a record that another node has appended.
  */
-import { Array, Effect, Record, Schema } from "effect"
-import { Kafka, Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
+import { Array, Effect, HashSet, Layer, Record, Ref, Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as Rpc from "../../protocol/Rpc.ts"
-import type { RpcError } from "../../protocol/RpcError.ts"
-import { makeIds } from "../../services/Incarnation.ts"
+import { type RpcError, Timeout } from "../../protocol/RpcError.ts"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
+import { Kafka, Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
+import { idGenerator } from "../../services/Incarnation.ts"
+import type { LinKv } from "../../services/Kv.ts"
 import { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
-import type { NodeLayer } from "../../services/NodeProgram.ts"
-import * as Logs from "./Logs.ts"
-import * as StoredLog from "./StoredLog.ts"
+import type { Timers } from "../../services/Timers.ts"
+import { Ownership, rendezvous } from "./Ownership.ts"
+import * as Poll from "./Poll.ts"
+import { Send } from "./Segment.ts"
+import { type StoredLog, StoredLogs } from "./StoredLog.ts"
+import * as Topics from "./Topics.ts"
 
-/** Every acknowledged record and commit is in the store. `ownership` decides which node usually appends to a log. */
-export const layer = (ownership: (nodeIds: ReadonlyArray<NodeId>) => Logs.Ownership): NodeLayer =>
-  Kafka.toLayer(
-    Effect.gen(function* () {
-      const node = yield* Node
-      const ownerOf = ownership(node.nodeIds)
-      const nextId = yield* makeIds
-      const own = yield* StoredLog.make(node.id)
-      const others = new Map(
-        yield* Effect.forEach(node.peers, (peer) => Effect.map(StoredLog.make(peer), (log) => [peer, log] as const))
-      )
-      yield* own.catchUp
-      yield* own.keep
+export const handlers: Layer.Layer<never, never, RpcServer | Node | Ownership | StoredLogs> = Kafka.toLayer(
+  Effect.gen(function* () {
+    const node = yield* Node
+    const ownerOf = yield* Ownership
+    const logOf = yield* StoredLogs
+    const own = logOf(node.id)
+    const nextId = yield* idGenerator
+    const askOr = yield* makeAskOr
 
-      /** Nodes that have not replied since a request to them timed out. */
-      const silent = new Set<NodeId>()
+    /** Reads the state of a node: this node's from memory, and a peer's by asking it or by replaying its log. */
+    const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
+      id === node.id ? Effect.map(own.topics, read) : askOr(id, ask, Effect.map(replay(logOf(id)), read))
 
-      /**
-       * Asks a node, and answers from its log in the store if there is no answer within `patience`. The first result
-       * counts. A node that failed to answer is not waited for again until it answers.
-       */
-      const askOr = <A>(
-        peer: NodeId,
-        asked: Effect.Effect<A, RpcError>,
-        answer: (log: StoredLog.StoredLog) => Effect.Effect<A, RpcError>
-      ): Effect.Effect<A, RpcError> =>
-        Effect.suspend(() => {
-          if (peer === node.id) {
-            return answer(own)
-          }
-          const reading = Effect.suspend(() => {
-            silent.add(peer)
-            return answer(others.get(peer)!)
-          })
-          const answered = Effect.tap(Policy.idempotent(asked), () => Effect.sync(() => silent.delete(peer)))
-          return Effect.raceFirst(
-            Effect.catch(answered, () => reading),
-            silent.has(peer) ? reading : Effect.delay(reading, patience)
-          )
-        })
-      /** Reads from a log. The node's own log needs no replay first. */
-      const readFrom = <A>(log: StoredLog.StoredLog, read: () => A) =>
-        Effect.map(log === own ? Effect.void : log.catchUp, read)
+    yield* node.handle(Forward, ({ record }) => appendTo(own, record))
+    yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
 
-      yield* node.handle(Forward, ({ record }) => own.append(record))
-      yield* node.handle(ListOwnCommits, ({ keys }) => Effect.sync(() => ({ offsets: own.logs().committed(keys) })))
+    return {
+      send: Effect.fnUntraced(function* ({ key, msg }) {
+        const owner = ownerOf(key)
+        const record: Send = [key, msg, yield* nextId]
+        return yield* owner === node.id
+          ? appendTo(own, record)
+          : askOr(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
+      }),
 
-      return {
-        send: ({ key, msg }) => {
-          const owner = ownerOf(key)
-          const record: StoredLog.NamedRecord = [key, msg, nextId()]
-          return askOr(owner, node.call(Forward, owner, { record }), (log) => log.append(record))
-        },
+      poll: Effect.fnUntraced(function* (request) {
+        const replies = yield* Effect.forEach(
+          Record.toEntries(Array.groupBy(Object.entries(request.offsets), ([key]) => ownerOf(key))),
+          ([owner, entries]) => {
+            const offsets = Object.fromEntries(entries)
+            const ask = node.call(Kafka.poll, owner, { offsets })
+            return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(topics, offsets) }))
+          },
+          { concurrency: "unbounded" }
+        )
+        return { msgs: Poll.limit(replies.flatMap(({ msgs }) => Object.entries(msgs))) }
+      }),
 
-        poll: Effect.fnUntraced(function* ({ offsets }) {
-          const polled = yield* Effect.forEach(
-            Record.toEntries(Array.groupBy(Object.entries(offsets), ([key]) => ownerOf(key))),
-            ([owner, entries]) =>
-              askOr(owner, node.call(Kafka.poll, owner, { offsets: Object.fromEntries(entries) }), (log) =>
-                readFrom(log, () => ({ msgs: log.logs().poll(entries) }))
-              ),
-            { concurrency: "unbounded" }
-          )
-          return { msgs: Logs.withinLimits(polled.flatMap(({ msgs }) => Object.entries(msgs))) }
-        }),
+      commit_offsets: ({ offsets }) => Effect.as(own.commit(offsets), {}),
 
-        commit_offsets: ({ offsets }) => Effect.as(own.commit(offsets), {}),
+      list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {
+        const replies = yield* Effect.forEach(
+          node.nodeIds,
+          (id) => readAt(id, node.call(ListOwnCommits, id, { keys }), listCommitted(keys)),
+          { concurrency: "unbounded" }
+        )
+        return { offsets: Topics.highest(replies.map(({ offsets }) => offsets)) }
+      })
+    }
+  })
+)
 
-        list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {
-          const listed = yield* Effect.forEach(
-            node.peers,
-            (peer) =>
-              askOr(peer, node.call(ListOwnCommits, peer, { keys }), (log) =>
-                readFrom(log, () => ({ offsets: log.logs().committed(keys) }))
-              ),
-            { concurrency: "unbounded" }
-          )
-          return { offsets: Logs.highest([own.logs().committed(keys), ...listed.map(({ offsets }) => offsets)]) }
-        })
-      }
-    })
-  )
+export const layer: Layer.Layer<never, RpcError, RpcServer | Node | LinKv | Timers> = Layer.provide(handlers, [
+  Ownership.layer(rendezvous),
+  StoredLogs.layer
+])
 
 /** A send that is forwarded to the owner of its log. */
-const Forward = Rpc.make("forward_send", { request: { record: StoredLog.NamedRecord }, reply: { offset: Offset } })
+const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset } })
 
-/** Asks a node for the commits that it received. */
+/** Asks a node for the commits that it has received. */
 const ListOwnCommits = Rpc.make("list_own_commits", {
   request: { keys: Schema.Array(Schema.String) },
   reply: { offsets: Offsets }
 })
 
-/** How long a node may take to answer before its log is read as well. */
-const patience = "1 second"
+const appendTo = (log: StoredLog, send: Send): Effect.Effect<{ readonly offset: number }, RpcError> =>
+  Effect.map(log.append(send), (offset) => ({ offset }))
+
+const replay = (log: StoredLog): Effect.Effect<Topics.Topics, RpcError> => Effect.andThen(log.catchUp, log.topics)
+
+const listCommitted =
+  (keys: ReadonlyArray<string>) =>
+  (topics: Topics.Topics): { readonly offsets: Offsets } => ({ offsets: Topics.committed(topics, keys) })
+
+const timeOut = (peer: NodeId): Effect.Effect<never, Timeout> =>
+  Effect.fail(new Timeout({ text: `neither ${peer} nor the store has answered` }))
+
+/**
+ * Returns a function that asks a peer, and also runs `fallback` if the peer refuses or does not answer within a second.
+ * The first result counts. A peer that has failed to answer is not waited for again until it answers.
+ */
+const makeAskOr = Effect.gen(function* () {
+  const duration = yield* Policy.DurableTimeout
+  const silent = yield* Ref.make(HashSet.empty<NodeId>())
+
+  return Effect.fnUntraced(
+    function* <A>(peer: NodeId, ask: Effect.Effect<A, RpcError>, fallback: Effect.Effect<A, RpcError>) {
+      const asked = Effect.tap(Policy.idempotent(ask), Ref.update(silent, HashSet.remove(peer)))
+      const fallBack = Ref.update(silent, HashSet.add(peer)).pipe(
+        Effect.andThen(fallback),
+        // A full queue is no definite failure here: the peer may have executed the request.
+        Effect.catchTag("TemporarilyUnavailable", () => timeOut(peer))
+      )
+      const isSilent = HashSet.has(yield* Ref.get(silent), peer)
+      return yield* Effect.raceFirst(
+        Effect.catch(asked, () => fallBack),
+        isSilent ? fallBack : Effect.delay(fallBack, "1 second")
+      )
+    },
+    (effect, peer) => Effect.timeoutOrElse(effect, { duration, orElse: () => timeOut(peer) })
+  )
+})

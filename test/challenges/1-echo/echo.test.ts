@@ -1,10 +1,24 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/1-echo/echo.ts"
+import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { anyJson } from "../../protocol/parsable.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
 import * as TestNode from "../../services/TestNode.ts"
 
 describe("echo", () => {
+  it.effect("is answered by every node, even if all messages between nodes are lost and a node restarts", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 3 })
+      yield* cluster.lose(() => true)
+      yield* cluster.restart("n1")
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* cluster.call(id, Echo.echo, { echo: `to ${id}` }), { echo: `to ${id}` })
+      }
+      assert.isEmpty(cluster.sent)
+    })
+  )
+
   it.effect.prop("echoes any JSON value", [anyJson], ([payload]) =>
     Effect.gen(function* () {
       const node = yield* TestNode.start(layer)

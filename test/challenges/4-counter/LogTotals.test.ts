@@ -11,27 +11,30 @@ const Addition = Schema.Struct({
   delta: Schema.Int.check(Schema.isBetween({ minimum: -9, maximum: 9 }))
 })
 
+const { apply, element, initial, merge, snapshot } = LogTotals.fold((total, delta) => total + delta)
+
+const add = (totals: LogTotals.LogTotals, delta: number, node: number, incarnation?: number) =>
+  apply(totals, delta, { ...log(node, incarnation), isOwn: false })
+
+/** A snapshot as another node receives it. */
+const sent = (totals: LogTotals.LogTotals) =>
+  Schema.decodeSync(Schema.Array(element))(Schema.encodeSync(Schema.Array(element))(snapshot(totals)))
+
 describe("LogTotals", () => {
   it("keeps a total for each incarnation of a node, and sums them up", () => {
-    const totals = LogTotals.make()
-    totals.add(log(0), (total) => total + 5n)
-    totals.add(log(0), (total) => total + 2n)
-    totals.add(log(0, 2), () => 1n)
-    totals.add(log(1), () => 10n)
-    assert.deepStrictEqual([totals.of(log(0)), totals.of(log(0, 2)), totals.of(log(2))], [7n, 1n, 0n])
-    assert.strictEqual(totals.sum(), 18n)
+    const totals = add(add(add(add(initial, 5, 0), 2, 0), 1, 0, 2), 10, 1)
+    assert.deepStrictEqual(
+      [log(0), log(0, 2), log(2)].map((origin) => LogTotals.totalOf(totals, origin)),
+      [7n, 1n, 0n]
+    )
+    assert.strictEqual(LogTotals.sum(totals), 18n)
   })
 
   it("prefers a newer total to a greater one", () => {
-    const [old, now] = [LogTotals.make(), LogTotals.make()]
-    for (const totals of [old, now]) {
-      totals.add(log(0), () => 9n)
-    }
-    now.add(log(0), () => 4n)
-    now.merge(old.take())
-    assert.strictEqual(now.sum(), 4n)
-    old.merge(now.take())
-    assert.strictEqual(old.sum(), 4n)
+    const old = add(initial, 9, 0)
+    const now = add(old, -5, 0)
+    assert.strictEqual(LogTotals.sum(merge(now, sent(old))), 4n)
+    assert.strictEqual(LogTotals.sum(merge(old, sent(now))), 4n)
   })
 
   it.effect.prop(
@@ -39,22 +42,16 @@ describe("LogTotals", () => {
     [Schema.Array(Addition), Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 }))],
     ([additions, behind]) =>
       Effect.sync(() => {
-        const [ahead, late] = [LogTotals.make(), LogTotals.make()]
-        const element = Schema.Array(ahead.element)
-        const take = (totals: ReturnType<typeof LogTotals.make>) =>
-          Schema.decodeSync(element)(Schema.encodeSync(element)(totals.take()))
-        let sum = 0n
-        for (const [index, { delta, incarnation, node }] of additions.entries()) {
-          const large = BigInt(delta) * 2n ** 60n
-          sum += large
-          for (const totals of index < additions.length - behind ? [ahead, late] : [ahead]) {
-            totals.add(log(node, incarnation), (total) => total + large)
-          }
-        }
-        late.merge(take(ahead))
-        ahead.merge(take(late))
-        late.merge(take(ahead))
-        assert.deepStrictEqual([ahead.sum(), late.sum()], [sum, sum])
+        const large = 2 ** 49
+        const after = (some: typeof additions) =>
+          some.reduce(
+            (totals, { delta, incarnation, node }) => add(totals, delta * large + 1, node, incarnation),
+            initial
+          )
+        const [ahead, late] = [after(additions), after(additions.slice(0, Math.max(0, additions.length - behind)))]
+        const sum = additions.reduce((sum, { delta }) => sum + BigInt(delta * large + 1), 0n)
+        assert.strictEqual(LogTotals.sum(merge(merge(late, sent(ahead)), sent(ahead))), sum)
+        assert.strictEqual(LogTotals.sum(merge(ahead, sent(late))), sum)
       })
   )
 })

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Logs from "../../../src/challenges/5-log/Logs.ts"
+import * as Ownership from "../../../src/challenges/5-log/Ownership.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 
 const nodeIds = (count: number) => Array.from({ length: count }, (_, index) => NodeId.make(`n${index}`))
@@ -12,7 +12,7 @@ const loads = (owners: ReadonlyArray<NodeId>) =>
 describe("Ownership", () => {
   it.each([2, 3, 4, 5, 6, 7])("is spread evenly over %d nodes for any pattern of keys", (count) => {
     for (const shape of [(key: string) => key, (key: string) => `key-${key}`, (key: string) => `${key}:orders/eu`]) {
-      const of = loads(keys.map((key) => Logs.rendezvous(nodeIds(count))(shape(key))))
+      const of = loads(keys.map((key) => Ownership.rendezvous(nodeIds(count))(shape(key))))
       assert.strictEqual(of.length, count)
       const fair = keys.length / count
       // Four standard deviations of a fair draw.
@@ -25,16 +25,16 @@ describe("Ownership", () => {
 
   it("is the same on all nodes, regardless of the order of node ids", () => {
     const ids = nodeIds(5)
-    const here = Logs.rendezvous(ids)
-    const there = Logs.rendezvous(ids.toReversed())
+    const here = Ownership.rendezvous(ids)
+    const there = Ownership.rendezvous(ids.toReversed())
     for (const key of [...keys.slice(0, 1_000), "", "ключ", "🙂"]) {
       assert.strictEqual(here(key), there(key))
     }
   })
 
   it("moves only to a newly added node, evenly from all other nodes", () => {
-    const before = Logs.rendezvous(nodeIds(4))
-    const after = Logs.rendezvous(nodeIds(5))
+    const before = Ownership.rendezvous(nodeIds(4))
+    const after = Ownership.rendezvous(nodeIds(5))
     const moved = keys.filter((key) => before(key) !== after(key))
     assert.isTrue(moved.every((key) => after(key) === NodeId.make("n4")))
     assert.approximately(moved.length, keys.length / 5, 160)
@@ -44,7 +44,7 @@ describe("Ownership", () => {
   })
 
   it("belongs to the first node if there is a leader", () => {
-    const ownerOf = Logs.leader(nodeIds(3))
+    const ownerOf = Ownership.firstNode(nodeIds(3))
     assert.deepStrictEqual(new Set(keys.map(ownerOf)), new Set([NodeId.make("n0")]))
   })
 })

@@ -1,10 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer, Schedule } from "effect"
+import { Array, Effect, Fiber, Layer, Record, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
 import { challenge5a, challenge5b, challenge5c } from "../../../src/challenges/5-log/challenge.ts"
-import * as Logs from "../../../src/challenges/5-log/Logs.ts"
-import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Poll from "../../../src/challenges/5-log/Poll.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import { askWithTime } from "../../services/askWithTime.ts"
@@ -12,10 +11,9 @@ import { isError } from "../../services/replies.ts"
 import * as TestNode from "../../services/TestNode.ts"
 import * as TestStore from "../../services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/Transport.ts"
-import { settle } from "../../services/settle.ts"
+import { settle, withTime } from "../../services/settle.ts"
 
 const { leader, sharded, cas } = challenge5b.strategies
-const { replicated } = challenge5c.strategies
 
 const alone = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = TestStore.make().peer) {
   const node = yield* TestNode.start(layer, { peers: { "lin-kv": peer, "seq-kv": TestStore.make().peer } })
@@ -96,170 +94,25 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
           assert.deepStrictEqual(yield* committed("a", "b"), { a: 5, b: 2 })
         })
       )
-
-      it.effect(`returns a bounded number of records, some of every log: ${name}`, () =>
-        Effect.gen(function* () {
-          const { node, poll } = yield* alone(layer)
-          const keys = Array.from({ length: 9 }, (_, i) => `k${i}`)
-          for (let msg = 0; msg < 520; msg++) {
-            const sends = Effect.forEach(keys, (key) => node.ask({ type: "send", key, msg }), {
-              concurrency: "unbounded"
-            })
-            yield* Effect.all([sends, Effect.andThen(settle, TestClock.adjust("1 millis"))], { concurrency: 2 })
-          }
-          const from = name === "leaderless" ? 5 * keys.length : 5
-          const polled = (yield* poll(Object.fromEntries(keys.map((key) => [key, from])))) as Record<
-            string,
-            Array<readonly [number, number]>
-          >
-          const counts = Object.values(polled).map(({ length }) => length)
-          assert.deepStrictEqual(Object.keys(polled).toSorted(), keys)
-          assert.isTrue(counts.every((count) => count === 455 || count === 456))
-          assert.strictEqual(polled["k0"]![454]![1], 459)
-        })
-      )
     }
+
+    it.effect("returns at most 4,096 records, in equal shares of all logs", () =>
+      Effect.gen(function* () {
+        const { node, poll } = yield* alone(Object.values(strategies)[0]!.layer)
+        // Sixteen logs have one record more than their share.
+        const share = Poll.maxRecords / 16
+        const keys = Array.makeBy(16, (index) => `k${index}`)
+        const sends = Array.range(0, share).flatMap((msg) => keys.map((key) => node.ask({ type: "send", key, msg })))
+        yield* withTime(Effect.all(sends, { concurrency: "unbounded" }))
+        const polled = (yield* poll(Record.fromIterableWith(keys, (key) => [key, 0]))) as Poll.Records
+        assert.deepStrictEqual(
+          keys.map((key) => polled[key]?.map(([, msg]) => msg)),
+          keys.map(() => Array.range(0, share - 1))
+        )
+      })
+    )
   })
 }
-
-/** A key that `n2` owns, of the nodes `n1` and `n2`. */
-const foreign = ["0", "1", "2", "3", "4", "5", "6", "7"].find(
-  (key) => Logs.rendezvous([NodeId.make("n1"), NodeId.make("n2")])(key) === NodeId.make("n2")
-)!
-
-const nodeIds = ["n1", "n2"]
-
-describe("a send to a node that does not own the log", () => {
-  for (const [name, { layer }] of Object.entries({ replicated: replicated! })) {
-    it.effect(`is forwarded once, and fails with an indefinite error if the owner is silent: ${name}`, () =>
-      Effect.gen(function* () {
-        const forwarded: Array<unknown> = []
-        const node = yield* TestNode.start(layer, {
-          nodeIds,
-          peers: {
-            "lin-kv": TestStore.make().peer,
-            n2: ({ body }) => Effect.sync(() => void (body.type === "forward_send" && forwarded.push(body)))
-          }
-        })
-        isError(
-          yield* askWithTime(node, { type: "send", key: foreign, msg: 1 }, "4 seconds"),
-          0,
-          /forward_send from n2/
-        )
-        assert.strictEqual(forwarded.length, 1)
-      })
-    )
-
-    it.effect(`is forwarded again with the same id if the owner is temporarily unavailable: ${name}`, () =>
-      Effect.gen(function* () {
-        const names: Array<unknown> = []
-        const node = yield* TestNode.start(layer, {
-          nodeIds,
-          peers: {
-            n2: ({ body }) =>
-              Effect.sync(() => {
-                if (body.type !== "forward_send") {
-                  return undefined
-                }
-                names.push(body["name"])
-                return names.length === 1
-                  ? { type: "error", code: 11, text: "not yet" }
-                  : { type: "forward_send_ok", offset: 5 }
-              })
-          }
-        })
-        assert.strictEqual((yield* askWithTime(node, { type: "send", key: foreign, msg: 1 })).offset, 5)
-        assert.deepStrictEqual(names, [names[0], names[0]])
-      })
-    )
-
-    it.effect(`is answered with the owner's error: ${name}`, () =>
-      Effect.gen(function* () {
-        const node = yield* TestNode.start(layer, {
-          nodeIds,
-          peers: {
-            "lin-kv": TestStore.make().peer,
-            n2: ({ body }) =>
-              Effect.succeed(body.msg_id === undefined ? undefined : { type: "error", code: 11, text: "not yet" })
-          }
-        })
-        isError(yield* askWithTime(node, { type: "send", key: foreign, msg: 1 }), 11, "not yet")
-      })
-    )
-  }
-})
-
-describe("the owner of a log", () => {
-  /** The message that `n1` forwards to `n2` when a client asks it to append to a log of `n2`. */
-  const forward = Effect.fnUntraced(function* (layer: NodeLayer, msg: number) {
-    const messages: Array<{ readonly type: string }> = []
-    const node = yield* TestNode.start(layer, {
-      nodeIds,
-      peers: {
-        "lin-kv": TestStore.make().peer,
-        n2: ({ body }) => Effect.sync(() => void (body.type === "forward_send" && messages.push(body)))
-      }
-    })
-    yield* askWithTime(node, { type: "send", key: foreign, msg }, "5 seconds")
-    return messages[0]!
-  })
-
-  for (const [name, { layer }] of Object.entries({ sharded: sharded!, replicated: replicated! })) {
-    it.effect(`appends a duplicated send once, and repeats its reply: ${name}`, () =>
-      Effect.gen(function* () {
-        const store = TestStore.make()
-        /** The name that the owner gives its log of records when it asks its peers for their items. */
-        let log: unknown
-        const owner = yield* TestNode.start(layer, {
-          id: "n2",
-          nodeIds,
-          peers: {
-            "lin-kv": (message) => Effect.delay(store.peer(message), 50),
-            n1: ({ body }) =>
-              Effect.sync(() => {
-                if (body.type === "replicate log" && Array.isArray(body["logs"])) {
-                  log ??= body["logs"][0]
-                }
-                return undefined as never
-              })
-          }
-        }).pipe(
-          Effect.forkChild,
-          Effect.tap(settle),
-          Effect.tap(TestClock.adjust("1 second")),
-          Effect.flatMap(Fiber.join)
-        )
-        // An owner knows that it is new once its peer has seen its start and reported its own items.
-        yield* owner.deliver("n1", "n2", {
-          type: "replicate log",
-          logs: log === undefined ? [[0, 1]] : [[0, 1], log],
-          have: log === undefined ? [0] : [0, 0],
-          runs: []
-        } as never)
-        const { msg_id: _, ...first } = (yield* forward(layer, 7)) as { msg_id?: number; type: string }
-        const { msg_id: __, ...second } = (yield* forward(layer, 8)) as { msg_id?: number; type: string }
-        const asking = yield* Effect.forEach([first, first, second], (body) =>
-          Effect.forkChild(owner.ask(body), { startImmediately: true })
-        )
-        yield* settle
-        yield* TestClock.adjust("1 second")
-        const replies = yield* Fiber.joinAll(asking)
-        const late = yield* askWithTime(owner, first)
-        assert.deepStrictEqual(
-          [...replies, late].map(({ offset, type }) => [type, offset]),
-          [0, 0, 1, 0].map((offset) => ["forward_send_ok", offset])
-        )
-        const { msgs } = yield* owner.ask({ type: "poll", offsets: { [foreign]: 0 } })
-        assert.deepStrictEqual<unknown>(msgs, {
-          [foreign]: [
-            [0, 7],
-            [1, 8]
-          ]
-        })
-      })
-    )
-  }
-})
 
 describe("a log in the store", () => {
   for (const [name, { layer }] of Object.entries({ sharded: sharded!, leader: leader!, cas: cas! })) {
@@ -278,7 +131,7 @@ describe("a log in the store", () => {
         const records = (yield* incarnation(70)) as Record<string, unknown>
         assert.deepStrictEqual(
           records["a"],
-          Array.from({ length: 140 }, (_, i) => [i, i])
+          Array.makeBy(140, (i) => [i, i])
         )
       })
     )

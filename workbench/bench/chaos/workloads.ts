@@ -1,6 +1,6 @@
 /** Writes values to a cluster, and checks which of them remain at the end. */
 import { Array, Effect } from "effect"
-import { rendezvous } from "../../../src/challenges/5-log/Logs.ts"
+import { rendezvous } from "../../../src/challenges/5-log/Ownership.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import { Broadcast, Counter, Kafka, type MicroOperation, Txn } from "../../../src/protocol/WorkloadCalls.ts"

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { challenge3c, challenge3d, challenge3e } from "../../../src/challenges/3-broadcast/challenge.ts"
 import { challenge4, pnCounter } from "../../../src/challenges/4-counter/challenge.ts"
 import { challenge5c } from "../../../src/challenges/5-log/challenge.ts"
-import * as Logs from "../../../src/challenges/5-log/Logs.ts"
+import * as Ownership from "../../../src/challenges/5-log/Ownership.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
@@ -85,7 +85,7 @@ describe("a node that restarts in an idle cluster", () => {
           const { nodes } = cluster
           const ids = nodes.map(({ id }) => id)
           const keys = ids.map((id) =>
-            Array.from({ length: 100 }, (_, key) => String(key)).find((key) => Logs.rendezvous(ids)(key) === id)!
+            Array.from({ length: 100 }, (_, key) => String(key)).find((key) => Ownership.rendezvous(ids)(key) === id)!
           )
           const records = new Map(keys.map((key): [string, Array<readonly [number, unknown]>] => [key, []]))
           const send = Effect.fnUntraced(function* (turn: number) {
@@ -135,7 +135,7 @@ describe("a node that restarts in an idle cluster", () => {
         const { nodes } = cluster
         const ids = nodes.map(({ id }) => id)
         const key = Array.from({ length: 100 }, (_, key) => String(key)).find(
-          (key) => Logs.rendezvous(ids)(key) === ids[0]
+          (key) => Ownership.rendezvous(ids)(key) === ids[0]
         )!
         const offsets: Array<number> = []
         for (let life = 0; life < 3; life++) {

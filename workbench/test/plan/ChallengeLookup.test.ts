@@ -49,7 +49,7 @@ describe("the lookup of challenges and strategies by name", () => {
       const { text } = yield* Effect.flip(ChallengeLookup.strategy(yield* ChallengeLookup.challenge("2"), name))
       assert.strictEqual(
         text,
-        `challenge 2 has no strategy ${name}, expected one of: counter, simple, snowflake, sequential`
+        `challenge 2 has no strategy ${name}, expected one of: counter, simple, snowflake, sequential, uuid`
       )
     })
   )

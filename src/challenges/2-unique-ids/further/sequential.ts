@@ -2,20 +2,22 @@
  * Ids without gaps: 0, 1, 2, … for the whole cluster, by compare-and-set on `lin-kv`.
  *
  * A node reserves one id per waiting request, one batch at a time, so each node has at most one update competing with
- * others. A single id costs at least four messages and needs the store, so this is neither fast nor available in a
- * partition: the price of a total order. If a compare-and-set times out, its ids may be taken, and are skipped.
+ * others. The store applies the reservations in one order, so no two of them overlap.
+ *
+ * Not guaranteed: any id without the store. A single id costs at least four messages, which is the price of a total
+ * order. If a request times out, its id may be taken, and is skipped.
  */
-import { Effect, Option, Schema } from "effect"
+import { Effect, type Layer, Option, Schema } from "effect"
 import { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { UniqueIds } from "../../../protocol/WorkloadCalls.ts"
 import * as GroupCommit from "../../../services/GroupCommit.ts"
 import { LinKv } from "../../../services/Kv.ts"
 
-/** Unavailable if `lin-kv` cannot be reached. */
-export const layer = UniqueIds.toLayer(
+export const layer: Layer.Layer<never, never, RpcServer | LinKv> = UniqueIds.toLayer(
   Effect.gen(function* () {
     const sequences = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
-    const ids = yield* GroupCommit.make({
+    const ids = yield* GroupCommit.bounded({
       run: (requests: ReadonlyArray<void>) =>
         sequences
           .update("unique-ids", (last) => Option.getOrElse(last, () => -1) + requests.length)

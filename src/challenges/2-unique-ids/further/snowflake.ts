@@ -9,20 +9,20 @@
  *
  * From Twitter's Snowflake (2010).
  */
-import { Clock, Effect } from "effect"
+import { Clock, Effect, type Layer, Ref } from "effect"
 import { Abort } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { UniqueIds } from "../../../protocol/WorkloadCalls.ts"
 import { Node } from "../../../services/Node.ts"
 
 /** The time 0 of these ids: 2020-01-01T00:00:00Z. 41 bits last until 2089. */
-export const epochMillis = 1_577_836_800_000
+export const epochMillis: number = 1_577_836_800_000
 
 const nodeBits = 10n
 const sequenceBits = 12n
 const sequenceLimit = 1 << Number(sequenceBits)
 
-/** Ids stay unique over a restart if the clock is past the last id by then. */
-export const layer = UniqueIds.toLayer(
+export const layer: Layer.Layer<never, Abort, RpcServer | Node> = UniqueIds.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
     const index = node.nodeIds.indexOf(node.id)
@@ -30,22 +30,28 @@ export const layer = UniqueIds.toLayer(
       return yield* new Abort({ text: `snowflake has room for ${1 << Number(nodeBits)} nodes, this is node ${index}` })
     }
 
-    let millis = 0
-    let sequence = 0
-    const next = Effect.map(Clock.currentTimeMillis, (now) => {
-      const elapsed = Math.max(0, Math.trunc(now) - epochMillis)
-      if (elapsed > millis) {
-        millis = elapsed
-        sequence = 0
-      } else if (++sequence === sequenceLimit) {
-        millis += 1
-        sequence = 0
-      }
-      return compose(millis, index, sequence)
-    })
-    return { generate: () => Effect.map(next, (id) => ({ id: id.toString() })) }
+    const last = yield* Ref.make<Stamp>({ millis: 0, sequence: 0 })
+    return {
+      generate: Effect.fnUntraced(function* () {
+        const now = yield* Clock.currentTimeMillis
+        const stamp = yield* Ref.updateAndGet(last, (previous) => next(previous, Math.trunc(now) - epochMillis))
+        return { id: compose(stamp, index).toString() }
+      })
+    }
   })
 )
 
-const compose = (millis: number, node: number, sequence: number): bigint =>
+/** The milliseconds since the epoch, and the number of an id within that millisecond. */
+interface Stamp {
+  readonly millis: number
+  readonly sequence: number
+}
+
+/** A stamp that is later than the previous stamp, and not earlier than the clock. */
+const next = ({ millis, sequence }: Stamp, clockMillis: number): Stamp =>
+  clockMillis <= millis && sequence + 1 < sequenceLimit
+    ? { millis, sequence: sequence + 1 }
+    : { millis: Math.max(clockMillis, millis + 1), sequence: 0 }
+
+const compose = ({ millis, sequence }: Stamp, node: number): bigint =>
   (BigInt(millis) << (nodeBits + sequenceBits)) | (BigInt(node) << sequenceBits) | BigInt(sequence)

@@ -5,9 +5,10 @@
  * not overwrite its earlier additions. Of two totals of the same log, the one with more items is newer. Every
  * incarnation that has added something keeps an entry: some tens of bytes for each restart.
  */
-import { Schema } from "effect"
+import { HashMap, Option, Schema } from "effect"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import { Incarnation } from "../../../services/Incarnation.ts"
+import type { Mergeable } from "../../../services/replication/Replicated.ts"
 import type { Origin } from "../../../services/replication/Replication.ts"
 import { Count } from "../../../services/replication/VersionVector.ts"
 
@@ -15,38 +16,34 @@ import { Count } from "../../../services/replication/VersionVector.ts"
 const Element = Schema.Tuple([NodeId, Incarnation, Count, Schema.BigIntFromString])
 type Element = typeof Element.Type
 
-/** Starts without totals. They are part of a snapshot. */
-export const make = () => {
-  const totals = new Map<string, Element>()
-  let sum = 0n
+export type LogTotals = HashMap.HashMap<string, Element>
 
-  const get = ({ incarnation, node }: Origin): Element =>
-    totals.get(`${node} ${incarnation}`) ?? [node, incarnation, 0, 0n]
-  const set = (element: Element) => {
-    const [node, incarnation, , total] = element
-    sum += total - get({ node, incarnation })[3]
-    totals.set(`${node} ${incarnation}`, element)
-  }
+/** The fold over logs of integers. `next` computes the total of a log after one more item. */
+export const fold = (next: (total: bigint, item: bigint) => bigint): Mergeable<LogTotals, number, Element> => ({
+  initial: HashMap.empty(),
+  item: Schema.Int,
+  apply: (totals, item, log) => {
+    const [node, incarnation, count, total] = get(totals, log)
+    return HashMap.set(totals, nameOf(log), [node, incarnation, count + 1, next(total, BigInt(item))])
+  },
+  element: Element,
+  snapshot: HashMap.toValues,
+  merge: (totals, elements) => elements.reduce(keepNewer, totals)
+})
 
-  return {
-    /** Counts one more item of a log, and computes its new total from the present one. */
-    add: (origin: Origin, next: (total: bigint) => bigint): void => {
-      const [node, incarnation, count, total] = get(origin)
-      set([node, incarnation, count + 1, next(total)])
-    },
-    /** The total of a log, or 0 if it is unknown. */
-    of: (origin: Origin): bigint => get(origin)[3],
-    /** The sum of all totals. */
-    sum: (): bigint => sum,
-    element: Element,
-    take: (): ReadonlyArray<Element> => [...totals.values()],
-    merge: (elements: ReadonlyArray<Element>): void => {
-      for (const element of elements) {
-        const [node, incarnation, count] = element
-        if (count > get({ node, incarnation })[2]) {
-          set(element)
-        }
-      }
-    }
-  }
+/** The total of a log, or 0 if the log is unknown. */
+export const totalOf = (totals: LogTotals, log: Origin): bigint => get(totals, log)[3]
+
+/** The sum of all totals. */
+export const sum = (totals: LogTotals): bigint => HashMap.reduce(totals, 0n, (sum, [, , , total]) => sum + total)
+
+const nameOf = ({ incarnation, node }: Origin): string => `${node} ${incarnation}`
+
+const get = (totals: LogTotals, log: Origin): Element =>
+  Option.getOrElse(HashMap.get(totals, nameOf(log)), (): Element => [log.node, log.incarnation, 0, 0n])
+
+const keepNewer = (totals: LogTotals, element: Element): LogTotals => {
+  const [node, incarnation, count] = element
+  const log = { node, incarnation }
+  return count > get(totals, log)[2] ? HashMap.set(totals, nameOf(log), element) : totals
 }

@@ -8,44 +8,46 @@
  *
  * Additions that arrive while a compare-and-set is under way are combined into the next one. A compare-and-set costs
  * four messages if no other node interferes, and so does a read. Before it reads, a node writes a key of its own,
- * because `seq-kv` then returns data at least as new as that write. The weakness is availability: two round trips to
- * the store may take longer than a client waits, if a hop takes a second or many messages are lost.
+ * because `seq-kv` then returns data at least as new as that write.
+ *
+ * Not guaranteed: availability. Two round trips to the store may take longer than a client waits, if a hop takes a
+ * second or many messages are lost.
  */
-import { Effect, Option, Result, Schedule, Schema } from "effect"
+import { Effect, HashMap, type Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import type { RpcError } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import * as GroupCommit from "../../../services/GroupCommit.ts"
-import { makeIds } from "../../../services/Incarnation.ts"
+import { idGenerator } from "../../../services/Incarnation.ts"
 import { SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
 import * as Policy from "../../../services/Policy.ts"
 import * as Delta from "../Delta.ts"
 
-export const layer = (kind: Delta.Kind): NodeLayer =>
+export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | Node | SeqKv> =>
   Counter.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
       const kv = yield* SeqKv
       const totals = kv.collection({ key: Schema.String, value: Total })
       const reads = kv.collection({ key: Schema.String, value: Schema.String })
-      const nextId = yield* makeIds
+      const nextId = yield* idGenerator
 
-      const additions = yield* GroupCommit.make({
+      const additions = yield* GroupCommit.bounded({
         run: Effect.fnUntraced(function* (deltas: ReadonlyArray<number>) {
           /** The outcome of each addition, by the name of the compare-and-set that would apply it. */
-          const outcomes = new Map<string, ReadonlyArray<Outcome>>()
+          const outcomes = yield* Ref.make(HashMap.empty<string, ReadonlyArray<Delta.Outcome>>())
           const attempt = Effect.gen(function* () {
             const stored = yield* totals.readOption(key)
             const current = Option.getOrElse(stored, () => initial)
-            const known = outcomes.get(current.newest[node.id] ?? "")
-            if (known !== undefined) {
-              return known
+            const known = HashMap.get(yield* Ref.get(outcomes), current.newest[node.id] ?? "")
+            if (Option.isSome(known)) {
+              return known.value
             }
-            const [total, outcome] = yield* sum(kind, current.total, deltas)
-            const name = nextId()
-            outcomes.set(name, outcome)
+            const [total, outcome] = Delta.addAll(kind, current.total, deltas)
+            const name = yield* nextId
+            yield* Ref.update(outcomes, HashMap.set(name, outcome))
             const next = { total, newest: { ...current.newest, [node.id]: name } }
             yield* Option.isNone(stored) ? totals.createIfNotExists(key, next) : totals.cas(key, current, next)
             return outcome
@@ -57,7 +59,7 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
       return {
         add: ({ delta }) => additions.submit(delta).pipe(Effect.flatMap(Effect.fromResult), Effect.as({})),
         read: Effect.fnUntraced(function* () {
-          yield* Policy.idempotent(reads.write(`newest read of ${node.id}`, nextId()))
+          yield* Policy.idempotent(reads.write(`newest read of ${node.id}`, yield* nextId))
           const stored = yield* totals.readOption(key)
           return { value: Option.getOrElse(stored, () => initial).total }
         })
@@ -80,18 +82,3 @@ const retrySoon = Schedule.min([Schedule.exponential("1 millis"), Schedule.space
   Schedule.jittered,
   Schedule.setInputType<RpcError>()
 )
-
-/** The total after an addition, or the reason why the addition is rejected. */
-type Outcome = Result.Result<number, RpcError>
-
-/** Applies all valid additions in order. */
-const sum = Effect.fnUntraced(function* (kind: Delta.Kind, from: number, deltas: ReadonlyArray<number>) {
-  let total = from
-  const outcomes: Array<Outcome> = []
-  for (const delta of deltas) {
-    const outcome = yield* Effect.result(Delta.add(kind, total, delta))
-    total = Result.getOrElse(outcome, () => total)
-    outcomes.push(outcome)
-  }
-  return [total, outcomes] as const
-})

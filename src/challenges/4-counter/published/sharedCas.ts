@@ -12,16 +12,17 @@
  *
  * An addition costs 4n − 2 messages, and a read two.
  */
-import { Effect, Schedule, Schema, Semaphore } from "effect"
+import { Effect, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
 import * as Rpc from "../../../protocol/Rpc.ts"
+import type { RpcError } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
 import * as Policy from "../../../services/Policy.ts"
 import * as Delta from "../Delta.ts"
 
-export const layer = (kind: Delta.Kind): NodeLayer =>
+export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
   Counter.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
@@ -32,28 +33,26 @@ export const layer = (kind: Delta.Kind): NodeLayer =>
       )
 
       /** The sum of all additions that this node has received. */
-      let sum = 0
-      const oneAtATime = yield* Semaphore.make(1)
+      const sum = yield* SynchronizedRef.make(0)
+      /** Counts one addition at a time. The sum grows even if the store does not answer. */
       const count = (delta: number) =>
-        oneAtATime.withPermit(
-          Effect.gen(function* () {
-            const known = sum
-            sum = yield* Delta.add(kind, known, delta)
-            yield* Effect.catchTag(store.cas(key, known, sum), "PreconditionFailed", () => Effect.void)
+        SynchronizedRef.modifyEffect(
+          sum,
+          Effect.fnUntraced(function* (known) {
+            const next = yield* Effect.fromResult(Delta.add(kind, known, delta))
+            const swap = Effect.catchTag(store.cas(key, known, next), "PreconditionFailed", () => Effect.void)
+            return [yield* Effect.result(swap), next] as const
           })
-        )
-      yield* node.handle(Add, ({ delta }) => Effect.as(count(delta), {}))
+        ).pipe(Effect.flatMap(Effect.fromResult), Effect.as({}))
+      yield* node.handle(Add, ({ delta }) => count(delta))
 
       return {
         add: Effect.fnUntraced(function* ({ delta }) {
-          yield* Delta.add(kind, sum, delta)
-          for (const peer of node.peers) {
-            yield* node
-              .call(Add, peer, { delta }, { schedule: patience })
-              .pipe(Effect.retry({ while: ({ _tag }) => _tag === "Timeout" }), Effect.ignore, Effect.forkIn(scope))
-          }
-          yield* count(delta)
-          return {}
+          yield* Effect.fromResult(Delta.add(kind, yield* SynchronizedRef.get(sum), delta))
+          yield* Effect.forEach(node.peers, (peer) =>
+            Effect.forkIn(Effect.ignore(node.call(Add, peer, { delta }, { schedule: untilAcknowledged })), scope)
+          )
+          return yield* count(delta)
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }
@@ -65,5 +64,5 @@ const key = "counter"
 /** Sends an addition to another node. Its reply is the acknowledgement. */
 const Add = Rpc.make("count", { request: { delta: Schema.Int } })
 
-/** How long a node waits for an acknowledgement before it sends the addition again. */
-const patience = Schedule.duration("2 seconds")
+/** A node sends an addition again if it has no acknowledgement after two seconds. */
+const untilAcknowledged = Schedule.spaced("2 seconds")

@@ -9,101 +9,85 @@
  * A compare-and-set that timed out may have been applied, and is not repeated: the send fails with that error, which
  * leaves its outcome unknown. A refused compare-and-set may have been applied too, if the network duplicated it. So
  * every record has an id, and a node looks for it before it appends the record again.
+ *
+ * An acknowledged record is in the store, and survives every crash. Not guaranteed: any request without the store.
  */
-import { Effect, Option, Schema } from "effect"
+import { Effect, HashMap, type Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
-import { Kafka, Offsets } from "../../../protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
-import { Abort, type RpcError, TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
-import { LinKv, Reconnections } from "../../../services/Kv.ts"
+import { Abort, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import { Kafka, Offsets } from "../../../protocol/WorkloadCalls.ts"
 import * as GroupCommit from "../../../services/GroupCommit.ts"
-import { makeIds } from "../../../services/Incarnation.ts"
+import { idGenerator } from "../../../services/Incarnation.ts"
+import { LinKv, Reconnections } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
 import * as Policy from "../../../services/Policy.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
-import { type CommitHandlers, defaultLimits, highest, withinLimits } from "../Logs.ts"
+import type { Entry } from "../OffsetTree.ts"
+import * as Poll from "../Poll.ts"
+import * as Topics from "../Topics.ts"
 
-/** An acknowledged record is in the store and survives every crash. */
-export const layer: NodeLayer = Kafka.toLayer(
+export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Kafka.toLayer(
   Effect.gen(function* () {
     const segments = (yield* LinKv).collection({ key: SegmentName, value: Segment })
-    const nextId = yield* makeIds
-    const reconnections = yield* Reconnections
-    let cache = { connection: reconnections(), logs: new Map<string, Array<Segment>>() }
-
-    /** The full segments of a log that were seen on this connection. The store may have lost those seen before. */
-    const fullOf = (key: string): ReadonlyArray<Segment> => {
-      cache = cache.connection === reconnections() ? cache : { connection: reconnections(), logs: new Map() }
-      return cache.logs.get(key) ?? []
-    }
-
-    const keepIfFull = (key: string, index: number, segment: Segment) => {
-      if (segment.length === segmentSize && fullOf(key).length === index) {
-        cache.logs.set(key, [...fullOf(key), segment])
-      }
-    }
+    const nextId = yield* idGenerator
+    const full = yield* makeFullSegments
+    const commits = yield* makeCommits
 
     const read = (key: string, index: number): Effect.Effect<Segment, RpcError> =>
       Effect.map(segments.readOption([key, index]), orEmpty)
 
-    const append = (key: string, name: string, record: Schema.Json): Effect.Effect<number, RpcError> => {
-      const index = fullOf(key).length
-      return segments
-        .updateEffect([key, index], (current) => {
-          const segment = orEmpty(current)
-          keepIfFull(key, index, segment)
-          if (indexIn(name, segment) >= 0) {
-            return Effect.succeed(segment)
-          }
-          return segment.length < segmentSize && fullOf(key).length >= index
-            ? Effect.succeed([...segment, [name, record]])
-            : Effect.fail(new OtherSegment({ text: "the segment is not the last one" }))
-        })
-        .pipe(
-          Effect.catchIf(isRefusal, (error) =>
-            Effect.filterOrFail(
-              read(key, index),
-              (segment) => indexIn(name, segment) >= 0,
-              // Hides the store's values from clients.
-              () => (error._tag === "PreconditionFailed" ? new TemporarilyUnavailable({ text: error.text }) : error)
-            )
-          ),
-          Effect.map((segment) => {
-            keepIfFull(key, index, segment)
-            return index * segmentSize + indexIn(name, segment)
-          }),
-          Effect.catchIf(
-            (error) => error instanceof OtherSegment,
-            () => append(key, name, record)
+    /** Appends a record to the first segment that is not known to be full. Fails with `OtherSegment` if it is full. */
+    const tryAppend = Effect.fnUntraced(function* (key: string, id: string, record: Schema.Json) {
+      const index = (yield* full.of(key)).length
+      const withRecord = Effect.fnUntraced(function* (current: Option.Option<Segment>) {
+        const segment = orEmpty(current)
+        yield* full.remember(key, index, segment)
+        if (indexIn(segment, id) >= 0) {
+          return segment
+        }
+        const isLast = segment.length < segmentSize && (yield* full.of(key)).length >= index
+        return isLast ? [...segment, [id, record] as const] : yield* new OtherSegment({ text: "not the last segment" })
+      })
+      /** Looks for the record after a refusal. If this read fails, the outcome is unknown. */
+      const check = (refusal: RpcError) =>
+        read(key, index).pipe(
+          Effect.mapError(({ text }) => new Timeout({ text })),
+          Effect.filterOrFail(
+            (segment) => indexIn(segment, id) >= 0,
+            // Hides the store's values from clients.
+            () => (refusal._tag === "PreconditionFailed" ? new TemporarilyUnavailable({ text: refusal.text }) : refusal)
           )
         )
-    }
-
-    const readFrom = Effect.fnUntraced(function* (key: string, from: number) {
-      const records: Array<readonly [number, Schema.Json]> = []
-      for (let index = Math.floor(from / segmentSize); records.length < defaultLimits.perKey; index++) {
-        const segment = fullOf(key)[index] ?? (yield* read(key, index))
-        keepIfFull(key, index, segment)
-        const numbered = segment.map(([, record], i) => [index * segmentSize + i, record] as const)
-        records.push(...numbered.filter(([offset]) => offset >= from))
-        if (segment.length < segmentSize) {
-          break
-        }
-      }
-      return records
+      const segment = yield* Effect.catchIf(segments.updateEffect([key, index], withRecord), isRefusal, check)
+      yield* full.remember(key, index, segment)
+      return { offset: index * segmentSize + indexIn(segment, id) }
     })
 
+    /** The records of a log from an offset on, until the log ends or a reply has `room` records. */
+    const readFrom: (key: string, from: number, room: number) => Effect.Effect<ReadonlyArray<Entry>, RpcError> =
+      Effect.fnUntraced(function* (key, from, room) {
+        const index = Math.floor(from / segmentSize)
+        const segment = (yield* full.of(key))[index] ?? (yield* read(key, index))
+        yield* full.remember(key, index, segment)
+        const records = segment.slice(from % segmentSize).map(([, record], i): Entry => [from + i, record])
+        return segment.length < segmentSize || records.length >= room
+          ? records
+          : [...records, ...(yield* readFrom(key, from + records.length, room - records.length))]
+      })
+
     return {
-      send: ({ key, msg }) => Effect.map(append(key, nextId(), msg), (offset) => ({ offset })),
+      send: ({ key, msg }) => Effect.flatMap(nextId, (id) => Policy.retry(tryAppend(key, id, msg), inOtherSegment)),
       poll: Effect.fnUntraced(function* ({ offsets }) {
         const polled = yield* Effect.forEach(
           Object.entries(offsets),
-          ([key, from]) => Effect.map(readFrom(key, from), (records) => [key, records] as const),
+          ([key, from]) => Effect.map(readFrom(key, from, Poll.maxRecordsPerLog), (records) => [key, records] as const),
           { concurrency: "unbounded" }
         )
-        return { msgs: withinLimits(polled) }
+        return { msgs: Poll.limit(polled) }
       }),
-      ...(yield* committedOffsets)
+      commit_offsets: ({ offsets }) => Effect.as(commits.commit(offsets), {}),
+      list_committed_offsets: ({ keys }) => Effect.map(commits.list(keys), (offsets) => ({ offsets }))
     }
   })
 )
@@ -118,7 +102,7 @@ type Segment = typeof Segment.Type
 const orEmpty = Option.getOrElse((): Segment => [])
 
 /** The index of a record in a segment, or −1. */
-const indexIn = (name: string, segment: Segment) => segment.findLastIndex(([known]) => known === name)
+const indexIn = (segment: Segment, id: string): number => segment.findLastIndex(([known]) => known === id)
 
 /** The maximum number of records in a segment. */
 const segmentSize = 64
@@ -126,8 +110,39 @@ const segmentSize = 64
 /** Ends an update without a change: the segment is full, or the segments before it may be lost. */
 class OtherSegment extends Abort {}
 
+/** Tries the next segment at once. */
+const inOtherSegment = Schedule.forever.pipe(
+  Schedule.setInputType<RpcError>(),
+  Schedule.while(({ input }) => input instanceof OtherSegment)
+)
+
 /** Whether the compare-and-set was refused. It may have been applied all the same, see above. */
-const isRefusal = (error: RpcError) => error.definite && !(error instanceof OtherSegment)
+const isRefusal = (error: RpcError): boolean => error.definite && !(error instanceof OtherSegment)
+
+/** A cache of the full segments of each log. It is emptied at a reconnection, since the store may have lost them. */
+const makeFullSegments = Effect.gen(function* () {
+  const reconnections = Effect.sync(yield* Reconnections)
+  const none = HashMap.empty<string, ReadonlyArray<Segment>>()
+  const cache = yield* Ref.make({ connection: yield* reconnections, logs: none })
+
+  /** Changes the full segments of a log, and returns them. */
+  const update = (key: string, change: (known: ReadonlyArray<Segment>) => ReadonlyArray<Segment>) =>
+    Effect.flatMap(reconnections, (connection) =>
+      Ref.modify(cache, (cached) => {
+        const logs = cached.connection === connection ? cached.logs : none
+        const known = Option.getOrElse(HashMap.get(logs, key), () => [])
+        const next = change(known)
+        return [next, { connection, logs: next === known ? logs : HashMap.set(logs, key, next) }]
+      })
+    )
+
+  return {
+    of: (key: string) => update(key, (known) => known),
+    /** Keeps a segment if it is full and follows the known segments. */
+    remember: (key: string, index: number, segment: Segment) =>
+      update(key, (known) => (segment.length === segmentSize && known.length === index ? [...known, segment] : known))
+  }
+})
 
 /**
  * Committed offsets: each node stores the commits that it received under its own key, several at a time.
@@ -136,32 +151,24 @@ const isRefusal = (error: RpcError) => error.definite && !(error instanceof Othe
  * compare-and-set therefore reads the value again. Offsets only grow, so a write can be repeated after a timeout. A
  * list reads the keys of all nodes, so it contains every commit that was acknowledged before it began.
  */
-const committedOffsets = Effect.gen(function* () {
+const makeCommits = Effect.gen(function* () {
   const node = yield* Node
   const committed = (yield* LinKv).collection({ key: CommitsOf, value: Offsets })
-  const commits = yield* GroupCommit.make({
+  const batches = yield* GroupCommit.bounded({
     run: (batch: ReadonlyArray<Offsets>) =>
-      Effect.as(
-        Policy.retryForever(
-          committed.update(["committed", node.id], (current) =>
-            highest([Option.getOrElse(current, () => ({})), ...batch])
-          )
-        ),
-        batch
-      )
+      committed
+        .update(["committed", node.id], (current) => Topics.highest([...Option.toArray(current), ...batch]))
+        .pipe(Policy.retryForever, Effect.as(batch))
   })
-  const handlers: CommitHandlers = {
-    commit_offsets: ({ offsets }) => Effect.as(commits.submit(offsets), {}),
-    list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {
-      const all = yield* Effect.forEach(node.nodeIds, (id) => committed.readOption(["committed", id]), {
+  return {
+    commit: batches.submit,
+    list: Effect.fnUntraced(function* (keys: ReadonlyArray<string>) {
+      const stored = yield* Effect.forEach(node.nodeIds, (id) => committed.readOption(["committed", id]), {
         concurrency: "unbounded"
       })
-      const offsets = Object.entries(highest(all.map(Option.getOrElse(() => ({})))))
-      const asked = new Set(keys)
-      return { offsets: Object.fromEntries(offsets.filter(([key]) => asked.has(key))) }
+      return Topics.committed(stored.flatMap(Option.toArray).reduce(Topics.commit, Topics.empty), keys)
     })
   }
-  return handlers
 })
 
 const CommitsOf = Schema.Tuple([Schema.Literal("committed"), NodeId])

@@ -2,65 +2,94 @@
  * One leader and read replicas: the first node appends all records, and every node answers polls from its own copy.
  *
  * The leader keeps all records in the order in which it appended them, across all logs. A replica fetches the records
- * after its last record, ten times a second. It always has a prefix of that order, so a poll never skips a record.
+ * after its last record, ten times a second. It always has a prefix of that order, so it derives the same offsets, and
+ * a poll never skips a record.
+ *
+ * Not guaranteed: anything after a crash of the leader, which has all records only in memory. While the leader is
+ * unreachable, a replica answers only polls. A send that the network duplicates is appended twice.
  */
-import { Effect, Schedule, Schema } from "effect"
+import { Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
+import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
-import { Kafka } from "../../../protocol/WorkloadCalls.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
+import * as MessageRoom from "../../../services/MessageRoom.ts"
 import { Node } from "../../../services/Node.ts"
-import { inMemory } from "../../../services/storage/Journal.ts"
 import { Timers } from "../../../services/Timers.ts"
-import * as Logs from "../Logs.ts"
+import * as OffsetTree from "../OffsetTree.ts"
+import * as Topics from "../Topics.ts"
 
-const Appended = Schema.Tuple([Schema.String, Schema.Int, Json])
+/** A record with its key and offset. */
+const Appended = Schema.Tuple([Schema.String, Offset, Json])
+type Appended = typeof Appended.Type
 
 /** Fetches the records that follow the first `count`. */
-const Fetch = Rpc.make("fetch", {
-  request: { count: Schema.Int },
-  reply: { records: Schema.Array(Appended) }
-})
+const Fetch = Rpc.make("fetch", { request: { count: Offset }, reply: { records: Schema.Array(Appended) } })
 
-/** The maximum number of records in a reply. */
-const batch = 1_000
+/** The maximum number of records in the reply to a fetch. */
+const maxFetched = 1_000
 
 /** When a replica fetches: after the last reply, and again while there is no reply. */
 const schedule = Schedule.spaced("100 millis")
 
-export const layer = Kafka.toLayer(
+interface Copy {
+  readonly topics: Topics.Topics
+  /** The records of all logs, numbered from 0 in the order in which the leader appended them. */
+  readonly history: OffsetTree.OffsetTree<Appended>
+}
+
+const empty: Copy = { topics: Topics.empty, history: OffsetTree.empty }
+
+const add = ({ history, topics }: Copy, appended: Appended): Copy => ({
+  topics: Topics.put(topics, ...appended),
+  history: OffsetTree.insert(history, [OffsetTree.nextOffset(history), appended])
+})
+
+const after = ({ history }: Copy, count: number): ReadonlyArray<Appended> =>
+  MessageRoom.make(maxFetched).take(OffsetTree.slice(history, count, Infinity, maxFetched).map(([, record]) => record))
+
+const leader = Kafka.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
-    const timers = yield* Timers
-    const leader = node.nodeIds[0]
-    const logs = Logs.make()
-    const records: Array<typeof Appended.Type> = []
-    const { poll, ...commits } = Logs.handlers(logs, inMemory)
+    const copy = yield* Ref.make(empty)
+    yield* node.handle(Fetch, ({ count }) => Effect.map(Ref.get(copy), (all) => ({ records: after(all, count) })))
+    return {
+      send: ({ key, msg }) =>
+        Ref.modify(copy, (all) => {
+          const offset = Topics.nextOffset(all.topics, key)
+          return [{ offset }, add(all, [key, offset, msg])]
+        }),
+      poll: ({ offsets }) => Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(topics, offsets) })),
+      commit_offsets: ({ offsets }) =>
+        Ref.modify(copy, (all) => [{}, { ...all, topics: Topics.commit(all.topics, offsets) }]),
+      list_committed_offsets: ({ keys }) =>
+        Effect.map(Ref.get(copy), ({ topics }) => ({ offsets: Topics.committed(topics, keys) }))
+    }
+  })
+)
 
-    if (node.id !== leader) {
+const replicaOf = (leader: NodeId) =>
+  Kafka.toLayer(
+    Effect.gen(function* () {
+      const node = yield* Node
+      const timers = yield* Timers
+      const copy = yield* Ref.make(empty)
       const fetch = Effect.gen(function* () {
-        const { records: next } = yield* node.call(Fetch, leader, { count: records.length }, { schedule })
-        records.push(...next)
-        next.forEach((record) => logs.put(...record))
+        const count = OffsetTree.nextOffset((yield* Ref.get(copy)).history)
+        const { records } = yield* node.call(Fetch, leader, { count }, { schedule })
+        yield* Ref.update(copy, (all) => records.reduce(add, all))
       })
       yield* timers.recur("fetch records", schedule, fetch)
       return {
-        poll,
         send: (request) => node.call(Kafka.send, leader, request),
+        poll: ({ offsets }) => Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(topics, offsets) })),
         commit_offsets: (request) => node.call(Kafka.commit_offsets, leader, request),
         list_committed_offsets: (request) => node.call(Kafka.list_committed_offsets, leader, request)
       }
-    }
+    })
+  )
 
-    yield* node.handle(Fetch, ({ count }) => Effect.sync(() => ({ records: records.slice(count, count + batch) })))
-    return {
-      poll,
-      ...commits,
-      send: ({ key, msg }) =>
-        Effect.sync(() => {
-          const offset = logs.append(key, msg)
-          records.push([key, offset, msg])
-          return { offset }
-        })
-    }
-  })
+export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Layer.unwrap(
+  Effect.map(Node, ({ id, nodeIds: [first] }) => (id === first ? leader : replicaOf(first)))
 )

@@ -11,24 +11,27 @@
  * has three requests to the second node, which acknowledges a commit and then does not list it. Its consumer reads
  * records twice.
  */
-import { Array, Effect, Option, Schema } from "effect"
+import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
+import type { RpcError } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
-import { type Collection, LinKv, type SeqKv } from "../../../services/Kv.ts"
+import { type Collection, type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
-import { withinLimits } from "../Logs.ts"
+import * as Poll from "../Poll.ts"
 
 /** Stores records in `lin-kv`, and committed offsets in the given store. */
-export const layer = (commitStore: typeof LinKv | typeof SeqKv): NodeLayer =>
+export const layer = <Store extends LinKv | SeqKv>(
+  commitStore: Effect.Effect<Kv, never, Store>
+): Layer.Layer<never, never, RpcServer | Node | LinKv | Store> =>
   Kafka.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
       const primary = node.nodeIds[0]
       const logs = (yield* LinKv).collection({ key: Key, value: Schema.Array(Json) })
       const commits = (yield* commitStore).collection({ key: Key, value: Offset })
-      const updateLog = updater(logs)
-      const updateCommit = updater(commits)
+      const updateLog = yield* makeUpdate(logs)
+      const updateCommit = yield* makeUpdate(commits)
 
       return {
         send: (request) =>
@@ -51,7 +54,7 @@ export const layer = (commitStore: typeof LinKv | typeof SeqKv): NodeLayer =>
             : node.call(Kafka.commit_offsets, primary, request),
         poll: ({ offsets }) =>
           Effect.map(readAll(logs, "log", Object.keys(offsets)), (read) => ({
-            msgs: withinLimits(
+            msgs: Poll.limit(
               read.map(([key, log]) => [key, log.map((record, i) => [i, record] as const).slice(offsets[key])])
             )
           })),
@@ -79,24 +82,27 @@ const readAll = <V>(values: Collection<typeof Key.Type, V>, kind: (typeof Key.Ty
   )
 
 /**
- * Updates values by compare-and-set from the last value that this node wrote. Reads a value only if that fails, as
- * after a restart.
+ * Returns a function that updates a value by compare-and-set from the last value that this node wrote. It reads the
+ * value only if that fails, as after a restart.
  */
-const updater = <V>(values: Collection<typeof Key.Type, V>) => {
-  const written = new Map<string, V>()
-  return Effect.fnUntraced(function* (key: typeof Key.Type, next: (current?: V) => V) {
-    const known = written.get(key[1])
-    const read = values.update(key, (current) => next(Option.getOrUndefined(current)))
-    const value = next(known)
-    const stored: V = yield* known === undefined
-      ? read
-      : values.cas(key, known, value).pipe(
-          Effect.as(value),
-          Effect.catchTag("PreconditionFailed", () => read)
+const makeUpdate = Effect.fnUntraced(function* <V>(values: Collection<typeof Key.Type, V>) {
+  const written = yield* Ref.make(HashMap.empty<string, V>())
+  return Effect.fnUntraced(function* (key: typeof Key.Type, next: (current?: V) => V): Effect.fn.Return<V, RpcError> {
+    const readAndUpdate = values.update(key, (current) => next(Option.getOrUndefined(current)))
+    const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key[1]), {
+      onNone: () => readAndUpdate,
+      onSome: (known) => {
+        const value = next(known)
+        return Effect.catchTag(
+          Effect.as(values.cas(key, known, value), value),
+          "PreconditionFailed",
+          () => readAndUpdate
         )
-    written.set(key[1], stored)
+      }
+    })
+    yield* Ref.update(written, HashMap.set(key[1], stored))
     return stored
   })
-}
+})
 
 const together = { concurrency: "unbounded" } as const

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { availableAppend } from "../../../../src/challenges/append/challenge.ts"
 import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
-import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
+import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka, ListAppend } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
@@ -12,7 +12,7 @@ const synced = (layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durabili
 
 /** A log that the first of these nodes owns, where logs have owners. */
 const keyOf = ([first, ...others]: ReadonlyArray<Simulation.SimulatedNode>) => {
-  const ownerOf = Logs.rendezvous([first!, ...others].map(({ id }) => id))
+  const ownerOf = Ownership.rendezvous([first!, ...others].map(({ id }) => id))
   return Array.from({ length: 100 }, (_, key) => String(key)).find((key) => ownerOf(key) === first!.id)!
 }
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
-import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
+import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Durability } from "../../../../src/services/Storage.ts"
 import * as Simulation from "../../../run/Simulation.ts"
@@ -13,7 +13,7 @@ describe("a log whose owner has restarted", () => {
     Effect.forEach([10, 15, 20, 25, 30], (cutAfter) =>
       Simulation.run(synced, { size: 2 }, ({ heal, nodes: [owner, other], partition }) =>
         Effect.gen(function* () {
-          const ownerOf = Logs.rendezvous([owner.id, other.id])
+          const ownerOf = Ownership.rendezvous([owner.id, other.id])
           const key = Array.from({ length: 20 }, (_, key) => String(key)).find((key) => ownerOf(key) === owner.id)!
           const send = (msg: number) => owner.call(Kafka.send, { key, msg })
           yield* send(0)

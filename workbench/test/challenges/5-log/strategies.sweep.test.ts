@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"
 import { challenge5a, challenge5b, challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
-import * as Logs from "../../../../src/challenges/5-log/Logs.ts"
+import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka, Offsets } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { Durability, type DurabilityLevel } from "../../../../src/services/Storage.ts"
@@ -244,7 +244,9 @@ describe("leaderless logs", () => {
 /** A key that the first node owns. */
 const keyOf = (nodes: ReadonlyArray<{ readonly id: NodeId }>) => {
   const ids = nodes.map(({ id }) => id)
-  return Array.from({ length: 100 }, (_, index) => String(index)).find((key) => Logs.rendezvous(ids)(key) === ids[0])!
+  return Array.from({ length: 100 }, (_, index) => String(index)).find(
+    (key) => Ownership.rendezvous(ids)(key) === ids[0]
+  )!
 }
 
 const owned = (level: DurabilityLevel) =>

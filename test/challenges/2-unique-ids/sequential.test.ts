@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { layer } from "../../../../src/challenges/2-unique-ids/further/sequential.ts"
-import * as TestNode from "../../../../test/services/TestNode.ts"
-import * as TestStore from "../../../../test/services/TestStore.ts"
-import type { TestPeer } from "../../../../src/services/Transport.ts"
-import { settle } from "../../../../test/services/settle.ts"
-import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as Simulation from "../../../run/Simulation.ts"
+import { layer } from "../../../src/challenges/2-unique-ids/further/sequential.ts"
+import * as TestNode from "../../services/TestNode.ts"
+import * as TestStore from "../../services/TestStore.ts"
+import type { TestPeer } from "../../../src/services/Transport.ts"
+import { settle, withTime } from "../../services/settle.ts"
+import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
 
 const nodeIds = ["n1", "n2", "n3"]
 
@@ -59,15 +59,14 @@ describe("unique ids by sequence", () => {
   )
 
   it.effect("are given to all concurrent clients", () =>
-    Simulation.run(layer, { size: 3 }, ({ nodes }) =>
-      Effect.gen(function* () {
-        const asked = Array.from({ length: 300 }, (_, index) => nodes[index % 3]!.call(UniqueIds.generate, {}))
-        const ids = yield* Effect.all(asked, { concurrency: "unbounded" })
-        assert.deepStrictEqual(
-          ids.map(({ id }) => Number(id)).toSorted((a, b) => a - b),
-          Array.from({ length: 300 }, (_, id) => id)
-        )
-      })
-    )
+    Effect.gen(function* () {
+      const { node, nodeIds } = yield* TestCluster.start(layer, { nodes: 3, latency: "1 millis" })
+      const asked = Array.from({ length: 300 }, (_, index) => node(nodeIds[index % 3]!).call(UniqueIds.generate, {}))
+      const ids = yield* withTime(Effect.all(asked, { concurrency: "unbounded" }))
+      assert.deepStrictEqual(
+        ids.map(({ id }) => Number(id)).toSorted((a, b) => a - b),
+        Array.from({ length: 300 }, (_, id) => id)
+      )
+    })
   )
 })

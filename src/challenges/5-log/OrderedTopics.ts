@@ -1,0 +1,75 @@
+/** The replicated state of `leaderless`, as a fold: records at their positions in a `LamportOrder`, and commits. */
+import { Schema } from "effect"
+import { isList, Json } from "../../protocol/Json.ts"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
+import { Incarnation } from "../../services/Incarnation.ts"
+import type { Mergeable } from "../../services/replication/Replicated.ts"
+import * as LamportOrder from "./LamportOrder.ts"
+import * as Topics from "./Topics.ts"
+
+export interface OrderedTopics {
+  /** All records that have arrived. Only those below the horizon of `order` may be shown. */
+  readonly topics: Topics.Topics
+  readonly order: LamportOrder.LamportOrder
+  /** The earliest incarnation of any node, which dates the cluster. Infinite while none is known. */
+  readonly since: Incarnation
+}
+
+/** An item of a node's log: a record with its key and tick, a watermark, or committed offsets. */
+const Item = Schema.Union([Schema.Tuple([Schema.String, LamportOrder.Tick, Json]), LamportOrder.Tick, Offsets])
+export type Item = typeof Item.Type
+
+/** An element of a snapshot: a record with its key and offset, a watermark, committed offsets, or `since`. */
+const Element = Schema.Union([
+  Schema.Tuple([Schema.String, Offset, Json]),
+  Schema.Struct({ promise: LamportOrder.Watermark }),
+  Schema.Struct({ committed: Offsets }),
+  Schema.Struct({ since: Incarnation })
+])
+type Element = typeof Element.Type
+
+export const fold = (nodeIds: ReadonlyArray<NodeId>): Mergeable<OrderedTopics, Item, Element> => ({
+  initial: { topics: Topics.empty, order: LamportOrder.initial, since: Infinity },
+
+  item: Item,
+  apply: ({ order, since: known, topics }, item, log) => {
+    const since = Math.min(known, log.incarnation)
+    if (isList(item)) {
+      const [key, tick, record] = item
+      return {
+        topics: Topics.put(topics, key, LamportOrder.position(nodeIds, log.node, tick), record),
+        order: LamportOrder.observe(order, log, tick + 1),
+        since
+      }
+    }
+    return typeof item === "number"
+      ? { topics, order: LamportOrder.observe(order, log, item), since }
+      : { topics: Topics.commit(topics, item), order, since }
+  },
+  settle: ({ order, since, topics }, logs) => ({
+    topics,
+    order: LamportOrder.settle(order, logs),
+    since: Math.min(since, ...logs.map(({ incarnation }) => incarnation))
+  }),
+  // A node without records of its own still has to send its watermark, or the horizon would stop.
+  atFlush: { isWanted: ({ order }, log) => LamportOrder.isWatermarkDue(order, log), make: ({ order }) => order.clock },
+
+  element: Element,
+  snapshot: ({ order, since, topics }) => [
+    ...Topics.snapshot(topics).map((element) => (isList(element) ? element : { committed: element })),
+    ...LamportOrder.snapshot(order).map((watermark) => ({ promise: watermark })),
+    ...(Number.isFinite(since) ? [{ since }] : [])
+  ],
+  merge: (state, elements) => elements.reduce(mergeElement, state)
+})
+
+const mergeElement = (state: OrderedTopics, element: Element): OrderedTopics => {
+  if ("promise" in element) {
+    return { ...state, order: LamportOrder.merge(state.order, element.promise) }
+  }
+  if ("since" in element) {
+    return { ...state, since: Math.min(state.since, element.since) }
+  }
+  return { ...state, topics: Topics.merge(state.topics, isList(element) ? element : element.committed) }
+}

@@ -1,0 +1,62 @@
+/** The segments of a write-ahead log (see `SegmentStore`), and the state that a replay of them gives. */
+import { HashMap, Option, Schema } from "effect"
+import { Json } from "../../protocol/Json.ts"
+import { Offsets } from "../../protocol/WorkloadCalls.ts"
+import * as Topics from "./Topics.ts"
+
+/** The key of a log, a record, and the id of its send, which identifies duplicates. */
+export const Send = Schema.Tuple([Schema.String, Json, Schema.String])
+export type Send = typeof Send.Type
+
+/**
+ * Records in order of their offsets, and offsets that were committed with them. The name distinguishes segments with
+ * the same contents.
+ */
+export const Segment = Schema.Struct({
+  name: Schema.String,
+  records: Schema.Array(Send),
+  committed: Schema.optionalKey(Offsets)
+})
+export type Segment = typeof Segment.Type
+
+export interface State {
+  readonly topics: Topics.Topics
+  /**
+   * The offset of every record, by the id of its send. No id is forgotten, because no limit is known for the delay of a
+   * duplicate. The records stay in memory too, so this costs a constant factor.
+   */
+  readonly offsets: HashMap.HashMap<string, number>
+}
+
+export const initial: State = { topics: Topics.empty, offsets: HashMap.empty() }
+
+/** The same segments in the same order give the same offsets. */
+export const apply = (state: State, { committed = {}, records }: Segment): State =>
+  records.reduce(append, { ...state, topics: Topics.commit(state.topics, committed) })
+
+const append = ({ offsets, topics }: State, [key, record, id]: Send): State => {
+  const offset = Topics.nextOffset(topics, key)
+  return { topics: Topics.put(topics, key, offset, record), offsets: HashMap.set(offsets, id, offset) }
+}
+
+/** The segment with those of the sends and commits that the state lacks, each once. None if it lacks nothing. */
+export const next = (
+  { offsets, topics }: State,
+  name: string,
+  sends: ReadonlyArray<Send>,
+  commits: ReadonlyArray<Offsets>
+): Option.Option<Segment> => {
+  const byId = new Map(sends.map((send) => [send[2], send]))
+  const records = [...byId.values()].filter(([, , id]) => !HashMap.has(offsets, id))
+  return Option.match(Topics.uncommitted(topics, Topics.highest(commits)), {
+    onNone: () => (records.length > 0 ? Option.some({ name, records }) : Option.none()),
+    onSome: (committed) => Option.some({ name, records, committed })
+  })
+}
+
+/** Combines segments into one that has the same effect. The result depends only on the segments. */
+export const concat = (segments: ReadonlyArray<Segment>): Segment => ({
+  name: segments[0]?.name ?? "",
+  records: segments.flatMap(({ records }) => records),
+  committed: Topics.highest(segments.map(({ committed }) => committed ?? {}))
+})

@@ -1,0 +1,109 @@
+/**
+ * The replicated state of `replicated`, as a fold: records at the offsets that their owners have assigned, and commits.
+ * The items of a restarted node are applied after those of its earlier incarnations.
+ */
+import { HashMap, HashSet, Schema, SchemaTransformation } from "effect"
+import { isList, Json } from "../../../protocol/Json.ts"
+import { Offset, Offsets } from "../../../protocol/WorkloadCalls.ts"
+import * as CausalOrder from "../../../services/replication/CausalOrder.ts"
+import * as Replicated from "../../../services/replication/Replicated.ts"
+import type { Origin } from "../../../services/replication/Replication.ts"
+import * as Topics from "../Topics.ts"
+
+export interface OwnedTopics {
+  readonly topics: Topics.Topics
+  /** The offset of every forwarded send, by its id. No id is forgotten, because a duplicate may arrive at any time. */
+  readonly forwarded: HashMap.HashMap<string, number>
+  /** The logs to which this node has appended since it started. Snapshots leave them out. */
+  readonly continued: HashSet.HashSet<string>
+}
+
+/** A record with its key, its offset and, if it was forwarded, the id of its send; or committed offsets. */
+const Change = Schema.Union([
+  Schema.Tuple([Schema.String, Offset, Json]),
+  Schema.Tuple([Schema.String, Offset, Json, Schema.String]),
+  Offsets
+])
+type Change = typeof Change.Type
+
+/** A change, and the items of its node's earlier incarnations that precede it. */
+const Caused = Schema.Struct({ after: CausalOrder.After, news: Change })
+type Caused = typeof Caused.Type
+
+/** The item for a change that this node appends to its log now. */
+export const itemOf = (order: CausalOrder.Causal<OwnedTopics, Caused>, log: Origin, change: Change): Caused => ({
+  after: CausalOrder.causes(order, log).filter(([node]) => node === log.node),
+  news: change
+})
+
+const applyChange = (state: OwnedTopics, change: Change, isOwn: boolean): OwnedTopics => {
+  if (!isList(change)) {
+    return { ...state, topics: Topics.commit(state.topics, change) }
+  }
+  const [key, offset, record, id] = change
+  return {
+    topics: Topics.put(state.topics, key, offset, record),
+    forwarded: id === undefined ? state.forwarded : HashMap.set(state.forwarded, id, offset),
+    continued: isOwn ? HashSet.add(state.continued, key) : state.continued
+  }
+}
+
+/** A schema whose values are sent and stored in a shorter form. */
+const storedAs = <A, Short>(
+  schema: Schema.Codec<A, unknown>,
+  short: Schema.Codec<Short, Schema.Json>,
+  conversion: { readonly decode: (short: Short) => A; readonly encode: (value: A) => Short }
+): Schema.Codec<A, Schema.Json> =>
+  short.pipe(Schema.decodeTo(Schema.toType(schema), SchemaTransformation.transform(conversion)))
+
+/** Nearly every item has no causes, and is stored as its change alone. */
+const Item = Schema.Union([
+  storedAs(Schema.Struct({ after: Schema.Tuple([]), news: Change }), Change, {
+    decode: (news) => ({ after: [] as const, news }),
+    encode: ({ news }) => news
+  }),
+  Caused
+])
+
+/** An element of a snapshot. */
+const Element = Schema.Union([
+  storedAs(Schema.TaggedStruct("Change", { change: Change }), Change, {
+    decode: (change) => ({ _tag: "Change" as const, change }),
+    encode: ({ change }) => change
+  }),
+  storedAs(
+    Schema.TaggedStruct("Forwarded", { id: Schema.String, offset: Offset }),
+    Schema.Tuple([Schema.String, Offset]),
+    {
+      decode: ([id, offset]) => ({ _tag: "Forwarded" as const, id, offset }),
+      encode: ({ id, offset }) => [id, offset] as const
+    }
+  )
+])
+type Element = typeof Element.Type
+
+/** An element of the causal order, which snapshots wrap in a list. */
+const OrderElement = storedAs(CausalOrder.Element(Caused), Schema.Tuple([CausalOrder.Element(Caused)]), {
+  decode: ([element]) => element,
+  encode: (element) => [element] as const
+})
+
+const mergeElement = (state: OwnedTopics, element: Element): OwnedTopics =>
+  element._tag === "Change"
+    ? applyChange(state, element.change, false)
+    : { ...state, forwarded: HashMap.set(state.forwarded, element.id, element.offset) }
+
+export const fold = Replicated.mergeable({
+  ...CausalOrder.ordered<OwnedTopics, Caused, Element>({
+    initial: { topics: Topics.empty, forwarded: HashMap.empty(), continued: HashSet.empty() },
+    item: Item,
+    apply: (state, { news }, { isOwn }) => applyChange(state, news, isOwn),
+    element: Element,
+    snapshot: ({ forwarded, topics }) => [
+      ...Topics.snapshot(topics).map((change): Element => ({ _tag: "Change", change })),
+      ...Array.from(forwarded, ([id, offset]): Element => ({ _tag: "Forwarded", id, offset }))
+    ],
+    merge: (state, elements) => elements.reduce(mergeElement, state)
+  }),
+  element: Schema.Union([Element, OrderElement])
+})

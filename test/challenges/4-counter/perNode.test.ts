@@ -1,0 +1,82 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Fiber } from "effect"
+import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
+import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
+import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
+import { isError } from "../../services/replies.ts"
+import { pass, withTime } from "../../services/settle.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
+
+const layer = perNode.layer("grow-only")
+
+const readAll = (cluster: TestCluster.TestCluster) =>
+  Effect.forEach(cluster.nodeIds, (id) => Effect.map(cluster.call(id, Counter.read, {}), ({ value }) => value))
+
+describe("a counter with one total per node", () => {
+  it.effect("counts each addition once at all nodes, despite lost replies and a restart", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 3, latency: "5 millis" })
+      yield* cluster.call("n0", Counter.add, { delta: 1 })
+
+      // The store applies n1's write, but its replies are lost for a second on the test clock.
+      yield* cluster.lose(({ dest }) => dest === "n1")
+      const adding = yield* Effect.forkChild(cluster.node("n1").call(Counter.add, { delta: 20 }))
+      yield* pass("1 second")
+      assert.isUndefined(adding.pollUnsafe())
+      yield* cluster.heal
+      yield* withTime(Fiber.join(adding))
+
+      yield* cluster.restart("n1")
+      yield* cluster.call("n1", Counter.add, { delta: 300 })
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(yield* readAll(cluster), [321, 321, 321])
+    })
+  )
+
+  it.effect("does not go back if the store returns an older total of a peer", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      const { values } = cluster.stores["seq-kv"]
+      const older = values.get(`"n1"`)
+      yield* cluster.call("n1", Counter.add, { delta: 5 })
+      yield* pass("2 seconds")
+      yield* cluster.crash("n1")
+      values.set(`"n1"`, older)
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 5 })
+    })
+  )
+})
+
+describe("while the store is silent", () => {
+  it.effect("an addition times out before a client gives up, and other requests are answered at once", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
+      const node = cluster.node("n0")
+      yield* cluster.isolate("seq-kv")
+      isError(yield* withTime(node.ask({ type: "add", delta: 1 }), "4500 millis"), 0, "not committed")
+      isError(yield* node.ask({ type: "add", delta: -1 }), 12, "grow-only")
+      assert.deepStrictEqual(yield* node.call(Counter.read, {}), { value: 0 })
+    })
+  )
+
+  it.effect("10,000 additions wait, and the next one is refused and never counted", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
+      const add = (delta: number) => cluster.node("n0").ask({ type: "add", delta })
+      yield* cluster.isolate("seq-kv")
+      // The first addition is being written, and is no longer in the queue.
+      yield* Effect.forkChild(add(1))
+      yield* pass("100 millis")
+      const waiting = yield* Effect.forkChild(
+        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
+      )
+      yield* pass("100 millis")
+      isError(yield* add(1_000_000), 11, "already waiting")
+
+      yield* cluster.heal
+      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "add_ok"))
+      assert.deepStrictEqual(yield* readAll(cluster), [1 + maxQueuedRequests])
+    })
+  )
+})
