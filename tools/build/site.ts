@@ -174,13 +174,12 @@ const stories = async () => {
   const scenario = {
     challenge: "3b",
     flags: {
-      rate: "3",
-      "time-limit": "7",
+      "time-limit": "3",
       latency: "100",
       network: "ideal",
       strict: "true",
-      seed: "48",
-      interventions: "3.45 cut n1 n2, 4.9 heal"
+      operations: JSON.stringify([{ time: 0, client: 0, f: "broadcast", value: 7 }]),
+      interventions: "0.15 cut n1 n2, 0.9 heal"
     }
   }
   const tell = async (program: string) => {
@@ -272,10 +271,13 @@ const unbroken = (text: string, pattern: RegExp): string =>
 const lines = (text: string): string =>
   `<pre class="lines"><code>${text.replaceAll(/^.*$/gm, (line) => `<span class="line">${unbroken(line, flagWithValue)}</span>`)}</code></pre>`
 
-/** The run of a program as a strip; none if there are no messages to tell of. */
+/** The steps that the terminal shows for a program; none if its failure has no steps. */
 const figure = async ({ challenge, flags: { bin: _bin, ...flags }, program }: Written): Promise<string> => {
   const files = { "node.mjs": program, "maelstrom.mjs": library }
-  const { data: run, conclusion } = await Effect.runPromise(NodeRun.run({ challenge, flags }, { files }))
+  const test = { scenario: { challenge, flags }, program: { files } }
+  const { conclusion, data: run } =
+    (await Effect.runPromise(NodeRun.smallest(test))) ??
+    (await Effect.runPromise(NodeRun.run(test.scenario, test.program)))
   const data = JSON.stringify({ headline: conclusion.headline, strip: run.strip }).replaceAll("<", String.raw`\u003c`)
   return run.strip === undefined
     ? ""

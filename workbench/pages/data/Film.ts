@@ -13,8 +13,6 @@ export interface Film {
   readonly finals?: ReadonlyMap<string, number>
   readonly cuts: ReadonlyArray<Cut>
   readonly outages?: ReadonlyArray<Omit<Cut, "links"> & { readonly nodes: ReadonlyArray<string> }>
-  /** Labels of the time axis. */
-  readonly labels?: ReadonlyArray<readonly [time: number, text: string]>
 }
 
 export interface Trip extends Omit<Flight, "part"> {

@@ -1,6 +1,6 @@
 /** The figures of a run in plain words: "27.7 s until the slowest value was in every answer". */
 import { duration } from "./Numbers.ts"
-import type { PageData } from "./PageData.ts"
+import { lost, type PageData } from "./PageData.ts"
 
 export interface KeyFigure {
   readonly value: string
@@ -12,7 +12,7 @@ export interface KeyFigure {
 export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
   const { messages, nodeCount, operations, summary } = data
   const { all, missing } = spread(data)
-  const lost = messages.took.filter((took) => took < 0).length
+  const losses = messages.took.filter((took) => took === lost).length
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
@@ -21,7 +21,7 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
     missing > 0 && part(missing, all, "values are missing on at least one node"),
     // A single node sends no messages to other nodes.
     ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
-    lost > 0 && part(lost, messages.took.length, "messages did not arrive"),
+    losses > 0 && part(losses, messages.took.length, "messages were lost"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
     !isPerfect && part(ok.length, requests.length, "requests succeeded"),
     unanswered !== undefined && { value: String(unanswered.length), meaning: "requests have an unknown outcome" }

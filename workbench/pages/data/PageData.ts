@@ -3,6 +3,7 @@ import type { Evidence } from "../../explain/Evidence.ts"
 import type { Figure } from "../../plan/ReportTable.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
 import type { FaultInForce } from "../../record/FaultsInForce.ts"
+import type { Conclusion } from "./Conclusion.ts"
 import type { Strip } from "./Strip.ts"
 
 /** The name of the page in a run's folder. */
@@ -15,7 +16,8 @@ export interface PageData {
   readonly parties: ReadonlyArray<string>
   readonly nodeCount: number
   /**
-   * In the order of sending. `src` and `dest` are indexes of `parties`, and `took` is -1 for a lost message.
+   * In the order of sending. `src` and `dest` are indexes of `parties`, and `took` is {@link lost} or
+   * {@link inFlight} for a message that did not arrive.
    *
    * `body` is JSON, or empty once the page is full. A long body keeps {@link bodyLength} characters, and one more to
    * mark the cut. An ellipsis would be the only character beyond Latin-1, and would double the memory of all bodies.
@@ -40,9 +42,14 @@ export interface PageData {
   readonly cuts: ReadonlyArray<Cut>
   /** The steps that show the first problem, or else the example. */
   readonly strip?: Strip
-  /** The proof of the smallest run, which the page shows first. */
-  readonly shrunk?: { readonly lead: string; readonly strip: Strip }
+  /** The smallest run, which the page shows first. */
+  readonly shrunk?: Pick<Conclusion, "headline" | "lead"> & { readonly strip: Strip }
 }
+
+export const lost = -1
+
+/** A message that was still on its way when the test ended is not lost. */
+export const inFlight = -2
 
 /** A run may have some hundred thousand messages. As compressed columns, they take a few bytes each. */
 type Columns<Row> = { readonly [Key in keyof Row]: ReadonlyArray<Row[Key]> }
@@ -90,8 +97,8 @@ export interface Smallest {
   readonly steps: ReadonlyArray<string>
   readonly page: string
   readonly again: string
-  /** Whether its page is about the same problem as the page of the whole run. */
-  readonly isAlike: boolean
+  /** Its proof, as the terminal prints it. */
+  readonly evidence?: Evidence
 }
 
 /** This run, and the published results that keep its limits under the same flags. */

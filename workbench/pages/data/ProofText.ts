@@ -11,8 +11,8 @@ export const sequenceDiagram = ({ life, message, messages }: Evidence): string =
   return [
     "sequenceDiagram",
     ...[...parties].map((name) => `  participant ${name}`),
-    ...messages.map(({ message: { body, dest, src }, received }) => {
-      const arrow = received === undefined ? "-x" : "->>"
+    ...messages.map(({ isInFlight, message: { body, dest, src }, received }) => {
+      const arrow = isInFlight ? "--)" : received === undefined ? "-x" : "->>"
       return `  ${src}${arrow}${dest}: ${escaped(shortText(JSON.stringify(body)))}`
     }),
     ...(life === undefined ? [] : [`  Note over ${[...parties][0]}: ${escaped(`${message}`)}`])
@@ -53,7 +53,8 @@ export const shivizLog = ({ messages }: Evidence): string => {
   for (const transfer of messages) {
     const { body, dest, src } = transfer.message
     receiveUntil(transfer.sent)
-    const fate = transfer.received === undefined ? ", which did not arrive" : ""
+    const missed = transfer.isInFlight ? ", which was still in flight at the end" : ", which did not arrive"
+    const fate = transfer.received === undefined ? missed : ""
     sent.set(transfer, tick(src, `send ${shortText(JSON.stringify(body))} to ${dest}${fate}`))
   }
   receiveUntil(Number.POSITIVE_INFINITY)

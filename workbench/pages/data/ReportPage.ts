@@ -73,7 +73,7 @@ const ofObserver =
 const smallestOf = (run: TestReport.SmallestRun, again: string): PageData.Smallest => ({
   inWords: [TestReport.sizeInWords(run), TestReport.failureRate(run)].filter(Boolean).join("; "),
   steps: run.steps,
-  isAlike: run.evidence !== undefined,
+  ...(run.evidence && { evidence: run.evidence }),
   page: `${TestReport.smallestFolder}/${PageData.fileName}`,
   again: `${again}/${TestReport.smallestFolder}`
 })

@@ -10,17 +10,15 @@ import { type Journal, SentMessage } from "../../record/Journal.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { Watch } from "../../world/guests/Watch.ts"
 import { epochMillis } from "../../world/time/VirtualTime.ts"
-import { makeStrip } from "./makeStrip.ts"
-import { bodyLength, type Cut, type PageData, type Summary } from "./PageData.ts"
+import { bodyLength, type Cut, inFlight, lost, type PageData, type Summary } from "./PageData.ts"
+import * as Strip from "./Strip.ts"
 
-export interface RecordedRun extends ClientBinding {
+export interface RecordedRun extends ClientBinding, Trace.Source {
   readonly history: History
   readonly journal: Journal
   readonly originNanos: number
   /** The log lines of each node, if the nodes used the clock of the run. */
   readonly logs?: { readonly [node: string]: ReadonlyArray<string> }
-  /** The script of its clients, if they had one. */
-  readonly operations?: ReadonlyArray<unknown> | undefined
   readonly watch?: Watch
 }
 
@@ -29,7 +27,13 @@ const maxBodies = 12_000_000
 const maxLines = 2_000_000
 
 export const make = (summary: Summary, run: RecordedRun): PageData => {
-  const transfers = Trace.make(run).messages
+  const { fateOf, messages: transfers } = Trace.make(run)
+  const tookOf = (traced: Trace.Traced) =>
+    traced.received !== undefined
+      ? micros(traced.received - traced.sent)
+      : fateOf(traced).kind === "lost"
+        ? lost
+        : inFlight
   const nodes = allNodes(run)
   const seen = [...new Set(transfers.flatMap(({ message }) => [message.src, message.dest]))]
   const parties = [...new Set<string>([...nodes, ...seen.filter((name) => !isClient(name)), ...seen])]
@@ -45,10 +49,14 @@ export const make = (summary: Summary, run: RecordedRun): PageData => {
   })
   const reads = setReads(run.history)
   const finals = new Map(reads.flatMap(({ read }) => (read.final ? [[nodeName(read, run), read.value]] : [])))
-  const faults = { faults: faultsOf(run), cuts: cutsOf(run.history) }
-  const problem = Finding.first(summary)
-  const evidence = problem ?? summary.example
-  const strip = evidence && makeStrip({ ...run, ...faults, nodes }, evidence, problem !== undefined, summary.pinpoint)
+  const finalReads = Array.from(finals, ([node, values]) => ({
+    node,
+    values: values as ReadonlyArray<string | number>
+  })).toSorted((left, right) => left.node.localeCompare(right.node, "en", { numeric: true }))
+  const evidence = Finding.first(summary) ?? summary.example
+  const strip = evidence && Strip.make(evidence, { nodes, finalReads, watch: run.watch, pinpoint: summary.pinpoint })
+  // The picture of the cluster is a better example than steps without lanes.
+  const isShown = strip !== undefined && (strip.lanes.length > 0 || evidence !== summary.example)
   return {
     summary,
     parties,
@@ -58,19 +66,17 @@ export const make = (summary: Summary, run: RecordedRun): PageData => {
       src: transfers.map(({ message }) => placeOf.get(message.src)!),
       dest: transfers.map(({ message }) => placeOf.get(message.dest)!),
       sent: transfers.map(({ sent }) => micros(sent)),
-      took: transfers.map(({ received, sent }) => (received === undefined ? -1 : micros(received - sent))),
+      took: transfers.map(tookOf),
       body: bodies
     },
     shortened,
     operations: operationsOf(run),
     reads: reads.map(({ read, size }) => ({ at: micros(read.time), size })),
-    finalReads: Array.from(finals, ([node, values]) => ({
-      node,
-      values: values as ReadonlyArray<string | number>
-    })).toSorted((left, right) => left.node.localeCompare(right.node, "en", { numeric: true })),
+    finalReads,
     logs: logsOf(run),
-    ...faults,
-    ...(strip && { strip })
+    faults: faultsOf(run),
+    cuts: cutsOf(run.history),
+    ...(isShown && { strip })
   }
 }
 

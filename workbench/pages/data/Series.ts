@@ -1,6 +1,6 @@
 /** The data of charts: lines over the time of a run, and histograms over many runs. Colours are named by their role. */
 import type { Share } from "../../search/pinpoint.ts"
-import type { PageData } from "./PageData.ts"
+import { lost, type PageData } from "./PageData.ts"
 
 /** Times in seconds, each with a value. A line is interrupted at null. */
 type Points = ReadonlyArray<readonly [seconds: number, value: number | null]>
@@ -87,13 +87,13 @@ const betweenServers = ({ messages: { dest, sent, src }, parties }: PageData): R
 const traffic = (data: PageData, end: number): Chart => {
   const { sent, took } = data.messages
   const between = betweenServers(data)
-  const lost = sent.filter((_, index) => took[index]! < 0)
+  const losses = sent.filter((_, index) => took[index] === lost)
   return {
     title: "Messages between servers per second",
-    description: `${between.length} messages between servers, ${lost.length} did not arrive.`,
+    description: `${between.length} messages between servers, ${losses.length} were lost.`,
     lines: [
       { name: "sent", role: "ink", points: perSecond(between, end) },
-      { name: "did not arrive", role: "lost", points: perSecond(lost, end) }
+      { name: "lost", role: "lost", points: perSecond(losses, end) }
     ]
   }
 }

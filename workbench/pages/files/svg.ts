@@ -19,14 +19,18 @@ export const messages = (title: string, { message, messages }: Evidence): string
   const [width, height] = [x(parties.at(-1)!) + 180, top + messages.length * rowHeight]
   const text = (x: number, y: number, content: string, colour = colours.ink) =>
     `<text x="${x}" y="${y}" fill="${colour}">${escaped(content)}</text>`
-  const arrows = messages.map(({ lostTo, message: { body, dest, src }, received, sent }, row) => {
+  const arrows = messages.map(({ isInFlight = false, lostTo, message: { body, dest, src }, received, sent }, row) => {
     const y = top + row * rowHeight
-    const [from, to, isLost] = [x(src), x(dest), received === undefined]
+    const [from, to, isLost] = [x(src), x(dest), received === undefined && !isInFlight]
     const colour = isLost ? colours.lost : colours.client
-    const end = isLost ? from + (to - from) * 0.6 : to
+    const end = received === undefined ? from + (to - from) * 0.6 : to
     const back = to < from ? 9 : -9
     const tip = isLost ? `m-5-5 10 10m0-10-10 10` : `l${back}-4m${-back} 4 ${back} 4`
-    const fate = isLost ? `, lost${lostTo === undefined ? "" : `: ${lostTo}`}` : ""
+    const fate = isLost
+      ? `, lost${lostTo === undefined ? "" : `: ${lostTo}`}`
+      : isInFlight
+        ? ", in flight at the end"
+        : ""
     const label = `${shortText(JSON.stringify(body)).trim()}${fate}`
     return [
       text(16, y + 4, `${(sent / 1e9).toFixed(3)} s`, colours.soft),

@@ -1,6 +1,6 @@
 /** The cluster as a picture: nodes are lamps, stores are boxes, links are lines, and messages are moving lights. */
 import type { TargetedKeyboardEvent } from "preact"
-import { arrowKeys, classes } from "./StepsView.tsx"
+import { arrowKeys, classes } from "./attributes.ts"
 import type { Flight, Moment } from "../data/Moment.ts"
 import { fitsGrid, type Link, sideOf, type Wiring } from "../data/Wiring.ts"
 

@@ -1,7 +1,14 @@
-/** Draws a strip. One row is open, at first the decisive row; arrow keys, a click or a tap open another. */
+/**
+ * Draws the steps of a run. One row is open, at first the decisive row; arrow keys, a click or a tap open another.
+ * Messages are arrows, requests of clients are filled boxes, and state is in outlined pills.
+ */
 import { signal } from "@preact/signals"
+import type { ComponentChildren } from "preact"
 import { useEffect, useMemo, useRef } from "preact/hooks"
-import type { Cell, Field, Mark, Message, Row, Strip, Words } from "../data/Strip.ts"
+import { seconds } from "../../checkers/findings/Description.ts"
+import type { Change, Sent } from "../../explain/Explanation.ts"
+import type { Mark, Row, Strip } from "../data/Strip.ts"
+import { arrowKeys, classes } from "./attributes.ts"
 
 interface Props {
   readonly strip: Strip
@@ -10,7 +17,7 @@ interface Props {
 }
 
 export const StepsView = ({ onMarks, strip }: Props) => {
-  const { decisive, lanes, leftOut, nodeCount, rows, value } = strip
+  const { decisive, ending, facts, lanes, nodes, rows, start, title } = strip
   const chosen = useMemo(() => signal<number | undefined>(undefined), [strip])
   const open = chosen.value ?? decisive
   const host = useRef<HTMLDivElement>(null)
@@ -40,171 +47,193 @@ export const StepsView = ({ onMarks, strip }: Props) => {
       chosen.value = Math.min(Math.max(open + by, 0), rows.length - 1)
     }
   }
-  const shown = new Set(lanes.flatMap(({ isStore, name }) => (isStore ? [] : name))).size
+  const shown = lanes.filter((name) => nodes.includes(name)).length
   return (
-    <div
-      class="strip"
-      ref={host}
-      data-lanes={lanes.length}
-      style={{ "--lanes": lanes.length, "--rows": rows.length }}
-      onKeyDown={onKeyDown}
-    >
-      <div class="names">
-        <span>
-          {shown < nodeCount && <small>{`${shown} of the ${nodeCount} nodes`}</small>}
-          {value !== undefined && <span class="legend">has the value {value}</span>}
-        </span>
-        <div class="lanes">
-          {lanes.map(({ isStore, name, note }, at) => (
-            <b key={at} style={columnOf(at)}>
-              <span class={isStore ? "is-store" : ""}>{name}</span> <small>{note}</small>
-            </b>
-          ))}
-        </div>
-      </div>
-      <ol aria-label="Steps of the run">
-        {rows.map((row, index) => (
-          <li
-            key={index}
-            class={classes({ "is-open": index === open, "is-bad": row.isBad })}
-            onClick={() => (chosen.value = index)}
-          >
-            {row.later !== undefined && (
-              <>
-                <span class="later">{row.later}</span>
-                <div class="lanes is-later">
-                  {rows[index - 1]!.cells.map(({ isLit }, at) => (
-                    <div key={at} class={isLit ? "lane is-lit was-lit" : "lane"} style={columnOf(at)} />
-                  ))}
-                </div>
-              </>
+    <div class="steps">
+      <p class="title">{title}:</p>
+      <div class="strip" ref={host} style={{ "--lanes": Math.max(lanes.length, 1) }} onKeyDown={onKeyDown}>
+        <div class="names">
+          <span>
+            {shown > 0 && shown < nodes.length && <small>{`${shown} of the ${nodes.length} nodes`}</small>}
+            {rows.some(({ holders }) => holders.length > 0) && (
+              <small class="legend">a variable contains {ending!.value}</small>
             )}
-            <Step strip={strip} index={index} isOpen={index === open} />
-          </li>
-        ))}
-      </ol>
-      {leftOut > 0 && <p class="quiet">{leftOut} more steps are not shown.</p>}
+          </span>
+          <div class="lanes">
+            <Beside lanes={lanes} of={(name) => [<b class={nodes.includes(name) ? "" : "is-store"}>{name}</b>]} />
+          </div>
+        </div>
+        {start.length > 0 && (
+          <div class="row">
+            <span class="remark">Before the first request</span>
+            <div class="lanes">
+              <Beside lanes={lanes} of={(name) => start.filter(({ node }) => node === name).map(pill)} />
+            </div>
+          </div>
+        )}
+        <ol aria-label="Steps of the run">
+          {rows.map((row, index) => (
+            <li
+              key={index}
+              class={classes({ row: true, "is-open": index === open, "is-bad": isBad(row) })}
+              onClick={() => (chosen.value = index)}
+            >
+              <Caption rows={rows} index={index} isOpen={index === open} />
+              <Picture lanes={lanes} row={row} before={rows[index - 1]} isOpen={index === open} />
+              {index === open && <div class="sources">{row.marks.map(quote)}</div>}
+            </li>
+          ))}
+        </ol>
+        {ending !== undefined && lanes.length > 0 && <Ending lanes={lanes} {...ending} />}
+      </div>
+      {facts.length > 0 && (
+        <ul class="facts">
+          {facts.map((fact) => (
+            <li key={fact}>{fact}</li>
+          ))}
+        </ul>
+      )}
     </div>
   )
 }
 
-/** A lane has two columns, with its wire between them, and a third as the gap to the next lane. */
-const columnOf = (lane: number) => ({ gridColumn: `${3 * lane + 1} / span 2` })
+const isBad = ({ answer, event, isWrong, message }: Row): boolean =>
+  isWrong || event?.kind === "crash" || message?.fate === "lost" || answer?.fate === "lost"
 
-const between = (from: number, to: number) => ({
-  gridColumn: `${3 * Math.min(from, to) + 2} / ${3 * Math.max(from, to) + 2}`
-})
+/** The number of a step, its time if that has changed, its sender and receiver, and its notes. */
+const Caption = ({ index, isOpen, rows }: Pick<Strip, "rows"> & { index: number; isOpen: boolean }) => {
+  const { message, node, notes, time } = rows[index]!
+  return (
+    <button aria-current={isOpen ? "step" : undefined} tabIndex={isOpen ? 0 : -1}>
+      <b>{index + 1}</b>
+      <time>{(index === 0 || seconds(time) !== seconds(rows[index - 1]!.time)) && seconds(time)}</time>
+      <span>{message ? `${message.src} → ${message.dest}` : node}</span>
+      {notes.map((note) => (
+        <small key={note}>{note}</small>
+      ))}
+    </button>
+  )
+}
 
-export const arrowKeys: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }
-
-export const classes = (all: Readonly<Record<string, boolean | undefined>>): string =>
-  Object.keys(all)
-    .filter((name) => all[name])
-    .join(" ")
-
-export const Sentence = ({ words }: { readonly words: Words }) =>
-  words.map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))
-
-interface StepProps {
-  readonly strip: Strip
-  readonly index: number
+interface PictureProps {
+  readonly lanes: Strip["lanes"]
+  readonly row: Row
+  readonly before: Row | undefined
   readonly isOpen: boolean
 }
 
-const Step = ({ index, isOpen, strip }: StepProps) => {
-  const { lanes, rows } = strip
-  const row = rows[index]!
-  const { cells, cut, marks, message, words } = row
-  const laneOf = (node: string) => lanes.findIndex(({ name }) => name === node)
-  return (
-    <div class="row">
-      <button aria-current={isOpen ? "step" : undefined} tabIndex={isOpen ? 0 : -1}>
-        <b>{index + 1}</b>
-        <span>
-          <Sentence words={words} />
-        </span>
-      </button>
-      <div class="lanes" aria-hidden={!isOpen}>
-        {cut.map(([from, to]) => (
-          <div key={`${from} ${to}`} class="cut" style={between(laneOf(from), laneOf(to))}>
-            {cut.length > (rows[index - 1]?.cut.length ?? 0) && "no link"}
-          </div>
-        ))}
-        {cells.map(({ isDown, isLit, isWrong }, at) => {
-          const wire = { lane: true, "was-lit": rows[index - 1]?.cells[at]!.isLit, "is-store": lanes[at]!.isStore }
-          const states = classes({ ...wire, "is-lit": isLit, "is-wrong": isWrong, "is-down": isDown })
-          return (
-            <div key={at} class={states} style={columnOf(at)}>
-              {held(cells[at]!, lanes[at]!.name, isOpen, at === message?.to ? message.known : [])}
-            </div>
-          )
-        })}
-        {message && message.from >= 0 && message.to >= 0 && message.from !== message.to && arrow(message, row, isOpen)}
-      </div>
-      {isOpen && <div class="sources">{marks.map(quote)}</div>}
-    </div>
+/** The wires of all lanes, and over them the message or the fault of a step, and then its effects. */
+const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
+  const { answer, changes, cut, down, event, holders, isWrong, logged, message, node, text, variables } = row
+  const [from, to] = [message?.src, message?.dest].map((name) => lanes.indexOf(name!)) as [number, number]
+  const isArrow = from >= 0 && to >= 0 && from !== to
+  const kind = event ? "fault" : isArrow ? "says" : message ? "request" : "own"
+  const words = (
+    <span class={classes({ [kind]: true, "is-wrong": isWrong })}>
+      {text.split(/ +(?=⇒)/).map((part) => (
+        <>
+          <span>{part}</span>{" "}
+        </>
+      ))}
+    </span>
   )
-}
-
-/** An open row shows all fields of a lane, and a closed row shows one. */
-const held = (cell: Cell, name: string, isOpen: boolean, known: ReadonlyArray<string>) => {
-  const { brief, fields, isDown, isWrong, logged } = cell
-  if (!isOpen || fields.length + logged.length === 0) {
-    const text = isDown ? "down" : brief ? valueOf(shortened(brief)) : (logged[0] ?? (isWrong && "missing"))
-    return text === false ? null : (
-      <div class="held is-brief">
-        <span>{text}</span>
-      </div>
-    )
+  /** The lane of a step that concerns a single server. */
+  const lane = isArrow ? undefined : lanes.find((name) => name === (event ? String(event.nodes) : node))
+  const effects = (name: string) => {
+    const isHere = (each: { readonly node: string }) => each.node === name
+    const held = isOpen ? variables.filter(isHere) : []
+    return [
+      ...changes.filter(isHere).map(pill),
+      ...logged.filter(isHere).map(({ text }) => <samp>logs: {text}</samp>),
+      ...(held.length === 0 ? [] : [<div class="held">{held.map(variable)}</div>])
+    ]
   }
   return (
-    <div class="held">
-      <span class="only-read">{name}: </span>
-      {fields.map((field) => named(field, known))}
-      {logged.map((line, index) => (
-        <i key={index}>{line}</i>
-      ))}
+    <div class="lanes">
+      <div class="wires">
+        {lanes.map((name, at) => (
+          <i
+            key={name}
+            class={classes({
+              "was-lit": before?.holders.includes(name),
+              "is-lit": holders.includes(name),
+              "is-down": down.includes(name),
+              "is-cut": cut.some((link) => link.includes(name) && link.includes(lanes[at + 1]!))
+            })}
+          />
+        ))}
+      </div>
+      {lane === undefined ? (
+        <div
+          class="beside"
+          style={{ gridColumn: "1 / -1", "--wire": isArrow ? (from + to + 1) / 2 / lanes.length : 0.5 }}
+        >
+          {words}
+        </div>
+      ) : (
+        <Beside lanes={lanes} of={(name) => (name === lane ? [words] : [])} />
+      )}
+      {isArrow && arrow(message!, from, to)}
+      {isArrow && answer && arrow(answer, to, from)}
+      <div class="effects">
+        <Beside lanes={lanes} of={effects} />
+      </div>
+      {lanes.length === 0 && changes.map((change) => pill({ ...change, text: `${change.node}.${change.text}` }))}
     </div>
   )
 }
 
-/** Leaves out names, spaces and a long earlier value if a closed row has no room for them. */
-const shortened = ({ before, name, text }: Field): Field => ({
-  name,
-  text: text.length <= 12 ? text : text.replaceAll(/\b[a-z_]+: |(?<=,) /g, ""),
-  ...(before !== undefined && { before: before.length > 8 && text !== "" ? "" : before })
-})
-
-/** A value, after the value that it replaced. Numbers in `known` are underlined. */
-const valueOf = ({ before, text }: Field, known: ReadonlyArray<string> = []) => {
-  const parts = text.split(/(…?\d+)/).map((part, index) => (known.includes(part) ? <u key={index}>{part}</u> : part))
-  return [before && <s key="before">{before}</s>, " ", before === undefined ? parts : text && <b key="now">{parts}</b>]
+/**
+ * Puts the content of each lane at its wire. A lane has two columns of the grid, and content may extend halfway to the
+ * next lane that has some, and over at most half of the picture in each direction.
+ */
+const Beside = ({ lanes, of }: Pick<Strip, "lanes"> & { of: (name: string) => ReadonlyArray<ComponentChildren> }) => {
+  const filled = lanes.map((name, at) => ({ name, at, content: of(name) })).filter(({ content }) => content.length > 0)
+  return filled.map(({ at, content, name }, index) => {
+    const [wire, left, right] = [2 * at + 1, filled[index - 1], filled[index + 1]]
+    const from = Math.max(left ? left.at + at + 1 : 0, wire - lanes.length)
+    const to = Math.min(right ? right.at + at + 1 : 2 * lanes.length, wire + lanes.length)
+    const style = { gridColumn: `${from + 1} / ${to + 1}`, "--wire": (wire - from) / (to - from) }
+    return (
+      <div key={name} class="beside" style={style} role="group" aria-label={name}>
+        {content}
+      </div>
+    )
+  })
 }
 
-const named = (field: Field, known: ReadonlyArray<string>) => (
-  <span key={field.name}>
-    {field.name} {valueOf(field, known)}{" "}
-  </span>
+const arrow = ({ fate }: Sent, from: number, to: number) => (
+  <i
+    class={classes({ arrow: true, [fate]: true, "is-back": from > to })}
+    style={{ gridColumn: `${2 * Math.min(from, to) + 2} / ${2 * Math.max(from, to) + 2}` }}
+  />
 )
 
-const arrow = (message: Message, row: Row, isOpen: boolean) => {
-  const { carries, fields, from, isLost, known, to, type } = message
-  const [left, right] = [Math.min(from, to), Math.max(from, to)].map((at) => row.cells[at]!.brief !== undefined)
-  const line = row.marks.find(({ kind }) => kind === "sent")?.line
-  const main = fields.findLast(({ text }) => text !== "true") ?? fields[0]
-  const states = { "is-lost": isLost, "is-back": from > to, "after-value": left, "before-value": right }
-  return (
-    <div class={classes({ arrow: true, ...states })} style={between(from, to)}>
-      <div>
-        <div class={classes({ says: true, "is-lit": carries })}>
-          <b>{type}</b>{" "}
-          {isOpen && fields.length > 1 ? fields.map((field) => named(field, known)) : main && valueOf(main, known)}
-        </div>
-        {isOpen && line !== undefined && <strong>line {line}</strong>}
-      </div>
+const pill = ({ text }: Change) => <span class="pill">{unbroken(text)}</span>
+
+const variable = ({ name, text }: Row["variables"][number]) => <span key={name}>{unbroken(`${name} = ${text}`)}</span>
+
+/** Keeps a value on the line of its name. */
+const unbroken = (text: string): string => text.replace(" = ", "\u00A0=\u00A0")
+
+/** The nodes that had the value in question in the end. */
+const Ending = ({ had, lacked, lanes, value }: Pick<Strip, "lanes"> & NonNullable<Strip["ending"]>) => (
+  <div class="row ending">
+    <span class="remark">In the final read</span>
+    <div class="lanes">
+      <Beside
+        lanes={lanes}
+        of={(name) =>
+          lacked.includes(name)
+            ? [<span class="lacks">✕ no {value}</span>]
+            : had.includes(name)
+              ? [<span class="has">✓ {value}</span>]
+              : []
+        }
+      />
     </div>
-  )
-}
+  </div>
+)
 
 /** Quotes a line of the program. The style hides it while an editor beside the strip marks that line. */
 const quote = ({ file, kind, line, note, source }: Mark) => (

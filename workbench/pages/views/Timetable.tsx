@@ -20,7 +20,7 @@ const maxLines = 5000
 const maxCrosses = 40
 
 export const Timetable = ({ children, film, time }: Props) => {
-  const { cuts, end, knowledge, labels = [], nodes, trips } = film
+  const { cuts, end, knowledge, nodes, trips } = film
   const [host, width] = useWidth()
   const names = ["clients", ...nodes]
   const rowHeight = Math.min(26, 190 / names.length)
@@ -57,11 +57,6 @@ export const Timetable = ({ children, film, time }: Props) => {
           <rect width={x(time)} height={height} />
         </clipPath>
         <g clip-path="url(#played)">{paths}</g>
-        {labels.map(([at, text]) => (
-          <text key={at} class="later" x={x(at)} y={top - 8}>
-            {at < time && (width < 700 ? "…" : text)}
-          </text>
-        ))}
       </svg>
       {children}
     </div>

@@ -7,8 +7,7 @@ import * as Moment from "../../data/Moment.ts"
 import * as Wiring from "../../data/Wiring.ts"
 import * as Player from "../../views/Player.tsx"
 import { Timetable } from "../../views/Timetable.tsx"
-import type { Strip } from "../../data/Strip.ts"
-import { Sentence } from "../../views/StepsView.tsx"
+import type { Row, Strip } from "../../data/Strip.ts"
 
 /** Two runs that were recorded when the site was built: the same link breaks in both. */
 interface Stories {
@@ -19,25 +18,55 @@ interface Stories {
 }
 
 const stories = JSON.parse(document.querySelector("#stories")!.textContent) as Stories
+const { value } = stories.lost.ending!
 const shown = signal<"lost" | "repaired">("lost")
 
 const nodes = ["n0", "n1", "n2", "n3", "n4"]
 
-/** A strip as a film. Each row takes one unit of time, and its message travels for most of it. */
-const filmOf = ({ lanes, rows, value }: Strip): Film => {
+/** The steps that tell the story: those of clients, faults and losses, and those in which a node gets the value. */
+const scenesOf = ({ rows }: Strip): ReadonlyArray<Row> =>
+  rows.filter(({ event, holders, message }, index) => {
+    const before = rows[index - 1]?.holders ?? []
+    const isBetweenNodes = message && nodes.includes(message.src) && nodes.includes(message.dest)
+    return isBetweenNodes
+      ? holders.length > before.length || (message.fate === "lost" && before.includes(message.src))
+      : event !== undefined || message !== undefined
+  })
+
+/** Each step takes one unit of time, and its message travels for most of it. */
+const filmOf = (strip: Strip): Film => {
+  const scenes = scenesOf(strip)
   const took = 0.7
-  const litAt = lanes.map(({ name }, lane) => [name, rows.findIndex(({ cells }) => cells[lane]!.isLit) + took] as const)
+  const litAt = nodes.map((name) => [name, scenes.findIndex(({ holders }) => holders.includes(name)) + took] as const)
   return {
     nodes,
-    end: rows.length,
-    trips: rows.flatMap(({ isBad, message }, sent) =>
-      message ? { ...message, sent, took, isBad, carries: message.carries ? value : undefined } : []
-    ),
+    end: scenes.length,
+    trips: scenes.flatMap(({ isWrong, message }, sent) => {
+      const isLost = message?.fate === "lost"
+      const carries = message?.text.includes(value) ? value : undefined
+      return message ? { ...message, sent, took, isLost, isBad: isLost || isWrong, carries } : []
+    }),
     knowledge: [new Map(litAt.filter(([, time]) => time > 0))],
-    cuts: rows.map(({ cut }, from) => ({ from, to: from + 1, links: cut })),
-    labels: rows.flatMap(({ later }, time) => (later === undefined ? [] : [[time, later] as const]))
+    cuts: scenes.map(({ cut }, from) => ({ from, to: from + 1, links: cut }))
   }
 }
+
+/** A step as a sentence, for readers who have not seen steps yet. */
+const Sentence = ({ answer, message, text }: Row) =>
+  message === undefined ? (
+    <>{`${text.replace(/^the/, "The")}.`}</>
+  ) : (
+    <>
+      {nodes.includes(message.src) ? message.src : "A client"} sends <code>{message.text}</code> to{" "}
+      {nodes.includes(message.dest) ? message.dest : "the client"}.{message.fate === "lost" && " The message is lost."}
+      {answer !== undefined && (
+        <>
+          {" "}
+          Answer: <code>{answer.text}</code>.
+        </>
+      )}
+    </>
+  )
 
 const films = { lost: filmOf(stories.lost), repaired: filmOf(stories.repaired) }
 
@@ -59,9 +88,9 @@ const Landing = () => {
         </p>
         <p class="step" role="status">
           {!isOver ? (
-            <Sentence words={strip.rows[Math.floor(time)]!.words} />
+            <Sentence {...scenesOf(strip)[Math.floor(time)]!} />
           ) : which === "lost" ? (
-            `One message was lost, and one node never got the number ${strip.value}. The checker says: not valid.`
+            `One message was lost, and one node never got the number ${value}. The checker says: not valid.`
           ) : (
             "The checker agrees. The same link broke, and nothing was lost."
           )}

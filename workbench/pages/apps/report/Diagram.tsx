@@ -2,8 +2,10 @@
 import { signal, untracked, useComputed, useSignal, useSignalEffect } from "@preact/signals"
 import { useEffect, useMemo, useRef } from "preact/hooks"
 import { truncate } from "../../../../src/protocol/Text.ts"
+import { maxOf } from "../../../data/Extremes.ts"
+import * as Replies from "../../../record/Replies.ts"
 import { draw } from "./draw.ts"
-import { bodyLength, type PageData, patternOf } from "../../data/PageData.ts"
+import { bodyLength, lost, type PageData, patternOf } from "../../data/PageData.ts"
 import * as Scene from "./Scene.ts"
 import { perSecond } from "../../data/Series.ts"
 import { colours, highlighted, viewport } from "../../views/Viewport.ts"
@@ -195,8 +197,8 @@ export const Diagram = ({ data, scene }: { readonly data: PageData; readonly sce
       <Scrubber scene={scene} found={found.value} />
       <div aria-live="polite">{chosen.value !== undefined && <Chosen data={data} index={chosen.value} />}</div>
       <p class="muted">
-        Blue: clients. Others: between nodes. A cross: did not arrive. Upright: took no time. Drag to move, press + and
-        − or turn the wheel with Ctrl to zoom, point at a message to read it, click to follow it to its answer.
+        Blue: clients. Others: between nodes. A cross: lost. Upright: took no time. Drag to move, press + and − or turn
+        the wheel with Ctrl to zoom, point at a message to read it, click to follow it to its answer.
       </p>
     </section>
   )
@@ -301,8 +303,8 @@ const Chosen = ({ data, index }: { readonly data: PageData; readonly index: numb
 /** The lines that sender and receiver logged while the messages were in flight. */
 const logged = ({ logs, messages, parties }: PageData, exchanged: ReadonlyArray<number>) => {
   const nodes = new Set(exchanged.flatMap((index) => [parties[messages.src[index]!], parties[messages.dest[index]!]]))
-  const from = Math.min(...exchanged.map((index) => messages.sent[index]!))
-  const last = Math.max(...exchanged.map((index) => messages.sent[index]! + Math.max(messages.took[index]!, 0)))
+  const from = messages.sent[exchanged[0]!]!
+  const last = maxOf(exchanged.map((index) => messages.sent[index]! + Math.max(messages.took[index]!, 0)))
   const to = exchanged.length > 1 ? last : last + aftermath
   // The times of log lines are rounded to milliseconds.
   return logs.filter(({ at, node }) => at >= from - 1000 && at <= to && nodes.has(node))
@@ -315,7 +317,11 @@ const Message = ({ data, index }: { readonly data: PageData; readonly index: num
       <strong>{`${data.parties[src[index]!]} → ${data.parties[dest[index]!]}`}</strong>{" "}
       <span class="muted">
         sent at {(sent[index]! / 1e6).toFixed(4)} s,{" "}
-        {took[index]! < 0 ? "did not arrive" : `arrived after ${(took[index]! / 1000).toFixed(1)} ms`}
+        {took[index] === lost
+          ? "lost"
+          : took[index]! < 0
+            ? "still in flight at the end"
+            : `arrived after ${(took[index]! / 1000).toFixed(1)} ms`}
       </span>
       <pre>{truncate(body[index]!, bodyLength) || "(left out: the page would be too large)"}</pre>
     </div>
@@ -324,16 +330,24 @@ const Message = ({ data, index }: { readonly data: PageData; readonly index: num
 
 const idIn = (text: string, key: string) => new RegExp(`"${key}":(\\d+)`).exec(text)?.[1]
 
-/** The indexes of a message and of its request or reply, in the order in which they were sent. */
-const exchange = ({ messages: { body, dest, src } }: PageData, index: number): ReadonlyArray<number> => {
-  const [asked, answered] = [idIn(body[index]!, "msg_id"), idIn(body[index]!, "in_reply_to")]
-  const isBack = (other: number) => src[other] === dest[index] && dest[other] === src[index]
-  return body.flatMap((text, other) =>
-    other === index ||
-    (isBack(other) &&
-      ((asked !== undefined && idIn(text, "in_reply_to") === asked) ||
-        (answered !== undefined && idIn(text, "msg_id") === answered)))
-      ? [other]
-      : []
-  )
+/** The indexes of a message and of its request or replies, in the order in which they were sent. */
+const exchange = ({ messages: { body, dest, sent, src, took } }: PageData, index: number): ReadonlyArray<number> => {
+  const ends = new Set([src[index], dest[index]])
+  const onLink = [...body.keys()]
+    .filter((at) => ends.has(src[at]) && ends.has(dest[at]))
+    .map((at) => ({
+      at,
+      message: {
+        src: String(src[at]),
+        dest: String(dest[at]),
+        // A body may be cut off, so it is not parsed.
+        body: { msg_id: idIn(body[at]!, "msg_id"), in_reply_to: idIn(body[at]!, "in_reply_to") }
+      },
+      sent: sent[at]! * 1000,
+      ...(took[at]! >= 0 && { received: (sent[at]! + took[at]!) * 1000 })
+    }))
+  const { repliesTo, requestOf } = Replies.pair(onLink)
+  const own = onLink.find(({ at }) => at === index)!
+  const request = requestOf(own) ?? own
+  return [request, ...repliesTo(request)].map(({ at }) => at)
 }

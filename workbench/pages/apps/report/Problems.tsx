@@ -7,17 +7,17 @@ import { Copy } from "../../views/Copy.tsx"
 import { Dependencies } from "./Dependencies.tsx"
 import { Linearization } from "./Linearization.tsx"
 import { Log } from "./Log.tsx"
-import type { Summary } from "../../data/PageData.ts"
+import type { PageData } from "../../data/PageData.ts"
 import { sequenceDiagram, shivizLog } from "../../data/ProofText.ts"
 import { lookAt, scrollToDiagram } from "../../views/Viewport.ts"
 
-export const Problems = ({ end, summary }: { readonly summary: Summary; readonly end: number }) => {
+export const Problems = ({ data: { strip, summary }, end }: { readonly data: PageData; readonly end: number }) => {
   const { anomalies, isValid, warnings } = summary
   const card = (evidence: Evidence) => (
     <Fold
       class="problem"
-      // The steps above have no such picture.
-      isOpen={evidence === Finding.first(summary) && evidence.picture !== undefined}
+      // The first problem is folded if the steps above show all of it.
+      isOpen={evidence === Finding.first(summary) && (evidence.picture !== undefined || strip === undefined)}
       title={
         <>
           {evidence.name} {evidence.count > 1 && <span class="count">×{evidence.count}</span>}
@@ -43,7 +43,7 @@ export const Problems = ({ end, summary }: { readonly summary: Summary; readonly
 }
 
 const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end: number }) => {
-  const { causes = [], count, faults = [], life, message, messages, messagesLeftOut, picture } = evidence
+  const { causes = [], count, faults = [], message, messages, messagesLeftOut, picture } = evidence
   const lostTo = causes.map((each) => `the ${each.fault} of ${period(each)}: ${each.count}`)
   const show = () => {
     lookAt(evidence, end)
@@ -57,16 +57,18 @@ const Problem = ({ end, evidence }: { readonly evidence: Evidence; readonly end:
       {picture?.kind === "log" && <Log picture={picture} />}
       {messages.length > 0 && (
         <>
-          <h3>{life === undefined ? "The messages about it" : `The life of ${JSON.stringify(life.value)}`}</h3>
+          <h3>The messages about it</h3>
           <ol class="life">
-            {messages.map(({ lostTo, message: { body, dest, id, src }, received, sent }) => (
-              <li key={id} class={received === undefined ? "lost" : ""}>
+            {messages.map(({ isInFlight, lostTo, message: { body, dest, id, src }, received, sent }) => (
+              <li key={id} class={received === undefined && !isInFlight ? "lost" : ""}>
                 <time>{seconds(sent)}</time>
                 <span class="way">{`${src} → ${dest}`}</span>
                 <span class="fate">
-                  {received === undefined
-                    ? `✕ did not arrive${lostTo === undefined ? "" : `: ${lostTo}`}`
-                    : `${((received - sent) / 1e6).toFixed(0)} ms`}
+                  {isInFlight
+                    ? "in flight at the end"
+                    : received === undefined
+                      ? `✕ did not arrive${lostTo === undefined ? "" : `: ${lostTo}`}`
+                      : `${((received - sent) / 1e6).toFixed(0)} ms`}
                 </span>
                 <code>{JSON.stringify(body)}</code>
               </li>

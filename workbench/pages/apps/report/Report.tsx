@@ -2,7 +2,6 @@
 import { useSignal } from "@preact/signals"
 import { useEffect, useMemo } from "preact/hooks"
 import * as Finding from "../../../checkers/findings/Finding.ts"
-import { counted } from "../../../plan/Text.ts"
 import { ClusterView } from "../../views/ClusterView.tsx"
 import * as Conclusion from "../../data/Conclusion.ts"
 import * as Wiring from "../../data/Wiring.ts"
@@ -22,7 +21,8 @@ type Props = { readonly data: PageData }
 export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
   const { again, clocks, files, pinpoint, plane, whole } = data.summary
   const problem = Finding.first(data.summary)
-  const hints = problem === undefined ? [] : Finding.questions(problem)
+  const told = data.shrunk ? data.summary.smallest?.evidence : problem
+  const hints = told === undefined ? [] : Finding.questions(told)
   // A report with a problem is long enough without the raw data.
   const isShort = problem === undefined
   // Charts wait until the top of the page has been painted, which happens between a frame's callbacks and the timer.
@@ -58,11 +58,11 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
             </section>
           )}
           <Knowledge data={data} />
-          {again !== undefined && <Again {...data.summary} again={again} />}
+          {again !== undefined && <Again data={data} again={again} />}
         </div>
         {clocks !== undefined && <p class="muted">{clocks}</p>}
         {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
-        <Problems summary={data.summary} end={scene.end} />
+        <Problems data={data} end={scene.end} />
         {data.messages.id.length > 0 && (
           <Fold title="What went over the network" class="messages" isOpen={isShort}>
             <Diagram data={data} scene={scene} />
@@ -91,10 +91,10 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
 /** The verdict in a few words, and the strip that proves it. */
 const Proof = ({ data }: Props) => {
   const conclusion = useMemo(() => Conclusion.make(data), [data])
-  const { headline, isValid, moment } = conclusion
-  const { settings, smallest, verdict } = data.summary
+  const { isValid, moment } = conclusion
+  const { settings, verdict } = data.summary
   const isWhole = useSignal(false)
-  const { lead, strip } = (isWhole.value ? undefined : data.shrunk) ?? { lead: conclusion.lead, strip: data.strip }
+  const { headline, lead, strip } = (isWhole.value ? undefined : data.shrunk) ?? { ...conclusion, strip: data.strip }
   return (
     <section class="proof night" aria-label="What happened">
       <div class="wide">
@@ -111,16 +111,14 @@ const Proof = ({ data }: Props) => {
         <h1>
           <Player.Headline said={headline} />
         </h1>
-        {data.shrunk !== undefined && (
-          <p class="which">
-            The whole run has {counted(data.nodeCount, "node")}.{" "}
-            {!isWhole.value && `The smallest run that fails in the same way has ${smallest!.inWords}.`}
+        <p class="lead">
+          {lead}{" "}
+          {data.shrunk !== undefined && (
             <button class="small" onClick={() => (isWhole.value = !isWhole.value)}>
               Show the {isWhole.value ? "smallest" : "whole"} run
             </button>
-          </p>
-        )}
-        <p class="lead">{lead}</p>
+          )}
+        </p>
         {strip === undefined ? (
           <div class="cluster">
             <ClusterView wiring={Wiring.used(data)} moment={moment} />
@@ -143,8 +141,14 @@ const Command = ({ text }: { readonly text: string }) => (
   </div>
 )
 
-/** The command that repeats the run. The steps and the command of the smallest run, if any, come first. */
-const Again = ({ again, smallest }: PageData["summary"] & { readonly again: string }) =>
+/** The command that repeats the run. The smallest run comes first, with its script unless its steps are above. */
+const Again = ({
+  again,
+  data: {
+    shrunk,
+    summary: { smallest }
+  }
+}: Props & { readonly again: string }) =>
   smallest === undefined ? (
     <section>
       <h2>Run it again</h2>
@@ -157,11 +161,7 @@ const Again = ({ again, smallest }: PageData["summary"] & { readonly again: stri
       <p>
         {smallest.inWords} are enough: <a href={smallest.page}>its report</a>
       </p>
-      <ol class="script">
-        {smallest.steps.map((step) => (
-          <li key={step}>{step}</li>
-        ))}
-      </ol>
+      {shrunk === undefined && <pre class="script">{smallest.steps.join("\n")}</pre>}
       <Command text={smallest.again} />
       <details>
         <summary>The whole run again</summary>

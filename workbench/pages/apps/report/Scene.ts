@@ -1,5 +1,5 @@
 /** The layout of the space-time diagram: the lane of each party, and the positions of messages in pixels. */
-import type { PageData } from "../../data/PageData.ts"
+import { lost, type PageData } from "../../data/PageData.ts"
 
 export type Scene = Readonly<ReturnType<typeof make>>
 
@@ -52,15 +52,15 @@ export const timeAt = ({ from, to, width }: Geometry, pixel: number): number =>
   from + ((pixel - left) / (width - left - right)) * (to - from)
 
 /**
- * A message as a line. A lost message ends on its way, and a message without latency is upright. Messages of the same
- * instant are drawn side by side in the order of sending, within the room before the next instant.
+ * A message as a line. A message that did not arrive ends on its way, and one without latency is upright. Messages of
+ * the same instant are drawn side by side in the order of sending, within the room before the next instant.
  */
 export const line = (geometry: Geometry, scene: Scene, index: number) => {
   const { instants, laneOf, messages, typicalTook } = scene
   const sent = messages.sent[index]!
   const took = messages.took[index]!
-  const isLost = took < 0
-  const part = isLost ? 0.6 : 1
+  const isLost = took === lost
+  const part = took < 0 ? 0.6 : 1
   const [begin, end] = [y(scene, laneOf(messages.src[index]!)), y(scene, laneOf(messages.dest[index]!))]
   const at = x(geometry, sent)
   const pixels = (micros: number) => (micros * (geometry.width - left - right)) / (geometry.to - geometry.from)
@@ -69,7 +69,7 @@ export const line = (geometry: Geometry, scene: Scene, index: number) => {
   const room = Math.min(pixels(pause), geometry.width - right - at, widestInstant)
   const step = Math.max(Math.min(room / crowd.length, widestStep), 0)
   const x1 = at + step * (index - crowd[0]!)
-  const x2 = x1 + pixels(isLost ? typicalTook * part : took)
+  const x2 = x1 + pixels(took < 0 ? typicalTook * part : took)
   return { x1, y1: begin, x2, y2: begin + (end - begin) * part, isLost }
 }
 

@@ -1,5 +1,5 @@
 /** Draws the space-time diagram on a canvas: lanes, faults and messages, with the relevant messages on top. */
-import { type PageData, shortText } from "../../data/PageData.ts"
+import { lost, type PageData, shortText } from "../../data/PageData.ts"
 import { type Geometry, labelsInRow, left, line, type Scene, type Span, top, visible, x, y } from "./Scene.ts"
 import { type Colours, font, niceStep } from "../../data/Series.ts"
 
@@ -96,7 +96,7 @@ const messages = (context: Context, picture: Picture) => {
   // Overlapping messages look the same if some are left out. Lost messages are always drawn.
   const shown = (indexes: ReadonlyArray<number>, most: number) => {
     const stride = Math.ceil(indexes.length / most)
-    return indexes.filter((index, place) => place % stride === 0 || scene.messages.took[index]! < 0)
+    return indexes.filter((index, place) => place % stride === 0 || scene.messages.took[index] === lost)
   }
   const density = Math.min(1, 1500 / Math.max(inOrder.length, 1))
   for (const [indexes, width, opacity] of [

@@ -36,16 +36,11 @@ export type Answer =
   | { readonly kind: "progress"; readonly progress: Progress }
   | { readonly kind: "judging" }
   | { readonly kind: "passed"; readonly tests: number; readonly isOver: boolean }
-  | { readonly kind: "moment"; readonly point?: TurningPoint; readonly run?: Watched; readonly isOver: boolean }
+  | { readonly kind: "moment"; readonly point?: TurningPoint; readonly run?: Judged; readonly isOver: boolean }
   | { readonly kind: "judged"; readonly run: Judged }
-  | { readonly kind: "watched"; readonly run: Watched | undefined }
+  | { readonly kind: "watched"; readonly run: Judged | undefined }
   | { readonly kind: "opened"; readonly scenario: Scenario }
   | { readonly kind: "failed"; readonly problem: string; readonly node?: string; readonly log: ReadonlyArray<string> }
-
-/** A failing run that was repeated to record its variables. `intro` says which run it is. */
-export interface Watched extends Judged {
-  readonly intro: string
-}
 
 /** A run with its verdict. */
 export interface Judged {

@@ -1,17 +1,16 @@
 /** Runs and judges a scenario as `glomers test` does, with a visitor's program or with our own nodes. */
 import { Duration, Effect, Schema } from "effect"
-import { type Judged, officialTests, type Program, type Test, type Watched } from "./Answer.ts"
+import { type Judged, officialTests, type Program, type Test } from "./Answer.ts"
 import { tasks } from "./tasks.ts"
 import * as ReportPage from "../../data/ReportPage.ts"
 import * as RunData from "../../data/RunData.ts"
-import { spreads } from "../../data/Example.ts"
+import * as Spread from "../../../explain/Spread.ts"
 import * as Conclusion from "../../data/Conclusion.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { execute, Programs, reportOf, watched } from "../../../plan/execute.ts"
-import { findSmallest } from "../../../search/findSmallest.ts"
+import { findSmallest, reportOfSmallest } from "../../../search/findSmallest.ts"
 import { type Scenario, toCommand, withProgram } from "../../../plan/Scenario.ts"
 import { planOf, scenarioOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
-import { counted } from "../../../plan/Text.ts"
 import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
 import { failureOf, tryFuture } from "../../../search/tryFuture.ts"
@@ -96,7 +95,10 @@ export const run = (scenario: Scenario, program?: Program, onProgress?: (progres
     const found = isShrunk ? yield* findSmallest(plan, reportOf(plan, first), first, { onTried }) : undefined
     onProgress?.("judging")
     const shown = { ...plan, options: found?.options ?? plan.options }
-    return judgedOf(found ? yield* scenarioOf(shown) : scenario, shown, found?.record ?? first)
+    const record = found?.record ?? first
+    // A run with chosen operations is short, and is read step by step.
+    const seen = shown.options.operations === undefined ? record : yield* watched(shown, record)
+    return judgedOf(found ? yield* scenarioOf(shown) : scenario, shown, seen)
   })
 
 /** Finds and watches the smallest run that fails as a test does. Undefined if no operations show the failure. */
@@ -110,12 +112,10 @@ export const smallest = (test: Test) =>
     const shrunk = { ...plan, options: found.options, limits: null }
     const record = yield* watched(shrunk, found.record)
     // The smallest run may have further problems, which the verdict did not name.
-    const report = reportOf(shrunk, record)
+    const { report } = reportOfSmallest(plan, { ...found, record })
     const isNamed = ({ name }: { readonly name: string }) => name === found.said.name
     const told = { ...report, anomalies: report.anomalies.filter(isNamed), warnings: report.warnings.filter(isNamed) }
-    const { nodes, operations } = found.said
-    const intro = `The smallest failing run has ${counted(nodes, "node")} and ${counted(operations, "operation")}.`
-    return { ...judgedOf(yield* scenarioOf(shrunk), shrunk, record, told), intro } satisfies Watched
+    return judgedOf(yield* scenarioOf(shrunk), shrunk, record, told)
   })
 
 /** Judges a run, including the limit that the workshop adds to a challenge that has none. */
@@ -142,7 +142,7 @@ const judgedOf = (
     scenario,
     data,
     conclusion: Conclusion.make(data),
-    knowledge: spreads({ ...setting, workload: workloads[plan.workload] }).map(
+    knowledge: Spread.of({ ...setting, workload: workloads[plan.workload] }).map(
       ({ had }) => new Map(had.map(([node, since]) => [node, since / 1000]))
     ),
     log: Object.entries(record.logs).flatMap(([node, lines]) => lines.slice(0, 20).map((text) => `${node}: ${text}`)),
@@ -195,7 +195,7 @@ export const pinpoint = (test: Test, onFound: (soFar: TurningPoint.TurningPoint)
     )
     const run =
       point.verdict === "stretch" && judgedOf(test.scenario, plan, yield* watched(plan, record), report, point)
-    return { point, ...(run && { run: { ...run, intro: "These steps are from the whole run." } }) }
+    return { point, ...(run && { run }) }
   })
 
 const decode = Schema.decodeEffect(TestReport.Line)

@@ -4,7 +4,7 @@
  */
 import { signal, useSignal } from "@preact/signals"
 import { useLayoutEffect, useMemo } from "preact/hooks"
-import { patternOf, shortText } from "../../data/PageData.ts"
+import { lost, patternOf, shortText } from "../../data/PageData.ts"
 import { type Film, momentAt, type Trip } from "../../data/Film.ts"
 import { usePlayer } from "../../views/Player.tsx"
 import type { Judged } from "./Answer.ts"
@@ -52,7 +52,7 @@ export const usePlayback = (run: Judged, from: number, onEnd: () => void) => {
     ...momentAt(film, player.time, pace * minSeconds),
     ...(shown && { flights: [{ ...shown, part: 0.5 }] })
   }
-  const fate = shown?.isLost === true ? " ✕ does not arrive" : ""
+  const fate = shown?.isLost === true ? " ✕ lost" : ""
   const message = shown && `${shown.src} → ${shown.dest}: ${shortText(run.data.messages.body[stepped.value]!)}${fate}`
   return { film, player, step, moment, message }
 }
@@ -65,14 +65,14 @@ const filmOf = ({ data, knowledge, mainMicros }: Judged, search: string): Film =
     dest: parties[messages.dest[index]!]!,
     sent: messages.sent[index]!,
     took: Math.max(took, 0),
-    isLost: took < 0,
-    isBad: took < 0,
+    isLost: took === lost,
+    isBad: took === lost,
     carries: pattern?.test(messages.body[index]!) ? search.replace("=", "").slice(0, 3) : undefined
   }))
   const nodes = parties.slice(0, nodeCount)
   const since = new Map<string, number>()
-  for (const { carries, dest, isLost, sent, took } of trips) {
-    if (carries !== undefined && !isLost && nodes.includes(dest)) {
+  for (const [index, { carries, dest, sent, took }] of trips.entries()) {
+    if (carries !== undefined && messages.took[index]! >= 0 && nodes.includes(dest)) {
       since.set(dest, Math.min(since.get(dest) ?? sent + took, sent + took))
     }
   }

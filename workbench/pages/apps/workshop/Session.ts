@@ -11,7 +11,7 @@ import { notStarted, type Progress } from "../../../run/TestProgram.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 import { isCalm } from "../../views/Player.tsx"
 import { errorOf, mistakeIn, slipIn } from "./advice.ts"
-import type { Answer, Judged, Test, Watched } from "./Answer.ts"
+import type { Answer, Judged, Test } from "./Answer.ts"
 import * as Editor from "./Editor.ts"
 import * as Runner from "./Runner.ts"
 import * as Saved from "./Saved.ts"
@@ -35,7 +35,7 @@ export const progress = signal<Progress | "judging" | undefined>(undefined)
 export const search = signal<Extract<Answer, { readonly isOver: boolean }> | undefined>(undefined)
 
 /** The run whose steps explain the failure: the smallest run, or the whole run once its moment is found. */
-export const watched = signal<Watched | "searching" | undefined>(undefined)
+export const watched = signal<Judged | "searching" | undefined>(undefined)
 
 /** The number of hints that the visitor has asked for. A new run may fail for another reason, so it has none. */
 export const hints = signal(0)
@@ -258,7 +258,7 @@ const placeOf = ({ scenario }: Judged): Saved.Place => {
 }
 
 /** Makes the smallest run the current test without running it again, and opens the form that changes it. */
-export const adopt = (run: Watched): void => {
+export const adopt = (run: Judged): void => {
   background.stop()
   last = { ...last!, scenario: run.scenario }
   batch(() => {

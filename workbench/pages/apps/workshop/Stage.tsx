@@ -244,11 +244,9 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
   const { flags, id } = Session.place.value
   const watched = Session.watched.value
   const { isValid, moment } = run.conclusion
-  // The reason has to name the same nodes and values as the strip.
-  const told = typeof watched === "object" ? watched : { ...run, intro: "" }
-  const { data, intro, log, conclusion } = told
-  // The headline keeps the first verdict, unless it counts nodes: then it counts those of the strip's run.
-  const { headline } = moment.badges && conclusion.moment.badges && data.strip ? conclusion : run.conclusion
+  // Headline and reason are about the run whose steps are drawn.
+  const told = typeof watched === "object" ? watched : run
+  const { conclusion, data, log } = told
   const isTask = flags["strategy"] === undefined
   const problem = Finding.first(data.summary)
   const isSettled = problem !== undefined && watched !== "searching"
@@ -257,8 +255,6 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
     const code = Session.dropped.value === undefined ? Session.editor.text() : undefined
     return isValid || !isTask ? undefined : adviceOn(id, told, code)
   }, [data])
-  const fate = problem?.cause === undefined && problem && Finding.explanation(problem)
-  const reason = [intro, conclusion.lead, fate].filter(Boolean).join(" ")
   const isPassed = isValid && isTask && Session.isOfficial()
   const pending = Session.search.value?.isOver === false ? " More tests are running, and may still find a mistake." : ""
   const isBreakable = flags["interventions"] === undefined && data.nodeCount > 1
@@ -270,14 +266,14 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
       : undefined
   return (
     <Scene
-      headline={headline}
+      headline={conclusion.headline}
       run={run}
       moment={moment}
       reason={
         isValid ? (
           <Reason text={`${conclusion.lead}${official(run)}${pending}`} question={invitation} />
         ) : (
-          <Reason text={reason} question={Session.isWay.value ? undefined : question} />
+          <Reason text={conclusion.lead} question={Session.isWay.value ? undefined : question} />
         )
       }
       strip={isSettled && data.strip ? <StepsView strip={data.strip} onMarks={annotate} /> : undefined}
@@ -360,7 +356,13 @@ const Help = () => {
   }
   return flags["strategy"] !== undefined || (Session.dropped.value !== undefined && !hasHint) ? null : (
     <button class="small help" onClick={help}>
-      {hasHint ? (count === 0 ? "A hint" : "A stronger hint") : Session.isWay.value ? "Back to mine" : "Show me a way"}
+      {hasHint
+        ? count === 0
+          ? "A hint for the task"
+          : "A stronger hint"
+        : Session.isWay.value
+          ? "Back to mine"
+          : "Show me a way"}
     </button>
   )
 }

@@ -97,7 +97,7 @@ export const adviceOn = (id: string, run: Judged, code: string | undefined): str
   const { traffic } = data.summary
   const ofLimit = traffic?.cause?.kind === "slow-route" ? Finding.questions(traffic)[0] : tasks[id]!.question
   const question =
-    (problem ? (crashIn(data, problem) ?? Finding.questions(problem)[0]) : ofLimit) ??
+    (problem ? (crashIn(problem) ?? Finding.questions(problem)[0]) : ofLimit) ??
     "Which is the first step that differs from what you expected?"
   if (code === undefined) {
     return question
@@ -129,15 +129,15 @@ const noHandler = (type: string): string =>
 
 type Data = Judged["data"]
 
-/** Explains a problem by a crash, which only the visitor can have caused. Broadcast values have their own hints. */
-const crashIn = ({ faults }: Data, problem: Evidence): string | undefined => {
-  const isOfValue = problem.life !== undefined && problem.life.key === undefined
-  if (isOfValue || !faults.some(({ name }) => name.startsWith("crash"))) {
-    return undefined
-  }
-  return problem.name === "unavailable"
-    ? "A crashed node answers nobody, and in this challenge no request may fail. No program can prevent that."
-    : "A node that crashes loses what it has in memory. Which other node could have had it by then?"
+/** Asks about a crash among the steps, which only the visitor can have caused. */
+const crashIn = ({ explanation, name }: Evidence): string | undefined => {
+  const crash = explanation?.steps.find(({ event }) => event?.kind === "crash")
+  return (
+    crash &&
+    (name === "unavailable"
+      ? "A crashed node answers nobody, and in this challenge no request may fail. No program can prevent that."
+      : `${crash.text}, and a crash empties a node’s memory. Where else is the data kept by then?`)
+  )
 }
 
 /** The bodies of requests and other messages that nodes sent each other, unless the page has truncated them. */

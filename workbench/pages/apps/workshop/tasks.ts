@@ -47,7 +47,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
     title: "One node remembers",
     text: "Clients tell your node numbers. When a client reads, the node answers with all of them.",
     hints: [
-      "Look at the variable seen in the steps. Does it ever change?",
+      "A step shows each variable that it changes. Does any step change seen?",
       "The handler for broadcast has to add message to seen."
     ],
     start: "forget",
@@ -100,7 +100,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
     title: "A counter",
     text: "Clients add numbers at any of three nodes. In the end, every node must know the total. Nodes can use seq-kv, a sequential store: it applies all changes in one order, but may answer with an old value.",
     hints: [
-      "Open the steps one by one, and compare what a node has read with what the store holds. Is it still the same when the node writes or answers?",
+      "Compare in the steps what a node has read with the changes of the store. Does the store still have that value when the node writes or answers?",
       "Nothing can be overwritten if each node adds only to a total of its own. A read then returns the sum of all totals.",
       "The nodes need no store for that. Each sends its totals to the others from a timer, and keeps the highest that it has seen for each node."
     ],
@@ -124,7 +124,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
     title: "Two nodes, one log",
     text: "The same logs on two nodes. Both must agree on the record at each offset, and on the commits, the bookmarks that clients leave.",
     hints: [
-      "Open the steps one by one, and watch who chooses each offset. What does it know of the other records at that moment?",
+      "Find the steps in which a node chooses an offset. What does that node know of the other records at that moment?",
       "Offsets collide unless one place chooses them, with no await between looking at the log and adding to it. Which node could be that place?",
       "Let node.ids[0] keep all logs and commits. The other node passes every request on: return node.call(node.ids[0], body)."
     ],
@@ -160,7 +160,7 @@ export const tasks: { readonly [challenge: string]: Task } = {
     title: "Two nodes, always there",
     text: "The same on two nodes. Each must always answer, even while the network between them is cut, and in the end both must agree.",
     hints: [
-      "Open the steps one by one, and compare the variables of both nodes. Did each write reach the other node, and did that node keep it?",
+      "Follow each write through the steps. Did it reach the other node, and did it change a variable there?",
       "Send every write until it is answered. When two writes cross, both nodes must keep the same one: that needs a version, a label that says which write is newer.",
       "Clocks can be equal. Use a counter that is above every counter the node has seen, and let the node’s name decide between equal counters."
     ],
