@@ -1,25 +1,68 @@
-/** Lists that transactions read and append to: a state machine for the memory of one node, or for a replicated log. */
-import { MutableHashMap, Option, type Schema } from "effect"
+/** The lists that transactions read and append to, as an immutable value. */
+import { Array, Chunk, HashMap, Option, Result, Schema } from "effect"
+import { Json, type Key, keyOf } from "../../protocol/Json.ts"
+import { isLongerThan } from "../../protocol/JsonText.ts"
+import { MalformedRequest } from "../../protocol/RpcError.ts"
 import type { CompletedListOperation, ListOperation } from "../../protocol/WorkloadCalls.ts"
+import * as MessageRoom from "../../services/MessageRoom.ts"
+import { maxReplyLength } from "../6-transactions/Registers.ts"
 
-/** All lists with their keys. */
-export type Entries = ReadonlyArray<readonly [key: Schema.Json, list: ReadonlyArray<Schema.Json>]>
+/** Keys are JSON, and are compared by content. */
+export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly list: Chunk.Chunk<Schema.Json> }>
 
-/** Lists by key, starting with `entries`. Keys are JSON, compared by content. */
-export const make = (entries: Entries = []) => {
-  const lists = MutableHashMap.fromIterable(entries)
-  const run = (operation: ListOperation): CompletedListOperation => {
-    const [f, key, element] = operation
-    const list = Option.getOrNull(MutableHashMap.get(lists, key))
-    if (f === "r") {
-      return ["r", key, list]
-    }
-    MutableHashMap.set(lists, key, [...(list ?? []), element])
-    return operation
-  }
-  return {
-    /** Runs a transaction. A list that does not exist reads as null. */
-    execute: (txn: ReadonlyArray<ListOperation>): ReadonlyArray<CompletedListOperation> => txn.map(run),
-    entries: (): Entries => [...lists]
-  }
+export type Transaction = ReadonlyArray<ListOperation>
+
+/** A transaction with the lists that it has read. It is refused if that reply would be too long to send. */
+export type Outcome = Result.Result<ReadonlyArray<CompletedListOperation>, MalformedRequest>
+
+export const empty: Lists = HashMap.empty()
+
+/** The list of a key. It is empty if nothing has been appended to it. */
+export const get = (lists: Lists, key: Schema.Json): Chunk.Chunk<Schema.Json> =>
+  Option.match(HashMap.get(lists, keyOf(key)), { onNone: Chunk.empty, onSome: ({ list }) => list })
+
+/** Runs a transaction, in which each read sees the appends before it. A refused transaction changes nothing. */
+export const execute = (lists: Lists, txn: Transaction): readonly [Outcome, Lists] => {
+  const [next, seen] = Array.mapAccum(txn, lists, (before, operation) => [
+    apply(before, operation),
+    operation[0] === "r" ? get(before, operation[1]) : Chunk.empty()
+  ])
+  const outcome = complete(txn, seen)
+  return [outcome, Result.isSuccess(outcome) ? next : lists]
 }
+
+/** Applies an append. A read changes nothing. */
+export const apply = (lists: Lists, [f, key, element]: ListOperation): Lists =>
+  f === "r" ? lists : HashMap.set(lists, keyOf(key), { key, list: Chunk.append(get(lists, key), element) })
+
+/** Fills in the reads of a transaction, given the list that each operation has seen. An empty list reads as null. */
+export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Outcome => {
+  // An element takes at least two characters, so this refuses the longest replies before it copies any list.
+  if (2 * seen.reduce((sum, { length }) => sum + length, 0) > maxReplyLength) {
+    return Result.fail(tooLong)
+  }
+  const completed = Array.zipWith(txn, seen, (operation, list): CompletedListOperation => {
+    const [f, key] = operation
+    return f === "r" ? [f, key, Chunk.isEmpty(list) ? null : Chunk.toReadonlyArray(list)] : operation
+  })
+  return isLongerThan(completed, maxReplyLength) ? Result.fail(tooLong) : Result.succeed(completed)
+}
+
+const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxReplyLength} characters` })
+
+/** A key, and its list or a part of its list. */
+export const Entry = Schema.Tuple([Json, Schema.Array(Json)])
+export type Entry = typeof Entry.Type
+
+/** All lists. A list that is too long for one message is split into consecutive entries. */
+export const toEntries = (lists: Lists): ReadonlyArray<Entry> =>
+  HashMap.toValues(lists).flatMap(({ key, list }) =>
+    MessageRoom.partsOf(Chunk.toReadonlyArray(list), list.length).map((part): Entry => [key, part])
+  )
+
+export const fromEntries = (entries: ReadonlyArray<Entry>): Lists =>
+  entries.reduce(
+    (lists, [key, part]) =>
+      HashMap.set(lists, keyOf(key), { key, list: Chunk.appendAll(get(lists, key), Chunk.fromIterable(part)) }),
+    empty
+  )

@@ -3,7 +3,7 @@ import type { Challenge } from "../Challenge.ts"
 import * as datomic from "./datomic.ts"
 import * as leaderless from "./leaderless.ts"
 import * as raft from "./raft.ts"
-import * as singleNode from "./singleNode.ts"
+import * as single from "./single.ts"
 
 /** With the flags of the guide, on three nodes: https://github.com/jepsen-io/maelstrom/tree/main/doc/05-datomic. */
 export const append: Challenge = {
@@ -18,7 +18,7 @@ export const append: Challenge = {
       layer: datomic.layer,
       survivesCrash: true
     },
-    single: { summary: "one after another on the first node, to which others pass them on", layer: singleNode.layer }
+    single: { summary: "one after another on the first node, to which others pass them on", layer: single.layer }
   }
 }
 

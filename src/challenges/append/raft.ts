@@ -1,38 +1,43 @@
 /**
  * Transactions over lists by Raft: each is a command of one replicated log, which all nodes run in the same order.
  *
- * Correctness, cost and limits are those of the registers in `6-transactions/raft.ts`.
+ * Why it is correct: a transaction that appends runs in one step when its command is applied, after all earlier ones.
+ * It is answered then, when a majority has the command. A read-only transaction runs on a node's own copy, once the
+ * copy contains everything that was committed when the request arrived. So there is one order for all transactions,
+ * which respects real time: strictly serializable.
+ *
+ * Cost with n nodes: 2 (n − 1) messages, and up to three more if the client's node is not the leader.
+ *
+ * Not guaranteed: a reply without a majority. A node survives a crash only with `Durability` `synced`.
  */
-import { Effect, Schema } from "effect"
-import { Json } from "../../protocol/Json.ts"
+import { Effect, type Layer, Schema } from "effect"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"
+import type { Node } from "../../services/Node.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import type { NodeLayer } from "../../services/NodeProgram.ts"
+import type { Storage } from "../../services/Storage.ts"
+import type { StorageError } from "../../services/storage/StorageError.ts"
+import type { Timers } from "../../services/Timers.ts"
 import { mayAbort } from "../6-transactions/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 
-/** Strictly serializable. Unavailable to nodes that do not reach a majority. */
-export const layer: NodeLayer = ListAppend.toLayer(
+export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = ListAppend.toLayer(
   Effect.gen(function* () {
-    let lists = Lists.make()
-    const raft = yield* Raft.make({
+    const lists = yield* Raft.replicate({
       name: "transactions",
+      initial: Lists.empty,
       command: Schema.Array(ListOperation),
-      apply: (txn) => lists.execute(txn),
-      element: Schema.Tuple([Json, Schema.Array(Json)]),
-      take: () => lists.entries(),
-      restore: (elements) => {
-        lists = Lists.make(elements)
-      }
+      apply: Lists.execute,
+      element: Lists.Entry,
+      snapshot: Lists.toEntries,
+      restore: Lists.fromEntries
     })
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        if (txn.every(([f]) => f === "r")) {
-          yield* raft.upToDate
-          return { txn: lists.execute(txn) }
-        }
-        yield* mayAbort
-        return { txn: yield* raft.submit(txn) }
+        const outcome = txn.every(([f]) => f === "r")
+          ? Lists.execute(yield* lists.get, txn)[0]
+          : yield* Effect.andThen(mayAbort, lists.submit(txn))
+        return { txn: yield* Effect.fromResult(outcome) }
       })
     }
   })

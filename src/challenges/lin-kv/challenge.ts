@@ -1,5 +1,6 @@
 /** The linearizable key-value store of Maelstrom's guide, which builds it over Raft. */
 import type { Challenge } from "../Challenge.ts"
+import * as leases from "./leases.ts"
 import * as proxy from "./proxy.ts"
 import * as raft from "./raft.ts"
 
@@ -15,11 +16,11 @@ export const linKv: Challenge = {
   strategies: {
     raft: {
       summary: "one log of writes by Raft; reads from a node's own copy, once the leader says how new it has to be",
-      layer: raft.layer("read index")
+      layer: raft.layer({ hasLeases: false })
     },
     leases: {
       summary: "the same, where a leader trusts for a while that it still is the leader",
-      layer: raft.layer("leases")
+      layer: leases.layer
     },
     proxy: { summary: "passes every request on to lin-kv", layer: proxy.layer, survivesCrash: true }
   }

@@ -3,74 +3,87 @@
  * order of writes.
  *
  * Why it is correct: a write or a compare-and-set is a command of the log. It takes effect once a majority has it, at
- * one place in the order in which all nodes apply commands, and only once, however often it is sent. A read is answered
- * from a node's own copy, once the copy contains everything that was committed when the request arrived. The leader
- * reports that position after it has confirmed that it still is the leader.
+ * one position in the order in which all nodes apply commands, and only once, however often it is sent. A read is
+ * answered from a node's own copy, once the copy contains everything that was committed when the request arrived. The
+ * leader reports that position after a majority has confirmed that it still is the leader.
  *
- * Cost with n nodes: 2 (n − 1) messages for a write, and three more if the client's node is not the leader. A read
- * costs the same, or with `leases` two messages, and none at the leader. An idle cluster sends some 8 (n − 1) pairs of
- * heartbeats a second.
+ * Cost with n nodes: 2 (n − 1) messages for a request, and up to three more if the client's node is not the leader. An
+ * idle cluster sends some 8 (n − 1) pairs of heartbeats a second.
  *
- * Not guaranteed: a reply without a majority, or during an election, which takes about a second. With `leases`, reads
- * are linearizable only if no clock runs 10 % faster than another. A node survives a crash only with `Durability`
- * `synced`: otherwise it forgets its vote and the entries that it has acknowledged.
+ * Not guaranteed: a reply without a majority, or during an election, which takes about a second. A node survives a
+ * crash only with `Durability` `synced`: otherwise it forgets its vote and the entries that it has acknowledged.
  */
-import { Effect, Equal, MutableHashMap, Option, Result, Schema } from "effect"
-import { Json } from "../../protocol/Json.ts"
-import { KeyValue } from "../../protocol/Services.ts"
+import { Effect, HashMap, type Layer, Option, Result, Schema } from "effect"
+import { Json, type Key, keyOf } from "../../protocol/Json.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../protocol/RpcError.ts"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
+import { ClientKeyValue } from "../../protocol/Services.ts"
+import type { Node } from "../../services/Node.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import type { NodeLayer } from "../../services/NodeProgram.ts"
+import type { Storage } from "../../services/Storage.ts"
+import type { StorageError } from "../../services/storage/StorageError.ts"
+import type { Timers } from "../../services/Timers.ts"
 
-/** Confirms reads by read index, or by leases. */
-export const layer = (reads: "read index" | "leases"): NodeLayer =>
-  KeyValue.toLayer(
+/** The store. With `hasLeases` it is the strategy `leases`. */
+export const layer = (options: {
+  readonly hasLeases: boolean
+}): Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> =>
+  ClientKeyValue.toLayer(
     Effect.gen(function* () {
-      /** Keys are JSON, compared by content. */
-      let values = MutableHashMap.empty<Schema.Json, Schema.Json>()
-      const raft = yield* Raft.make({
+      const store = yield* Raft.replicate({
+        ...options,
         name: "lin-kv",
-        hasLeases: reads === "leases",
+        initial: empty,
         command: Command,
-        apply: ({ creates = false, from, key, value }): Result.Result<{}, RpcError> => {
-          const current = MutableHashMap.get(values, key)
-          if (from !== undefined && Option.isNone(current) && !creates) {
-            return Result.fail(new KeyDoesNotExist({ text: "key does not exist" }))
-          }
-          if (from !== undefined && Option.isSome(current) && !Equal.equals(current.value, from)) {
-            return Result.fail(new PreconditionFailed({ text: "the current value is another" }))
-          }
-          MutableHashMap.set(values, key, value)
-          return Result.succeed({})
-        },
-        element: Schema.Tuple([Json, Json]),
-        take: () => [...values],
-        restore: (elements) => {
-          values = MutableHashMap.fromIterable(elements)
-        }
+        apply,
+        element: Entry,
+        snapshot: HashMap.toValues,
+        restore: (entries) => entries.reduce(set, empty)
       })
+      const submit = (command: Command) => Effect.flatMap(store.submit(command), Effect.fromResult)
       return {
         read: Effect.fnUntraced(function* ({ key }) {
-          yield* raft.upToDate
-          const value = MutableHashMap.get(values, key)
-          return Option.isSome(value)
-            ? { value: value.value }
-            : yield* new KeyDoesNotExist({ text: "key does not exist" })
+          const value = get(yield* store.get, key)
+          return Option.isSome(value) ? { value: value.value } : yield* missing
         }),
-        write: ({ key, value }) => Effect.flatMap(raft.submit({ key, value }), Effect.fromResult),
+        write: ({ key, value }) => submit({ key, value }),
         cas: ({ create_if_not_exists, from, key, to }) =>
-          Effect.flatMap(
-            raft.submit({ key, from, value: to, creates: create_if_not_exists === true }),
-            Effect.fromResult
-          )
+          submit({ key, from, value: to, creates: create_if_not_exists === true })
       }
     })
   )
 
-/** Writes a value. With `from`, a compare-and-set, which may create the key. */
+/** Writes a value. With `from` it is a compare-and-set, which `creates` a missing key or fails. */
 const Command = Schema.Struct({
   key: Json,
   value: Json,
   from: Schema.optionalKey(Json),
   creates: Schema.optionalKey(Schema.Boolean)
 })
+type Command = typeof Command.Type
+
+const apply = (store: Store, { creates, from, key, value }: Command): readonly [Result.Result<{}, RpcError>, Store] => {
+  const current = get(store, key)
+  if (from !== undefined && Option.isNone(current) && !creates) {
+    return [Result.fail(missing), store]
+  }
+  if (from !== undefined && Option.exists(current, (stored) => keyOf(stored) !== keyOf(from))) {
+    return [Result.fail(new PreconditionFailed({ text: "the current value is not the expected one" })), store]
+  }
+  return [Result.succeed({}), set(store, [key, value])]
+}
+
+const missing = new KeyDoesNotExist({ text: "key does not exist" })
+
+/** Keys are JSON, and are compared by content. */
+type Store = HashMap.HashMap<Key, Entry>
+
+const Entry = Schema.Tuple([Json, Json])
+type Entry = typeof Entry.Type
+
+const empty: Store = HashMap.empty()
+
+const get = (store: Store, key: Schema.Json): Option.Option<Schema.Json> =>
+  Option.map(HashMap.get(store, keyOf(key)), ([, value]) => value)
+
+const set = (store: Store, entry: Entry): Store => HashMap.set(store, keyOf(entry[0]), entry)

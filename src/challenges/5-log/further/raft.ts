@@ -12,47 +12,35 @@
  * Not guaranteed: a reply to a send without a majority, so two nodes have to reach each other. A poll may miss a record
  * that another node has just acknowledged. A node survives a crash only with `Durability` `synced`.
  */
-import { Effect, Schema } from "effect"
-import { isList, Json } from "../../../protocol/Json.ts"
-import { Kafka, Offset, Offsets } from "../../../protocol/WorkloadCalls.ts"
+import { Effect, type Layer } from "effect"
+import { isList } from "../../../protocol/Json.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import { Kafka } from "../../../protocol/WorkloadCalls.ts"
+import type { Node } from "../../../services/Node.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
-import * as Logs from "../Logs.ts"
+import type { Storage } from "../../../services/Storage.ts"
+import type { StorageError } from "../../../services/storage/StorageError.ts"
+import type { Timers } from "../../../services/Timers.ts"
+import * as Topics from "../Topics.ts"
 
-export const layer: NodeLayer = Kafka.toLayer(
+export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Kafka.toLayer(
   Effect.gen(function* () {
-    let logs = Logs.make()
-    const raft = yield* Raft.make({
+    const copy = yield* Raft.replicate({
       name: "log",
-      command: Logs.Change,
-      apply: (change) => {
-        if (isList(change)) {
-          return logs.append(...change)
-        }
-        logs.commit(change)
-        return 0
-      },
-      element: Element,
-      take: () => [...logs.records(), ...logs.commits()],
-      restore: (elements) => {
-        logs = Logs.make()
-        for (const element of elements) {
-          if (isList(element)) {
-            logs.put(...element)
-          } else {
-            logs.commit(element)
-          }
-        }
-      }
+      initial: Topics.empty,
+      command: Topics.Change,
+      // The result is the offset of a record. A commit has no result.
+      apply: (topics, change) => [isList(change) ? Topics.nextOffset(topics, change[0]) : 0, Topics.apply(topics, change)],
+      element: Topics.Element,
+      snapshot: Topics.snapshot,
+      restore: (elements) => elements.reduce(Topics.merge, Topics.empty)
     })
     return {
-      send: ({ key, msg }) => Effect.map(raft.submit([key, msg]), (offset) => ({ offset })),
-      poll: ({ offsets }) => Effect.sync(() => ({ msgs: logs.poll(Object.entries(offsets)) })),
-      commit_offsets: ({ offsets }) => Effect.as(raft.submit(offsets), {}),
-      list_committed_offsets: ({ keys }) => Effect.sync(() => ({ offsets: logs.committed(keys) }))
+      send: ({ key, msg }) => Effect.map(copy.submit([key, msg]), (offset) => ({ offset })),
+      poll: ({ offsets }) => Effect.map(copy.getLocal, (topics) => ({ msgs: Topics.poll(topics, offsets) })),
+      commit_offsets: ({ offsets }) => Effect.as(copy.submit(offsets), {}),
+      list_committed_offsets: ({ keys }) =>
+        Effect.map(copy.getLocal, (topics) => ({ offsets: Topics.committed(topics, keys) }))
     }
   })
 )
-
-/** A record with its key and offset, or committed offsets. */
-const Element = Schema.Union([Schema.Tuple([Schema.String, Offset, Json]), Offsets])

@@ -11,42 +11,38 @@
  * Not guaranteed: a reply without a majority, so two nodes have to reach each other. A node survives a crash only with
  * `Durability` `synced`.
  */
-import { Effect, Schema } from "effect"
+import { Effect, type Layer, Result, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
+import type { Node } from "../../../services/Node.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import type { Storage } from "../../../services/Storage.ts"
+import type { StorageError } from "../../../services/storage/StorageError.ts"
+import type { Timers } from "../../../services/Timers.ts"
 import { mayAbort } from "../AbortRate.ts"
 import * as Registers from "../Registers.ts"
 
-/** Strictly serializable. Unavailable to nodes that do not reach a majority. */
-export const layer: NodeLayer = Txn.toLayer(
+export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Txn.toLayer(
   Effect.gen(function* () {
-    let registers = Registers.make<number>((a, b) => a - b)
-    let version = 0
-    const raft = yield* Raft.make({
+    const copy = yield* Raft.replicate({
       name: "transactions",
+      initial: Registers.empty,
       command: Schema.Array(MicroOperation),
-      apply: (txn) => {
-        const { completed, writes } = registers.execute([txn])
-        registers.apply(writes, ++version)
-        return completed[0]!
+      apply: (registers: Registers.Registers, txn) => {
+        const executed = Registers.execute(registers, txn)
+        return [executed, Result.isSuccess(executed) ? Registers.write(registers, executed.success.writes) : registers]
       },
       element: Schema.Tuple([Json, Json]),
-      take: () => registers.entries().map(([key, value]) => [key, value] as const),
-      restore: (elements) => {
-        registers = Registers.make((a, b) => a - b)
-        registers.apply(elements, ++version)
-      }
+      snapshot: Registers.toWrites,
+      restore: (writes) => Registers.write(Registers.empty, writes)
     })
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        if (txn.every(([f]) => f === "r")) {
-          yield* raft.upToDate
-          return { txn: registers.execute([txn]).completed[0]! }
-        }
-        yield* mayAbort
-        return { txn: yield* raft.submit(txn) }
+        const executed = txn.every(([f]) => f === "r")
+          ? Registers.execute(yield* copy.get, txn)
+          : yield* Effect.andThen(mayAbort, copy.submit(txn))
+        return { txn: (yield* Effect.fromResult(executed)).completed }
       })
     }
   })

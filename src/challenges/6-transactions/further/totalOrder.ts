@@ -1,162 +1,126 @@
 /**
- * Transactions in one order for the whole cluster, through one key in `lin-kv`: the root. It contains the writes of the
- * latest batches of transactions, and the names of pages that contain all earlier ones.
+ * Transactions in one order for the whole cluster, through one key in `lin-kv`: the root of a log of their writes.
  *
- * A node runs a batch of transactions on its copy of the registers, and adds their writes to the root by
- * compare-and-set. If another node was faster, that fails; the node then catches up and runs the batch again. So
- * transactions are strictly serializable: each takes effect at its compare-and-set, and read-only ones when the root is
- * read. The price is that all transactions of the cluster pass through one key. Each node therefore has at most one
- * attempt in flight, for all transactions that have arrived meanwhile.
+ * Why it is correct: a node runs a batch of transactions on its copy of the registers, and adds their writes to the
+ * root by compare-and-set. If another node was faster, that fails; the node then catches up and runs the batch again.
+ * So transactions are strictly serializable: each takes effect at its compare-and-set, and read-only ones when the root
+ * is read. Each batch in the log has a name, which shows whether a failed compare-and-set was applied.
  *
- * A compare-and-set may have been applied even if it timed out, or was refused because the network duplicated it. Each
- * batch in the root has a name, so a node can check. Repeating a compare-and-set from the same root is safe, because it
- * can succeed only once.
+ * Cost: one round trip for a batch, and two more for each conflict. All transactions of the cluster pass through one
+ * key, so transactions that arrive while a batch is in flight share the next one. A restarted node reads the root and
+ * then all its pages at once, so it needs only two round trips.
  *
- * Pages are checkpoints: keys of bounded size that never change. A restarted node reads the root and then all pages at
- * once, so it needs only two round trips.
+ * Not guaranteed: progress of a single node, since only one of several concurrent writers succeeds; and success without
+ * `lin-kv`.
  *
  * The design follows the Datomic chapter of Maelstrom's guide, with checkpoints instead of a chain of thunks.
  */
-import { Effect, MutableHashMap, Option, Schema } from "effect"
+import { Array, Cache, Effect, type Layer, Option, Ref, Result, Schema } from "effect"
+import { canonicalText } from "../../../protocol/Json.ts"
 import type { RpcError } from "../../../protocol/RpcError.ts"
-import { type MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
+import { idGenerator } from "../../../services/Incarnation.ts"
 import { LinKv, Reconnections } from "../../../services/Kv.ts"
-import { makeIds } from "../../../services/Incarnation.ts"
-import type { NodeLayer } from "../../../services/NodeProgram.ts"
+import type { Node } from "../../../services/Node.ts"
 import * as Policy from "../../../services/Policy.ts"
-import { optimistic } from "./optimistic.ts"
 import * as Registers from "../Registers.ts"
+import * as Optimistic from "./Optimistic.ts"
+import * as PagedLog from "./PagedLog.ts"
 
-/** Strictly serializable. Unavailable to nodes that do not reach `lin-kv`. */
-export const layer: NodeLayer = Txn.toLayer(
+export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Txn.toLayer(
   Effect.gen(function* () {
     const kv = yield* LinKv
-    const roots = kv.collection({ key: Schema.String, value: Root })
-    const pages = kv.collection({ key: Schema.String, value: Page })
-    const reconnections = yield* Reconnections
-    const nextId = yield* makeIds
+    const roots = kv.collection({ key: Schema.String, value: PagedLog.Root })
+    const pages = kv.collection({ key: Schema.String, value: PagedLog.Page })
+    const cache = yield* Cache.make({ capacity: 1, lookup: (name: string) => Policy.retryForever(pages.read(name)) })
+    const currentConnection = Effect.sync(yield* Reconnections)
+    const nextId = yield* idGenerator
+    const state = yield* Ref.make(noCopy)
 
-    let registers = Registers.make<number>((a, b) => a - b)
-    /** The root that the registers correspond to. */
-    let root = noRoot
-    /** The connection on which the registers were read. On a later connection the store may have lost their root. */
-    let readOn: number | undefined
-    /** The last page that was read or written. */
-    let held: { readonly name: string; readonly page: Page } | undefined
-
-    const readPage = (name: string) =>
-      Effect.suspend(() =>
-        held?.name === name ? Effect.succeed(held.page) : Policy.retryForever(pages.read(name))
-      ).pipe(Effect.tap((page) => Effect.sync(() => (held = { name, page }))))
-
-    /**
-     * Advances the registers to a newer root. Returns the names of all batches added since, and of some earlier
-     * batches.
-     */
-    const catchUpTo = Effect.fnUntraced(function* (newest: Root) {
-      const applied = countOf(root)
-      const missing = newest.pages.filter(({ until }) => until > applied)
-      const read = yield* Effect.forEach(missing, ({ name }) => readPage(name), { concurrency: "unbounded" })
-      for (const [index, { writes }] of read.entries()) {
-        registers.apply(writes, missing[index]!.until)
-      }
-      const first = foldedInto(newest)
-      for (const [index, { writes }] of newest.batches.entries()) {
-        registers.apply(writes, first + index + 1)
-      }
-      root = newest
-      return [...read.flatMap(({ names }) => names), ...newest.batches.map(({ name }) => name)]
-    })
-
+    /** Reads the root, and advances the copy to it. Also returns the names of all batches that the copy lacked. */
     const catchUp = Effect.gen(function* () {
-      const newest = Option.getOrElse(yield* roots.readOption(rootKey), () => noRoot)
-      if (readOn !== reconnections()) {
-        registers = Registers.make<number>((a, b) => a - b)
-        root = noRoot
-      }
-      const connection = reconnections()
-      const names = yield* catchUpTo(newest)
-      readOn = connection
-      return names
+      const connection = yield* currentConnection
+      const root = Option.getOrElse(yield* roots.readOption(rootKey), () => PagedLog.empty)
+      const known = yield* Ref.get(state)
+      const older = known.connection === (yield* currentConnection) ? known : noCopy
+      const { batches, pages } = PagedLog.since(root, older.root)
+      const read = yield* Effect.forEach(pages, ({ name }) => Cache.get(cache, name), { concurrency: "unbounded" })
+      const registers = [...read, ...batches].map(({ writes }) => writes).reduce(Registers.write, older.registers)
+      const copy: Copy = { root, registers, connection }
+      yield* Ref.set(state, copy)
+      return { copy, names: [...read.flatMap(({ names }) => names), ...batches.map(({ name }) => name)] }
     })
 
-    /** The root with one more batch. If it is full, half of its batches move to a page. */
-    const extended = Effect.fnUntraced(function* (batch: Batch): Effect.fn.Return<Root, RpcError> {
-      const batches = [...root.batches, batch]
-      if (batches.length <= mostBatches) {
-        return { ...root, batches }
-      }
+    /** Stores the oldest batches of a root in a page, and returns the root that refers to it. */
+    const checkpoint = Effect.fnUntraced(function* (root: PagedLog.Root) {
       const last = root.pages.at(-1)
-      const lastPage = last === undefined ? undefined : yield* readPage(last.name)
-      const grown = lastPage !== undefined && lastPage.names.length < fullPage && lastPage.writes.length < fullPage
-      const folded = batches.splice(0, mostBatches / 2)
-      const page = {
-        names: [...(grown ? lastPage.names : []), ...folded.map(({ name }) => name)],
-        writes: lastOfEach([...(grown ? lastPage.writes : []), ...folded.flatMap(({ writes }) => writes)])
-      }
-      const name = nextId()
-      yield* pages.write(name, page)
-      held = { name, page }
-      const until = foldedInto(root) + folded.length
-      return { pages: [...root.pages.slice(0, grown ? -1 : undefined), { name, until }], batches }
+      const name = yield* nextId
+      const [shorter, page] = PagedLog.checkpoint(root, last && (yield* Cache.get(cache, last.name)), name)
+      yield* Policy.idempotent(pages.write(name, page))
+      yield* Cache.set(cache, name, page)
+      return shorter
     })
 
-    const attempt = Effect.fnUntraced(function* (name: string, txns: ReadonlyArray<ReadonlyArray<MicroOperation>>) {
-      if (readOn !== reconnections()) {
-        yield* catchUp
-      }
-      const { completed, writes } = registers.execute(txns)
-      const before = root
+    const prepare = Effect.fnUntraced(function* (txns: ReadonlyArray<Transaction>) {
+      const known = yield* Ref.get(state)
+      // A compare-and-set fails if the copy is stale, so a batch that writes need not read the root first.
+      const guess = known.connection === (yield* currentConnection) ? executeAll(known, txns) : undefined
+      const { before, outcomes, registers, writes } = guess?.writes.length ? guess : executeAll((yield* catchUp).copy, txns)
       if (writes.length === 0) {
-        yield* catchUp
-        return before === root ? completed : registers.execute(txns).completed
+        return { outcomes }
       }
-      const after = yield* extended({ name, writes })
-      yield* (before === noRoot ? roots.createIfNotExists(rootKey, after) : roots.cas(rootKey, before, after)).pipe(
-        Effect.andThen(catchUpTo(after)),
-        Effect.catch((error) =>
-          Effect.flatMap(catchUp, (names) => (names.includes(name) ? Effect.void : Effect.fail(error)))
-        )
-      )
-      return completed
+      const name = yield* nextId
+      const longer = PagedLog.append(before.root, { name, writes })
+      const root = PagedLog.isOverfull(longer) ? yield* checkpoint(longer) : longer
+      const replaceRoot =
+        before.root === PagedLog.empty ? roots.createIfNotExists(rootKey, root) : roots.cas(rootKey, before.root, root)
+      const write: Optimistic.Write = {
+        compareAndSet: Effect.andThen(replaceRoot, Ref.set(state, { ...before, root, registers })),
+        check: Effect.map(catchUp, ({ copy, names }) => ({
+          isApplied: names.includes(name),
+          hasMoved: canonicalText(copy.root) !== canonicalText(before.root)
+        }))
+      }
+      return { outcomes, write }
     })
 
-    return { txn: yield* optimistic(nextId, attempt, ["PreconditionFailed", "KeyAlreadyExists", "Timeout"]) }
+    return { txn: yield* Optimistic.handler(prepare) }
   })
 )
 
-/** The writes of a batch of transactions. */
-const Batch = Schema.Struct({ name: Schema.String, writes: Registers.Writes })
-type Batch = typeof Batch.Type
+type Transaction = ReadonlyArray<MicroOperation>
 
-/** Several merged batches: their names, and the last value of each key. */
-const Page = Schema.Struct({ names: Schema.Array(Schema.String), writes: Registers.Writes })
-type Page = typeof Page.Type
+/** A node's copy of the registers, and the root that it corresponds to. */
+interface Copy {
+  readonly root: PagedLog.Root
+  readonly registers: Registers.Registers
+  /** The connection on which the root was read. On a later connection, the store may have lost that root. */
+  readonly connection: number | undefined
+}
 
-/**
- * The latest batches, and the pages with all earlier ones. `until` counts the batches in a page and all pages before
- * it.
- */
-const Root = Schema.Struct({
-  pages: Schema.Array(Schema.Struct({ name: Schema.String, until: Schema.Int })),
-  batches: Schema.Array(Batch)
-})
-type Root = typeof Root.Type
-
-/** The root before the first batch. */
-const noRoot: Root = { pages: [], batches: [] }
-
-/** The number of batches in pages. */
-const foldedInto = (root: Root) => root.pages.at(-1)?.until ?? 0
-
-/** The number of all batches. */
-const countOf = (root: Root) => foldedInto(root) + root.batches.length
-
-/** The last write of each key. */
-const lastOfEach = (writes: Registers.Writes): Registers.Writes => [...MutableHashMap.fromIterable(writes)]
+const noCopy: Copy = { root: PagedLog.empty, registers: Registers.empty, connection: undefined }
 
 const rootKey = "root"
 
-/** The maximum number of batches in a root, and the number of batches or writes at which a page is full. */
-const mostBatches = 16
-const fullPage = 512
+/** A batch that has run on the copy `before`. */
+interface Executed {
+  readonly before: Copy
+  readonly outcomes: ReadonlyArray<Result.Result<ReadonlyArray<CompletedMicroOperation>, RpcError>>
+  readonly writes: Registers.Writes
+  readonly registers: Registers.Registers
+}
+
+/** Runs transactions in order. A transaction that is refused writes nothing. */
+const executeAll = (before: Copy, txns: ReadonlyArray<Transaction>): Executed => {
+  const [registers, results] = Array.mapAccum(txns, before.registers, (current, txn) => {
+    const result = Registers.execute(current, txn)
+    return [Result.isSuccess(result) ? Registers.write(current, result.success.writes) : current, result]
+  })
+  return {
+    before,
+    outcomes: results.map(Result.map(({ completed }) => completed)),
+    writes: Registers.lastOfEach(Array.getSuccesses(results).flatMap(({ writes }) => writes)),
+    registers
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * A log of named batches of writes, in a form that a key-value store can hold. The root has the latest batches, and the
+ * names of pages with all earlier ones. A page is a checkpoint: it never changes, and has only the last write of each
+ * key.
+ */
+import { Schema } from "effect"
+import { isLongerThan } from "../../../protocol/JsonText.ts"
+import * as Registers from "../Registers.ts"
+
+/** The writes of a batch of transactions. */
+const Batch = Schema.Struct({ name: Schema.String, writes: Registers.Writes })
+export type Batch = typeof Batch.Type
+
+/** Several merged batches: their names, and the last value of each key. */
+export const Page = Schema.Struct({ names: Schema.Array(Schema.String), writes: Registers.Writes })
+export type Page = typeof Page.Type
+
+/** `until` counts the batches in a page and in all pages before it. */
+export const Root = Schema.Struct({
+  pages: Schema.Array(Schema.Struct({ name: Schema.String, until: Schema.Int })),
+  batches: Schema.Array(Batch)
+})
+export type Root = typeof Root.Type
+
+/** The root before the first batch. */
+export const empty: Root = { pages: [], batches: [] }
+
+/** The pages and the batches of a root that hold whatever an older root lacks. */
+export const since = (root: Root, older: Root): Root => {
+  const known = countInPages(older) + older.batches.length
+  return {
+    pages: root.pages.filter(({ until }) => until > known),
+    batches: root.batches.slice(Math.max(0, known - countInPages(root)))
+  }
+}
+
+export const append = (root: Root, batch: Batch): Root => ({ ...root, batches: [...root.batches, batch] })
+
+/** Whether batches have to move to a page, because every compare-and-set carries the root twice. */
+export const isOverfull = ({ batches }: Root): boolean =>
+  batches.length > maxBatches || isLongerThan(batches, maxLength)
+
+/**
+ * Moves the oldest batches of a root to a new page called `name`: half of them, or all if they are long. The new page
+ * also replaces the root's last page, unless that page is full.
+ */
+export const checkpoint = (root: Root, lastPage: Page | undefined, name: string): readonly [Root, Page] => {
+  const count = isLongerThan(root.batches, maxLength) ? root.batches.length : maxBatches / 2
+  const moved = root.batches.slice(0, count)
+  const replaced = lastPage === undefined || isFull(lastPage) ? undefined : lastPage
+  const page = {
+    names: [...(replaced?.names ?? []), ...moved.map((batch) => batch.name)],
+    writes: Registers.lastOfEach([...(replaced?.writes ?? []), ...moved.flatMap(({ writes }) => writes)])
+  }
+  const kept = replaced === undefined ? root.pages : root.pages.slice(0, -1)
+  return [{ pages: [...kept, { name, until: countInPages(root) + count }], batches: root.batches.slice(count) }, page]
+}
+
+const countInPages = (root: Root): number => root.pages.at(-1)?.until ?? 0
+
+const isFull = (page: Page): boolean =>
+  page.names.length >= maxInPage || page.writes.length >= maxInPage || isLongerThan(page, maxLength)
+
+/** The maximum number of batches in a root. */
+const maxBatches = 16
+
+/** The number of batches or writes at which a page is full. */
+const maxInPage = 512
+
+/** The maximum number of characters in the batches of a root. A page with more characters is full. */
+const maxLength = 1 << 20

@@ -1,0 +1,99 @@
+/**
+ * Lists by key in a persistent hash trie, whose nodes are stored by name. A change creates new nodes along its paths
+ * and shares all others (Bagwell, "Ideal Hash Trees", 2001).
+ *
+ * A path follows the hash of a key's JSON text. Lists are written under the canonical form of their key, in which the
+ * fields of objects are sorted. A stored trie may also have a list under a key with unsorted fields, so a read follows
+ * the key's given form too.
+ */
+import { Array, Effect, Schema } from "effect"
+import { canonicalText, keyOf, parseJson } from "../../protocol/Json.ts"
+import type { RpcError } from "../../protocol/RpcError.ts"
+import { fnv1a } from "../../services/replication/hash.ts"
+import { Entry } from "./Lists.ts"
+
+/** The name of a trie's root node, or null for the empty trie. */
+export const Name = Schema.NullOr(Schema.String)
+export type Name = typeof Name.Type
+
+/** A leaf with lists, or a branch with sixteen tries, by the next four bits of their keys' hashes. */
+export const TrieNode = Schema.Union([
+  Schema.Struct({ lists: Schema.Array(Entry) }),
+  Schema.Struct({ children: Schema.Array(Name) })
+])
+export type TrieNode = typeof TrieNode.Type
+
+/** Stores nodes by name. */
+export interface Nodes {
+  read(name: string): Effect.Effect<TrieNode, RpcError>
+  /** Stores a new node and returns its name. */
+  write(node: TrieNode): Effect.Effect<string, RpcError>
+}
+
+/** The lists of those keys that the trie has, one for each key. */
+export const get = Effect.fnUntraced(function* (
+  nodes: Nodes,
+  root: Name,
+  keys: ReadonlyArray<Schema.Json>
+): Effect.fn.Return<ReadonlyArray<Entry>, RpcError> {
+  const found = yield* getBelow(nodes, root, [...keys, ...keys.map(canonical)], 0)
+  const written = found.filter(([key]) => JSON.stringify(key) === JSON.stringify(canonical(key)))
+  return [...new Map([...found, ...written].map((entry) => [keyOf(entry[0]), entry])).values()]
+})
+
+/** Replaces these lists, and returns the new trie. */
+export const set = (nodes: Nodes, root: Name, lists: ReadonlyArray<Entry>): Effect.Effect<Name, RpcError> =>
+  setBelow(
+    nodes,
+    root,
+    lists.map(([key, list]) => [canonical(key), list]),
+    0
+  )
+
+const getBelow = Effect.fnUntraced(function* (
+  nodes: Nodes,
+  name: Name,
+  keys: ReadonlyArray<Schema.Json>,
+  depth: number
+): Effect.fn.Return<ReadonlyArray<Entry>, RpcError> {
+  if (name === null || keys.length === 0) {
+    return []
+  }
+  const node = yield* nodes.read(name)
+  if ("lists" in node) {
+    const wanted = new Set(keys.map(keyOf))
+    return node.lists.filter(([key]) => wanted.has(keyOf(key)))
+  }
+  const bySlot = Array.groupBy(keys, (key) => slotOf(key, depth))
+  const below = node.children.map((child, slot) => getBelow(nodes, child, bySlot[slot] ?? [], depth + 1))
+  return (yield* Effect.all(below, { concurrency: "unbounded" })).flat()
+})
+
+const setBelow = Effect.fnUntraced(function* (
+  nodes: Nodes,
+  name: Name,
+  lists: ReadonlyArray<Entry>,
+  depth: number
+): Effect.fn.Return<Name, RpcError> {
+  if (lists.length === 0) {
+    return name
+  }
+  const node = name === null ? { lists: [] } : yield* nodes.read(name)
+  const replaced = new Set(lists.map(([key]) => keyOf(key)))
+  const all = "lists" in node ? [...node.lists.filter(([key]) => !replaced.has(keyOf(key))), ...lists] : lists
+  if ("lists" in node && (all.length <= maxListsInLeaf || depth === maxDepth)) {
+    return yield* nodes.write({ lists: all })
+  }
+  const children = "lists" in node ? Array.replicate(null, 16) : node.children
+  const bySlot = Array.groupBy(all, ([key]) => slotOf(key, depth))
+  const below = children.map((child, slot) => setBelow(nodes, child, bySlot[slot] ?? [], depth + 1))
+  return yield* nodes.write({ children: yield* Effect.all(below, { concurrency: "unbounded" }) })
+})
+
+const slotOf = (key: Schema.Json, depth: number): string => String((fnv1a(JSON.stringify(key)) >>> (4 * depth)) & 15)
+
+const canonical = (key: Schema.Json): Schema.Json => parseJson(canonicalText(key)) as Schema.Json
+
+/** A leaf with more lists is split, unless the hashes of their keys have no more bits. */
+const maxListsInLeaf = 8
+const maxDepth = 8

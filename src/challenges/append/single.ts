@@ -1,0 +1,51 @@
+/**
+ * Transactions over lists on the first node. The others forward every request to it.
+ *
+ * Why it is correct: transactions run one after another, each in one step, so they are strictly serializable.
+ *
+ * Cost: no message at the first node, and two at the others. The journal needs no compaction, because every append in
+ * it is still part of a list.
+ *
+ * Not guaranteed: transactions without the first node. Acknowledged transactions survive that node's crash only with
+ * `Durability` `synced`. If the network duplicates a message, a forwarded transaction can run twice.
+ */
+import { Array, Effect, type Layer, Option, Result, Schema } from "effect"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
+import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"
+import { Node } from "../../services/Node.ts"
+import * as Replicated from "../../services/replication/Replicated.ts"
+import type { Storage } from "../../services/Storage.ts"
+import type { StorageError } from "../../services/storage/StorageError.ts"
+import { mayAbort } from "../6-transactions/AbortRate.ts"
+import * as Lists from "./Lists.ts"
+
+export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage> = ListAppend.toLayer(
+  Effect.gen(function* () {
+    const node = yield* Node
+    const [first] = node.nodeIds
+    const copy = yield* Replicated.local("appends", {
+      initial: Lists.empty,
+      item: Schema.Array(ListOperation),
+      apply: (lists, appends) => appends.reduce(Lists.apply, lists)
+    })
+
+    return {
+      txn: Effect.fnUntraced(function* ({ txn }) {
+        if (node.id !== first) {
+          return yield* node.call(ListAppend.txn, first, { txn })
+        }
+        const appends = Option.liftPredicate(
+          txn.filter(([f]) => f === "append"),
+          Array.isArrayNonEmpty
+        )
+        if (Option.isSome(appends)) {
+          yield* mayAbort
+        }
+        return yield* copy.modifyOrFail((lists) => {
+          const [outcome] = Lists.execute(lists, txn)
+          return Result.map(outcome, (completed) => [{ txn: completed }, appends])
+        })
+      })
+    }
+  })
+)
