@@ -30,7 +30,10 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
       initial: Topics.empty,
       command: Topics.Change,
       // The result is the offset of a record. A commit has no result.
-      apply: (topics, change) => [isList(change) ? Topics.nextOffset(topics, change[0]) : 0, Topics.apply(topics, change)],
+      apply: (topics, change) => [
+        isList(change) ? Topics.nextOffset(topics, change[0]) : 0,
+        Topics.apply(topics, change)
+      ],
       element: Topics.Element,
       snapshot: Topics.snapshot,
       restore: (elements) => elements.reduce(Topics.merge, Topics.empty)

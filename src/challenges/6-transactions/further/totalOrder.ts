@@ -66,7 +66,9 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Txn.to
       const known = yield* Ref.get(state)
       // A compare-and-set fails if the copy is stale, so a batch that writes need not read the root first.
       const guess = known.connection === (yield* currentConnection) ? executeAll(known, txns) : undefined
-      const { before, outcomes, registers, writes } = guess?.writes.length ? guess : executeAll((yield* catchUp).copy, txns)
+      const { before, outcomes, registers, writes } = guess?.writes.length
+        ? guess
+        : executeAll((yield* catchUp).copy, txns)
       if (writes.length === 0) {
         return { outcomes }
       }

@@ -1,0 +1,41 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Chunk, Result } from "effect"
+import { maxReplyLength } from "../../../src/challenges/6-transactions/Registers.ts"
+import * as Lists from "../../../src/challenges/append/Lists.ts"
+import * as OrderedLists from "../../../src/challenges/append/OrderedLists.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+
+describe("lists", () => {
+  it("are split into entries that fit into messages, and are joined again", () => {
+    const long = Array.makeBy(5, (index) => String(index).repeat(1 << 20))
+    const entries = Lists.toEntries(
+      Lists.fromEntries([
+        ["long", long],
+        ["short", [1, 2]]
+      ])
+    )
+    assert.isAbove(entries.length, 3)
+    assert.deepInclude(entries, ["short", [1, 2]])
+    assert.isTrue(Chunk.toReadonlyArray(Lists.get(Lists.fromEntries(entries), "long")).join() === long.join())
+  })
+
+  it("fill a reply up to its limit, and no further", () => {
+    const longest = "x".repeat(maxReplyLength - `[["r",0,[""]]]`.length)
+    const fits = [longest, `${longest}x`].map((element) =>
+      Result.isSuccess(Lists.execute(Lists.fromEntries([[0, [element]]]), [["r", 0, null]])[0])
+    )
+    assert.deepStrictEqual(fits, [true, false])
+  })
+})
+
+describe("ordered lists", () => {
+  it("merge a released snapshot, with keys in any order of fields and with appends that were held back", () => {
+    const { initial, merge } = OrderedLists.fold([NodeId.make("n0")])
+    const key = { a: 1, b: 2 }
+    const state = merge(initial, [{ seen: [`{"b":2,"a":1}`, 0, "seen"] }, { waiting: [3, [[key, "held"]]] }])
+    const lists = [3, 4].map(
+      (horizon) => Result.getOrThrow(OrderedLists.read(state, [["r", key, null]], horizon))[0]![2]
+    )
+    assert.deepStrictEqual(lists, [["seen"], ["seen", "held"]])
+  })
+})

@@ -1,0 +1,194 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect } from "effect"
+import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
+import { append, availableAppend } from "../../../src/challenges/append/challenge.ts"
+import { maxAppends } from "../../../src/protocol/Limits.ts"
+import { fnv1a } from "../../../src/services/replication/hash.ts"
+import { storedLog } from "../../services/raft/storedLog.ts"
+import { isError } from "../../services/replies.ts"
+import { withTime } from "../../services/settle.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
+
+const strategies = { ...append.strategies, ...availableAppend.strategies }
+
+const start = Effect.fnUntraced(function* (strategy: string, options?: TestCluster.Options, abortRate = 0) {
+  const layer = withAborts(strategies[strategy]!.layer, abortRate)
+  const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced", ...options })
+  const ask = (id: string, ...txn: ReadonlyArray<unknown>) => cluster.ask(id, { type: "txn", txn })
+  const run = Effect.fnUntraced(function* (id: string, ...txn: ReadonlyArray<unknown>) {
+    const reply = yield* ask(id, ...txn)
+    assert.strictEqual(reply.type, "txn_ok", JSON.stringify(reply))
+    return reply.txn as ReadonlyArray<readonly [string, unknown, unknown]>
+  })
+  const read = (id: string, ...keys: ReadonlyArray<unknown>) =>
+    Effect.map(run(id, ...keys.map((key) => ["r", key, null])), (txn) => txn.map(([, , list]) => list))
+  /** Waits until all nodes show all appends. Only `leaderless` needs time for that. */
+  const converge = (millis = 300) => withTime(Effect.sleep(strategy === "leaderless" ? millis : 0))
+  return { ask, cluster, converge, read, run }
+})
+
+describe.each(Object.keys(strategies))("transactions over lists: %s", (strategy) => {
+  it.effect("keep every acknowledged append, in one order, while messages are lost and all nodes restart", () =>
+    Effect.gen(function* () {
+      const { cluster, converge, read, run } = yield* start(strategy, { latency: "5 millis" })
+      let count = 0
+      // `single` does not repeat a forwarded transaction, because it could run twice.
+      yield* cluster.lose(() => strategy !== "single" && ++count % 5 === 0)
+
+      for (const element of Array.range(1, 6)) {
+        yield* run(`n${element % 3}`, ["append", "x", element], ["append", "y", -element])
+      }
+      yield* Effect.forEach(cluster.nodeIds, cluster.crash)
+      yield* Effect.forEach(cluster.nodeIds, (id) => cluster.restart(id))
+      yield* run("n1", ["append", "x", 7], ["append", "y", -7])
+      yield* cluster.heal
+      yield* converge(5_000)
+
+      const [x] = (yield* read("n0", "x")) as [Array<number>]
+      assert.deepStrictEqual(strategy === "leaderless" ? x.toSorted() : x, Array.range(1, 7))
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* read(id, "x", "y", "z"), [x, x.map((element) => -element), null])
+      }
+    })
+  )
+
+  it.effect("take keys with the same content for the same key", () =>
+    Effect.gen(function* () {
+      const { converge, read, run } = yield* start(strategy)
+      // Enough keys to split the leaves of `datomic`.
+      const numbers = Array.range(1, 20)
+      yield* run("n0", ...numbers.map((b) => ["append", { b, a: 0 }, 7]))
+      yield* converge()
+      yield* run("n1", ...numbers.map((b) => ["append", { a: 0, b }, 8]), ["append", "1", 9])
+      yield* converge()
+      assert.deepStrictEqual(yield* read("n2", ...numbers.map((b) => ({ b, a: 0 }))), Array.replicate([7, 8], 20))
+      assert.deepStrictEqual(yield* read("n2", 1, "1"), [null, [9]])
+    })
+  )
+
+  it.effect("append nothing if they are aborted, and are never aborted if they only read", () =>
+    Effect.gen(function* () {
+      const { ask, converge, read } = yield* start(strategy, { nodes: 1 }, 1)
+      isError(yield* ask("n0", ["append", "x", 1]), 30, "aborted")
+      yield* converge()
+      assert.deepStrictEqual(yield* read("n0", "x"), [null])
+    })
+  )
+
+  it.effect("append nothing if their reply would be too long", () =>
+    Effect.gen(function* () {
+      const { ask, converge, read, run } = yield* start(strategy, { nodes: 1, durability: "memory" })
+      yield* run("n0", ...Array.replicate(["append", "long", 0], 1_000))
+      yield* converge()
+      isError(yield* ask("n0", ["append", "x", 1], ...Array.replicate(["r", "long", null], 34_000)), 12, "longer")
+      yield* converge()
+      assert.deepStrictEqual(yield* read("n0", "x"), [null])
+    })
+  )
+})
+
+describe.each(Object.keys(append.strategies))("strictly serializable lists: %s", (strategy) => {
+  it.effect("show a transaction its own earlier appends, and none of its later ones", () =>
+    Effect.gen(function* () {
+      const { run } = yield* start(strategy)
+      const txn = yield* run("n1", ["r", 1, null], ["append", 1, 6], ["r", 1, null], ["append", 1, 7])
+      assert.deepStrictEqual(txn, [
+        ["r", 1, null],
+        ["append", 1, 6],
+        ["r", 1, [6]],
+        ["append", 1, 7]
+      ])
+    })
+  )
+
+  it.effect("put concurrent transactions of all nodes into one order", () =>
+    Effect.gen(function* () {
+      const { cluster, read } = yield* start(strategy, { latency: "1 millis" })
+      const ask = (element: number) =>
+        cluster.node(`n${element % 3}`).ask({
+          type: "txn",
+          txn: [
+            ["append", "x", element],
+            ["r", "x", null]
+          ]
+        })
+      const replies = yield* withTime(Effect.forEach(Array.range(0, 8), ask, { concurrency: "unbounded" }))
+      const [x] = (yield* read("n2", "x")) as [Array<number>]
+      assert.sameMembers(x, Array.range(0, 8))
+      for (const [element, { txn }] of replies.entries()) {
+        assert.deepStrictEqual((txn as Array<unknown>)[1], ["r", "x", x.slice(0, x.indexOf(element) + 1)])
+      }
+    })
+  )
+})
+
+describe("totally available lists", () => {
+  it.effect("accept the maximum number of appends in a transaction, refuse one more, and lose none", () =>
+    Effect.gen(function* () {
+      const { ask, converge, read, run } = yield* start("leaderless", { nodes: 1 })
+      const elements = Array.range(1, maxAppends)
+      isError(yield* ask("n0", ...[0, ...elements].map((element) => ["append", "k", element])), 12, "1000 appends")
+      yield* run("n0", ...elements.map((element) => ["append", "k", element]))
+      yield* run("n0", ["append", "k", "next"])
+      yield* converge()
+      assert.deepStrictEqual(yield* read("n0", "k"), [[...elements, "next"]])
+    })
+  )
+
+  it.effect("answer during a partition, and show an append only when no earlier one can arrive", () =>
+    Effect.gen(function* () {
+      const { cluster, converge, read, run } = yield* start("leaderless", { nodes: 2 })
+      yield* cluster.cut("n0", "n1")
+      yield* run("n1", ["append", "x", "second"])
+      yield* converge()
+      assert.deepStrictEqual(yield* read("n1", "x"), [null])
+      yield* run("n0", ["append", "x", "first"])
+      yield* cluster.heal
+      yield* converge(5_000)
+      assert.deepStrictEqual(yield* read("n1", "x"), [["first", "second"]])
+    })
+  )
+
+  it.effect("give a node that restarts without a disk all lists, and continue after them", () =>
+    Effect.gen(function* () {
+      const { cluster, converge, read, run } = yield* start("leaderless", { nodes: 2, durability: "memory" })
+      yield* run("n1", ["append", "x", 1], ["append", "x", 2])
+      yield* converge(3_000)
+      yield* cluster.restart("n1")
+      yield* run("n1", ["append", "x", 3])
+      yield* converge(3_000)
+      assert.deepStrictEqual([yield* read("n0", "x"), yield* read("n1", "x")], [[[1, 2, 3]], [[1, 2, 3]]])
+    })
+  )
+})
+
+describe("lists that a release has stored", () => {
+  it.effect("are found in the tree of datomic under a key whose fields are not sorted, and keep growing", () =>
+    Effect.gen(function* () {
+      const { cluster, read, run } = yield* start("datomic", { nodes: 1 })
+      const key = { b: 2, a: 1 }
+      const slot = fnv1a(JSON.stringify(key)) & 15
+      assert.notStrictEqual(slot, fnv1a(`{"a":1,"b":2}`) & 15)
+      cluster.stores["lin-kv"].values.set(`"root of lists"`, { tree: "top", batches: {} })
+      cluster.stores["lww-kv"].values.set(`"top"`, {
+        children: Array.makeBy(16, (at) => (at === slot ? "leaf" : null))
+      })
+      cluster.stores["lww-kv"].values.set(`"leaf"`, { lists: [[key, [7]]] })
+      yield* run("n0", ["append", key, 8])
+      assert.deepStrictEqual(yield* read("n0", key), [[7, 8]])
+      assert.deepStrictEqual(yield* read("n0", { a: 1, b: 2 }), [[7, 8]])
+    })
+  )
+
+  it.effect("are recovered from the journal of single, with 1e16", () =>
+    Effect.gen(function* () {
+      const { cluster, read } = yield* start("single", { nodes: 1 })
+      yield* cluster.crash("n0")
+      cluster
+        .disk("n0")
+        .write("appends.log", storedLog(`[["append",10000000000000000,1]]`, `[["append",10000000000000000,2]]`))
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* read("n0", 1e16), [[1, 2]])
+    })
+  )
+})

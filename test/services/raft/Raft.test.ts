@@ -1,0 +1,340 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
+import { maxJsonDepth, maxLineLength, maxQueuedRequests } from "../../../src/protocol/Limits.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as Raft from "../../../src/services/raft/Raft.ts"
+import { Storage } from "../../../src/services/Storage.ts"
+import { StorageError } from "../../../src/services/storage/StorageError.ts"
+import { Timers } from "../../../src/services/Timers.ts"
+import { pass, settle, withTime } from "../settle.ts"
+import * as TestCluster from "../TestCluster.ts"
+import { storedLog } from "./storedLog.ts"
+
+type Join = Effect.Effect<Raft.Raft<unknown, number>, StorageError, Effect.Services<ReturnType<typeof Raft.make>>>
+
+interface Options extends TestCluster.Options {
+  /** Wraps the effect with which a node joins, to replace a service. */
+  readonly around?: (join: Join, id: string) => Join
+  readonly command?: Schema.Codec<any, Schema.Json>
+}
+
+/** Three nodes that replicate a list of commands. The result of a command is its number. `apply` throws on "throw". */
+const start = Effect.fnUntraced(function* ({ around = (join) => join, command, ...options }: Options = {}) {
+  const lists: Record<string, Array<unknown>> = {}
+  const rafts: Record<string, Raft.Raft<unknown, number>> = {}
+  const join = (id: string) =>
+    Effect.suspend(() => {
+      lists[id] = []
+      return Raft.make({
+        name: "list",
+        command: command ?? Schema.Any,
+        apply: (item) => (item === "throw" ? assert.fail("a bug in the application") : lists[id]!.push(item)),
+        element: Schema.Any,
+        take: () => [...lists[id]!],
+        restore: (items) => void (lists[id] = [...items])
+      })
+    })
+  const cluster = yield* TestCluster.start(
+    (id) => Layer.effectDiscard(Effect.map(around(join(id), id), (raft) => void (rafts[id] = raft))),
+    { nodes: 3, ...options }
+  )
+  /** The result of a command, or the tag of its error. */
+  const submit = (id: string, item: unknown) =>
+    Effect.catch(rafts[id]!.submit(item), ({ _tag }) => Effect.succeed(_tag))
+  const upToDate = (id: string) =>
+    Effect.match(rafts[id]!.upToDate, { onSuccess: () => "ok", onFailure: ({ _tag }) => _tag })
+  yield* withTime(upToDate("n0"))
+  return { cluster, lists, rafts, submit, upToDate }
+})
+
+const inBackground = <A>(effect: Effect.Effect<A>) => Effect.forkChild(effect, { startImmediately: true })
+
+const nested = (levels: number) => JSON.parse("[".repeat(levels) + "]".repeat(levels))
+
+const typesOf = (cluster: TestCluster.TestCluster) => cluster.sent.map(({ body }) => body.type)
+
+describe("a command", () => {
+  it.effect("is applied once at every node, although its first proposal and its commit are lost", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit, upToDate } = yield* start()
+      const toLose = new Set(["list Propose", "list Committed"])
+      yield* cluster.lose(({ body }) => toLose.delete(body.type))
+      assert.strictEqual(yield* withTime(submit("n1", "a")), 1)
+      assert.strictEqual(yield* withTime(upToDate("n2")), "ok")
+      assert.deepStrictEqual(
+        { lists, toLose },
+        { lists: { n0: ["a"], n1: ["a"], n2: ["a"] }, toLose: new Set<string>() }
+      )
+    })
+  )
+
+  it.effect("costs two messages for each follower, and two more if its node is not the leader", () =>
+    Effect.gen(function* () {
+      const { cluster, submit } = yield* start()
+      const cost = Effect.fnUntraced(function* (id: string) {
+        const before = cluster.sent.length
+        yield* withTime(submit(id, "a"))
+        return cluster.sent.length - before
+      })
+      assert.deepStrictEqual([yield* cost("n0"), yield* cost("n1")], [4, 6])
+    })
+  )
+
+  it.effect("fails definitely without a leader, and indefinitely once a leader may have it", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit, upToDate } = yield* start()
+      yield* cluster.lose(({ dest }) => dest === "n2")
+      assert.strictEqual(yield* withTime(submit("n2", "sent")), "Timeout")
+      assert.strictEqual(yield* withTime(submit("n2", "never sent")), "TemporarilyUnavailable")
+      assert.strictEqual(yield* withTime(upToDate("n2")), "TemporarilyUnavailable")
+      yield* cluster.heal
+      assert.strictEqual(yield* withTime(submit("n2", "next")), 2)
+      assert.deepStrictEqual(lists["n2"], ["sent", "next"])
+    })
+  )
+
+  it.effect("is no longer repeated after its caller is interrupted", () =>
+    Effect.gen(function* () {
+      const { cluster, submit } = yield* start()
+      yield* cluster.lose(({ body }) => body.type === "list Propose")
+      yield* withTime(Effect.timeoutOption(submit("n1", "a"), "150 millis"))
+      yield* withTime(Effect.sleep("1 second"))
+      assert.lengthOf(
+        typesOf(cluster).filter((type) => type === "list Propose"),
+        2
+      )
+    })
+  )
+
+  it.effect("is still repeated after an earlier caller was interrupted while the network was slow", () =>
+    Effect.gen(function* () {
+      let isSlow = false
+      const { cluster, submit } = yield* start({
+        around: (join) =>
+          Effect.updateService(join, Node, (node) => ({
+            ...node,
+            send: (...message) =>
+              Effect.andThen(node.send(...message), () => (isSlow ? Effect.sleep(200) : Effect.void))
+          }))
+      })
+      isSlow = true
+      yield* withTime(Effect.timeoutOption(submit("n1", "a"), "100 millis"))
+      isSlow = false
+      yield* withTime(Effect.sleep("1 second"))
+      const toLose = new Set(["list Propose"])
+      yield* cluster.lose(({ body }) => toLose.delete(body.type))
+      assert.strictEqual(yield* withTime(submit("n1", "b")), 2)
+    })
+  )
+
+  it.effect("gets its timeout even if the network accepts no more messages", () =>
+    Effect.gen(function* () {
+      let isBlocked = false
+      const { submit } = yield* start({
+        around: (join) =>
+          Effect.updateService(join, Node, (node) => ({
+            ...node,
+            send: (...message) => Effect.suspend(() => (isBlocked ? Effect.never : node.send(...message)))
+          }))
+      })
+      isBlocked = true
+      assert.strictEqual(yield* withTime(submit("n0", "a"), "5 seconds"), "Timeout")
+    })
+  )
+
+  it.effect("is refused if it is too deep for a message, and the log goes on", () =>
+    Effect.gen(function* () {
+      const { submit } = yield* start()
+      assert.strictEqual(yield* withTime(submit("n0", nested(maxJsonDepth + 1))), "MalformedRequest")
+      assert.strictEqual(yield* withTime(submit("n0", nested(maxJsonDepth))), 1)
+      assert.strictEqual(yield* withTime(submit("n1", "next")), 2)
+    })
+  )
+
+  it.effect("is refused if it is too long for a message", () =>
+    Effect.gen(function* () {
+      const { submit } = yield* start({ nodes: 1 })
+      const longest = "x".repeat(maxLineLength - (4 << 20) - '""'.length)
+      assert.strictEqual(yield* withTime(submit("n0", `${longest}x`)), "MalformedRequest")
+      assert.strictEqual(yield* withTime(submit("n0", longest)), 1)
+    })
+  )
+
+  it.effect("is skipped by all nodes if its schema cannot decode it, and its client gets an error", () =>
+    Effect.gen(function* () {
+      const command = Schema.String.pipe(
+        Schema.decodeTo(Schema.NonEmptyString, {
+          decode: SchemaGetter.passthrough(),
+          encode: SchemaGetter.transform((text) => text.trim())
+        })
+      )
+      const { lists, submit } = yield* start({ command })
+      assert.strictEqual(yield* withTime(submit("n0", " ")), "MalformedRequest")
+      assert.strictEqual(yield* withTime(submit("n1", "next")), 1)
+      assert.deepStrictEqual([lists["n0"], lists["n1"]], [["next"], ["next"]])
+    })
+  )
+})
+
+describe("the clients that wait at a node", () => {
+  it.effect.each(["submit", "upToDate"] as const)("are limited, and a further one is refused at once: %s", (kind) =>
+    Effect.gen(function* () {
+      const started = yield* start()
+      yield* started.cluster.isolate("n1")
+      const request = () => inBackground<unknown>(started[kind]("n1", 1))
+      const waiting = yield* Effect.forEach(Array.range(1, maxQueuedRequests), request)
+      const further = yield* request()
+      yield* settle
+      assert.deepStrictEqual(further.pollUnsafe(), Exit.succeed("TemporarilyUnavailable"))
+      assert.isTrue(waiting.every((fiber) => fiber.pollUnsafe() === undefined))
+      yield* Fiber.interrupt(waiting[0]!)
+      const next = yield* request()
+      yield* settle
+      assert.isUndefined(next.pollUnsafe())
+    })
+  )
+})
+
+describe("a node", () => {
+  it.effect("stops if its application throws, and never continues with a state that lacks commands", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit, upToDate } = yield* start()
+      yield* cluster.isolate("n2")
+      const results = yield* withTime(Effect.forEach([1, "throw", 2], (item) => submit("n0", item), { concurrency: 3 }))
+      assert.deepStrictEqual(results, [1, "Crash", "Crash"])
+      assert.isTrue(Exit.hasDies(yield* withTime(Fiber.await(cluster.node("n0").program))))
+      assert.strictEqual(yield* withTime(upToDate("n0")), "TemporarilyUnavailable")
+      assert.deepStrictEqual(lists["n0"], [1])
+    })
+  )
+
+  it.effect("runs all its timers through Timers", () =>
+    Effect.gen(function* () {
+      const names = new Set<string>()
+      const { submit } = yield* start({
+        around: (join) =>
+          Effect.flatMap(Effect.provide(Timers, Timers.layer), (timers) =>
+            Effect.provideService(join, Timers, {
+              ...timers,
+              recur: (name, schedule, effect) => (names.add(name), timers.recur(name, schedule, effect))
+            })
+          )
+      })
+      yield* withTime(submit("n1", "a"))
+      assert.sameMembers([...names], ["election", "heartbeat", "retry"])
+    })
+  )
+
+  it.effect("keeps its leader while the cluster is idle, at one heartbeat in 120 ms", () =>
+    Effect.gen(function* () {
+      const { cluster } = yield* start()
+      const before = cluster.sent.length
+      yield* withTime(Effect.sleep("2400 millis"))
+      const types = typesOf(cluster).slice(before)
+      assert.sameMembers(Array.dedupe(types), ["list AppendEntries", "list Appended"])
+      assert.approximately(types.length, 4 * 20, 4)
+    })
+  )
+
+  it.effect("that is far behind gets a snapshot, and recovers it from its disk", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit, upToDate } = yield* start({ durability: "synced" })
+      const items = Array.range(1, 1_100)
+      yield* cluster.isolate("n2")
+      yield* withTime(Effect.forEach(items, (item) => submit("n0", item), { concurrency: "unbounded" }))
+      yield* cluster.heal
+      assert.strictEqual(yield* withTime(upToDate("n2")), "ok")
+      assert.include(typesOf(cluster), "list InstallSnapshot")
+      assert.deepStrictEqual(lists["n2"], items)
+      yield* cluster.isolate("n2")
+      yield* cluster.restart("n2")
+      assert.isAtLeast(lists["n2"]!.length, 999)
+      assert.deepStrictEqual(lists["n2"], items.slice(0, lists["n2"]!.length))
+    })
+  )
+})
+
+describe("a node's disk", () => {
+  /** A disk whose syncs and checkpoints fail while `isBroken` says so. */
+  const breakable = (isBroken: () => boolean) => (join: Join) =>
+    Effect.updateService(join, Storage, (storage) => ({
+      open: (name, record) =>
+        Effect.map(storage.open(name, record), ({ log, recovered }) => {
+          const unlessBroken = (write: () => Effect.Effect<void, StorageError>) =>
+            Effect.suspend(() => (isBroken() ? Effect.fail(new StorageError({ text: "full" })) : write()))
+          const sync = unlessBroken(() => log.sync)
+          return { recovered, log: { ...log, sync, replace: (all) => unlessBroken(() => log.replace(all)) } }
+        })
+    }))
+
+  it.effect.each([1, 3])("has to store a command before it is acknowledged: %i nodes", (nodes) =>
+    Effect.gen(function* () {
+      let isBroken = false
+      const { submit } = yield* start({ nodes, durability: "synced", around: breakable(() => isBroken) })
+      isBroken = true
+      const waiting = yield* inBackground(submit("n0", "a"))
+      yield* pass("300 millis")
+      assert.isUndefined(waiting.pollUnsafe())
+      isBroken = false
+      assert.strictEqual(yield* withTime(Fiber.join(waiting)), 1)
+    })
+  )
+
+  it.effect("is written again after a checkpoint has failed", () =>
+    Effect.gen(function* () {
+      let failures = 1
+      const around = breakable(() => failures-- > 0)
+      const { cluster, submit } = yield* start({ nodes: 1, durability: "synced", around })
+      assert.strictEqual(yield* withTime(submit("n0", "a")), 1)
+      assert.include(cluster.disk("n0").read("list.log"), `"nodeIds":["n0"]`)
+    })
+  )
+
+  it.effect("is refused in a cluster of other nodes, even before the first snapshot", () =>
+    Effect.gen(function* () {
+      const { cluster, submit } = yield* start({ durability: "synced" })
+      yield* withTime(submit("n0", "a"))
+      for (const id of ["n0", "n2"]) {
+        const reply = yield* cluster.restart(id, { nodeIds: [id] })
+        assert.include(String(reply.text), "is of a cluster of other nodes")
+        assert.strictEqual((yield* cluster.restart(id)).type, "init_ok")
+      }
+      assert.strictEqual(yield* withTime(submit("n2", "b")), 2)
+    })
+  )
+
+  const entry = `{"term":1,"command":"old","request":{"node":0,"incarnation":5,"number":0,"floor":0}}`
+
+  it.effect("without the names of its nodes is refused if it has a vote for a stranger, and is otherwise adopted", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit } = yield* start({ nodes: 1, durability: "synced" })
+      const restartWith = Effect.fnUntraced(function* (vote: string) {
+        yield* cluster.crash("n0")
+        cluster
+          .disk("n0")
+          .write("list.log", storedLog(`{"term":1,"vote":"${vote}"}`, `{"first":1,"entries":[${entry}]}`))
+        return (yield* cluster.restart("n0")).type
+      })
+      assert.deepStrictEqual([yield* restartWith("n7"), yield* restartWith("n0")], ["error", "init_ok"])
+      yield* withTime(submit("n0", "new"))
+      assert.deepStrictEqual(lists["n0"], ["old", "new"])
+      assert.strictEqual((yield* cluster.restart("n0", { nodeIds: ["n0", "n1"] })).type, "error")
+    })
+  )
+
+  it.effect("with a checkpoint in the released format is recovered, together with its sessions", () =>
+    Effect.gen(function* () {
+      const { cluster, lists, submit } = yield* start({ nodes: 1, durability: "synced" })
+      const sessions = `[{"node":0,"incarnation":5,"floor":0,"applied":[0]}]`
+      const snapshot = `{"place":{"index":9,"term":1},"sessions":${sessions},"elements":["old"]}`
+      const beginning = `{"nodeIds":["n0"],"snapshot":${snapshot},"base":{"index":9,"term":1}}`
+      yield* cluster.crash("n0")
+      cluster
+        .disk("n0")
+        .write("list.log", storedLog(beginning, `{"term":1,"vote":"n0"}`, `{"first":10,"entries":[${entry}]}`))
+      yield* cluster.restart("n0")
+      yield* withTime(submit("n0", "new"))
+      assert.deepStrictEqual(lists["n0"], ["old", "new"])
+    })
+  )
+})
