@@ -5,16 +5,17 @@
  * of the client. A read that was lost is repeated. A write or a compare-and-set is not, because it could be applied
  * twice; the client receives an indefinite error.
  *
- * Cost: two messages for each request.
+ * Cost: two messages for each request, and four for a compare-and-set that may create its key.
  *
  * Not guaranteed: if the network duplicates a write, or delays it by seconds, it may be applied again after later ones.
  * Without `lin-kv` there is no reply. This strategy is the control to measure others against.
  */
-import { Effect, type Layer } from "effect"
-import { Json } from "../../protocol/Json.ts"
+import { Effect, type Layer, Option, type Schema } from "effect"
+import { Json, keyOf } from "../../protocol/Json.ts"
+import { Abort, PreconditionFailed, type RpcError } from "../../protocol/RpcError.ts"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { ClientKeyValue } from "../../protocol/Services.ts"
-import { LinKv } from "../../services/Kv.ts"
+import { type Collection, LinKv } from "../../services/Kv.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | LinKv> = ClientKeyValue.toLayer(
   Effect.gen(function* () {
@@ -22,7 +23,23 @@ export const layer: Layer.Layer<never, never, RpcServer | LinKv> = ClientKeyValu
     return {
       read: ({ key }) => Effect.map(store.read(key), (value) => ({ value })),
       write: ({ key, value }) => Effect.as(store.write(key, value), {}),
-      cas: ({ from, key, to }) => Effect.as(store.cas(key, from, to), {})
+      cas: ({ create_if_not_exists, from, key, to }) =>
+        Effect.as(create_if_not_exists === true ? casOrCreate(store, key, from, to) : store.cas(key, from, to), {})
     }
   })
 )
+
+/** An update starts over after `PreconditionFailed`, so a value that differs from `from` has to abort it. */
+const casOrCreate = (
+  store: Collection<Schema.Json, Schema.Json>,
+  key: Schema.Json,
+  from: Schema.Json,
+  to: Schema.Json
+): Effect.Effect<Schema.Json, RpcError> =>
+  store
+    .updateEffect(key, (current) =>
+      Option.exists(current, (value) => keyOf(value) !== keyOf(from))
+        ? Effect.fail(new Abort({ text: "the current value is not the expected one" }))
+        : Effect.succeed(to)
+    )
+    .pipe(Effect.catchTag("Abort", ({ text }) => Effect.fail(new PreconditionFailed({ text }))))

@@ -19,6 +19,19 @@ describe("lists", () => {
     assert.isTrue(Chunk.toReadonlyArray(Lists.get(Lists.fromEntries(entries), "long")).join() === long.join())
   })
 
+  it("refuse a reply of a billion elements without copying them", () => {
+    const list = Chunk.append(Chunk.range(1, 100_000), 0)
+    const reads = Array.replicate(["r", 0, null] as const, 10_000)
+    assert.isTrue(
+      Result.isFailure(
+        Lists.complete(
+          reads,
+          reads.map((_, index) => Chunk.append(list, index))
+        )
+      )
+    )
+  })
+
   it("fill a reply up to its limit, and no further", () => {
     const longest = "x".repeat(maxReplyLength - `[["r",0,[""]]]`.length)
     const fits = [longest, `${longest}x`].map((element) =>

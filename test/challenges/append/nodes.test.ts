@@ -78,9 +78,9 @@ describe.each(Object.keys(strategies))("transactions over lists: %s", (strategy)
   it.effect("append nothing if their reply would be too long", () =>
     Effect.gen(function* () {
       const { ask, converge, read, run } = yield* start(strategy, { nodes: 1, durability: "memory" })
-      yield* run("n0", ...Array.replicate(["append", "long", 0], 1_000))
+      yield* run("n0", ["append", "long", "x".repeat(1 << 20)])
       yield* converge()
-      isError(yield* ask("n0", ["append", "x", 1], ...Array.replicate(["r", "long", null], 34_000)), 12, "longer")
+      isError(yield* ask("n0", ["append", "x", 1], ...Array.replicate(["r", "long", null], 64)), 12, "longer")
       yield* converge()
       assert.deepStrictEqual(yield* read("n0", "x"), [null])
     })

@@ -1,9 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
+import { Array, Duration, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
 import { maxJsonDepth, maxLineLength, maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import { Node } from "../../../src/services/Node.ts"
+import * as Policy from "../../../src/services/Policy.ts"
 import * as Raft from "../../../src/services/raft/Raft.ts"
 import { Storage } from "../../../src/services/Storage.ts"
+import type { StorageLog } from "../../../src/services/storage/LogFile.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { Timers } from "../../../src/services/Timers.ts"
 import { pass, settle, withTime } from "../settle.ts"
@@ -179,7 +181,7 @@ describe("a command", () => {
 describe("the clients that wait at a node", () => {
   it.effect.each(["submit", "upToDate"] as const)("are limited, and a further one is refused at once: %s", (kind) =>
     Effect.gen(function* () {
-      const started = yield* start()
+      const started = yield* start({ settings: Layer.succeed(Policy.RpcTimeout, Duration.infinity) })
       yield* started.cluster.isolate("n1")
       const request = () => inBackground<unknown>(started[kind]("n1", 1))
       const waiting = yield* Effect.forEach(Array.range(1, maxQueuedRequests), request)
@@ -187,7 +189,7 @@ describe("the clients that wait at a node", () => {
       yield* settle
       assert.deepStrictEqual(further.pollUnsafe(), Exit.succeed("TemporarilyUnavailable"))
       assert.isTrue(waiting.every((fiber) => fiber.pollUnsafe() === undefined))
-      yield* Fiber.interrupt(waiting[0]!)
+      yield* Effect.andThen(Fiber.interrupt(waiting[0]!), settle)
       const next = yield* request()
       yield* settle
       assert.isUndefined(next.pollUnsafe())
@@ -254,19 +256,32 @@ describe("a node", () => {
   )
 })
 
-describe("a node's disk", () => {
-  /** A disk whose syncs and checkpoints fail while `isBroken` says so. */
-  const breakable = (isBroken: () => boolean) => (join: Join) =>
-    Effect.updateService(join, Storage, (storage) => ({
-      open: (name, record) =>
-        Effect.map(storage.open(name, record), ({ log, recovered }) => {
-          const unlessBroken = (write: () => Effect.Effect<void, StorageError>) =>
-            Effect.suspend(() => (isBroken() ? Effect.fail(new StorageError({ text: "full" })) : write()))
-          const sync = unlessBroken(() => log.sync)
-          return { recovered, log: { ...log, sync, replace: (all) => unlessBroken(() => log.replace(all)) } }
-        })
-    }))
+const unlessBroken = (isBroken: () => boolean, write: Effect.Effect<void, StorageError>) =>
+  Effect.suspend(() => (isBroken() ? Effect.fail(new StorageError({ text: "full" })) : write))
 
+const breakableLog = <A>(isBroken: () => boolean, log: StorageLog<A>): StorageLog<A> => ({
+  ...log,
+  sync: unlessBroken(isBroken, log.sync),
+  replace: (records) =>
+    unlessBroken(
+      isBroken,
+      Effect.suspend(() => log.replace(records))
+    )
+})
+
+/** A disk whose syncs and checkpoints fail while `isBroken` says so. */
+const breakable = (isBroken: () => boolean) => (join: Join) =>
+  Effect.updateService(join, Storage, (storage) =>
+    Storage.of({
+      open: (name, record) =>
+        Effect.map(storage.open(name, record), ({ log, recovered }) => ({
+          recovered,
+          log: breakableLog(isBroken, log)
+        }))
+    })
+  )
+
+describe("a node's disk", () => {
   it.effect.each([1, 3])("has to store a command before it is acknowledged: %i nodes", (nodes) =>
     Effect.gen(function* () {
       let isBroken = false

@@ -16,6 +16,9 @@ const works: Behaviour = (_, apply) => apply
 const refuses: Behaviour = () => Effect.succeed({ type: "error", code: 11, text: "disconnected" })
 const isSilent: Behaviour = () => Effect.undefined
 
+const appliedWrites = ({ conflicts, requests }: TestStore.TestStore) =>
+  requests.filter(({ type }) => type === "cas").length - conflicts()
+
 describe.each([
   { name: "total-order", layer: totalOrder.layer, f: "w", once: 1 },
   { name: "datomic", layer: datomic.layer, f: "append", once: [1] }
@@ -55,9 +58,6 @@ describe.each([
     ["r", "x", null],
     [f, "x", 1]
   ]
-
-  const appliedWrites = ({ conflicts, requests }: TestStore.TestStore) =>
-    requests.filter(({ type }) => type === "cas").length - conflicts()
 
   it.effect.each([
     ["refuses", refuses],
