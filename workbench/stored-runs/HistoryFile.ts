@@ -8,6 +8,7 @@ import * as Files from "../../src/services/Files.ts"
 import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../data/GrowingList.ts"
 import * as Edn from "../data/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../data/ExactNumber.ts"
+import { IntList } from "../data/IntList.ts"
 import { isInteger } from "../data/Integer.ts"
 import { type History, Operation } from "../record/History.ts"
 import { LongLines, type SourceOf, type Take } from "./LineFile.ts"
@@ -35,41 +36,84 @@ type Options = { readonly onlyFunction?: string | undefined; readonly isExcerpt?
 /**
  * Reads a history of ours (`.jsonl`, `.jsonl.gz`, `.jsonl.zst`) or of Jepsen (`.edn`).
  *
- * Each line is an entry, or else the whole text is one list of entries, as tools around Elle accept it. Every entry is
- * checked against the `Operation` schema, and its index against its position, counted from 0 or 1. Entries without an
+ * Each entry begins a line, or else the whole text is one list of entries, as tools around Elle accept it. Entries are
+ * checked against the `Operation` schema, and each index against its position, counted from 0 or 1. Entries without an
  * index or a time get their position instead, and entries without a function get `onlyFunction`. Numbers that
  * JavaScript would confuse are kept exact, see `ExactNumber.ts`. With `isExcerpt`, entries may be missing, and the
  * remaining entries are renumbered.
  */
-export const load = Effect.fn("HistoryFile.load")(
-  function* (file: string, options: Options = {}): Effect.fn.Return<History, HistoryError, FileSystem.FileSystem> {
+export const load = (
+  file: string,
+  options: Options = {}
+): Effect.Effect<History, HistoryError, FileSystem.FileSystem> =>
+  Effect.map(loadWithLines(file, options), ({ history }) => history)
+
+/** A history, and the line of its file in which each entry begins. The entries of one list have no lines. */
+export interface Loaded {
+  readonly history: History
+  readonly lines: Int32Array
+}
+
+/** Like {@link load}, for a caller that reports the lines of entries. */
+export const loadWithLines = Effect.fn("HistoryFile.load")(
+  function* (file: string, options: Options): Effect.fn.Return<Loaded, HistoryError, FileSystem.FileSystem> {
     const { add, history } = builder(options)
     const longLines = new LongLines(processOfValue)
+    const lines = new IntList()
     let line = 0
     /** The text so far, if the file is one list. */
     let list: { readonly from: number; text: string } | undefined
-    const take: Take<string> = (text, repeated) => {
+    /** The text so far of an entry that continues in the next line, and the problem if it does not. */
+    let open: { readonly from: number; readonly problem: string; text: string; depth: number } | undefined
+
+    const takeEntry = (text: string, from: number, repeated?: Prefix): ReturnType<Take<Misfit>> => {
+      const entry = parseText(text, "an entry of a history, as", "EDN of Jepsen", "a JSON object on one line")
+      if (Result.isSuccess(entry)) {
+        lines.push(from)
+        return Result.mapError(add(entry.success, repeated), (problem) => ({ line: from, problem }))
+      }
+      const { problem } = entry.failure
+      const depth = repeated === undefined ? openBrackets(text) : 0
+      open = depth > 0 ? { from, problem, text, depth } : undefined
+      return open === undefined ? Result.fail({ line: from, problem }) : nothing
+    }
+
+    const take: Take<Misfit> = (text, repeated) => {
       if (list !== undefined) {
         list.text += `\n${text}`
+      } else if (open !== undefined) {
+        const begun = open
+        if (/^[{#]/.test(text)) {
+          return Result.fail({ line: begun.from, problem: begun.problem })
+        }
+        begun.text += `\n${text}`
+        begun.depth += openBrackets(text)
+        open = begun.depth > 0 ? begun : undefined
+        return open === undefined ? Result.map(takeEntry(begun.text, begun.from), () => undefined) : nothing
       } else if (history.length === 0 && /^\s*[[(]/.test(text)) {
         list = { from: line, text }
       } else if (!blankOrComment.test(text)) {
-        const entry = parseText(text, "an entry of a history, as", "EDN of Jepsen", "a JSON object on one line")
-        return Result.isFailure(entry) ? Result.fail(entry.failure.problem) : add(entry.success, repeated)
+        return takeEntry(text, line, repeated)
       }
       return nothing
     }
-    const pieces = Stream.map(Stream.mapError(LineFile.read(file), problemOf(file)), utf8Converter())
-    yield* Stream.runForEach(LineFile.lines(pieces), (lines) => {
-      for (const text of lines) {
+
+    const pieces = Stream.mapError(LineFile.read(file), problemOf(file))
+    yield* Stream.runForEach(LineFile.lines(pieces.pipe(Stream.map(toUtf8()), Stream.map(toLineFeeds()))), (texts) => {
+      for (const text of texts) {
         line++
-        const taken = longLines.read(text, take)
+        const taken = LineFile.isText(text)
+          ? longLines.read(text, take)
+          : Result.fail({ line, problem: "this line is not valid UTF-8: save the file as UTF-8" })
         if (Result.isFailure(taken)) {
-          return Effect.fail(new HistoryError({ file, line, problem: taken.failure }))
+          return Effect.fail(new HistoryError({ file, ...taken.failure }))
         }
       }
       return Effect.yieldNow
     })
+    if (open !== undefined) {
+      return yield* new HistoryError({ file, line: open.from, problem: open.problem })
+    }
     const entries =
       list === undefined ? Result.succeed([]) : parseText(list.text, "a list of entries in", "EDN", "JSON")
     if (Result.isFailure(entries)) {
@@ -82,20 +126,39 @@ export const load = Effect.fn("HistoryFile.load")(
         return yield* new HistoryError({ file, problem: `entry ${history.length + 1}: ${added.failure}` })
       }
     }
-    return history
+    return { history, lines: lines.items }
   },
   // A line or list can exceed the maximum string length, or be nested too deeply.
-  (effect, file, _options?: object) => Effect.catchDefect(effect, (defect) => Effect.fail(problemOf(file)(defect)))
+  (effect, file, _options: Options) => Effect.catchDefect(effect, (defect) => Effect.fail(problemOf(file)(defect)))
 )
 
 const blankOrComment = /^\s*(?:;|$)/
 
+/** The number of brackets that a text opens, less those that it closes. Strings and comments do not count. */
+const openBrackets = (text: string): number =>
+  (text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|;.*|[()[\]{}]/g) ?? []).reduce(
+    (depth, word) => depth + Number("([{".includes(word)) - Number(")]}".includes(word)),
+    0
+  )
+
+type Converter = (piece: Uint8Array) => Uint8Array
+
 /** Converts the pieces of a file to UTF-8 if the file is in UTF-16, as PowerShell writes it. */
-const utf8Converter = (): ((piece: Uint8Array) => Uint8Array) => {
+const toUtf8 = (): Converter => {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   return (piece) => {
-    decoder ??= new TextDecoder(encodingOf(piece))
+    decoder ??= new TextDecoder(encodingOf(piece), { fatal: true })
     return decoder.encoding === "utf-8" ? piece : new TextEncoder().encode(decoder.decode(piece, { stream: true }))
+  }
+}
+
+/** Converts carriage returns to line feeds if the first piece of a file has only carriage returns. */
+const toLineFeeds = (): Converter => {
+  const [carriageReturn, lineFeed] = [0x0d, 0x0a]
+  let isNeeded: boolean | undefined
+  return (piece) => {
+    isNeeded ??= !piece.includes(lineFeed) && piece.subarray(0, -1).includes(carriageReturn)
+    return isNeeded ? piece.map((byte) => (byte === carriageReturn ? lineFeed : byte)) : piece
   }
 }
 
@@ -137,8 +200,8 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
   const history: Array<Operation> = []
   /** The value of each process's last invocation. */
   const asked = new Map<Operation["process"], unknown>()
-  /** The last read of each key. */
-  const questions = new Map<unknown, unknown>()
+  const requestedReads: LastParts = new Map()
+  const answeredReads: LastParts = new Map()
   const lists = new GrowingLists<Operation["process"]>()
   /** The index of the first entry. Elle's examples count from 1. */
   let first: number | undefined
@@ -164,10 +227,10 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
       return Result.fail(`index is ${operation.index}, expected ${place + first}${cause}`)
     }
     if (operation.type === "invoke") {
-      shareQuestions(operation.value, questions)
+      shareParts(operation.value, requestedReads)
       asked.set(operation.process, operation.value)
     } else {
-      shareParts(operation.value, asked.get(operation.process))
+      shareParts(operation.value, answeredReads, asked.get(operation.process))
     }
     const next = operation.index === place ? operation : { ...operation, index: place }
     const list = Array.isArray(next.value) ? next.value : undefined
@@ -187,29 +250,26 @@ const nothing = Result.succeed(undefined)
 const processOfValue: SourceOf = (before, after) =>
   /^\{[^[{]*"value":\[$/.test(before) ? /"process":(\d+)/.exec(before + after)?.[1] : undefined
 
-/** Most of a reply repeats its request, and a history has millions of both. Equal lists are stored once. */
-const shareParts = (reply: unknown, request: unknown): void => {
-  if (Array.isArray(reply) && Array.isArray(request)) {
-    for (const [index, part] of request.entries()) {
-      if (isSameList(reply[index], part)) {
-        reply[index] = part
-      }
-    }
-  }
-}
+/** The last read of each key, such as `["r", key, [1, 2]]`. */
+type LastParts = Map<unknown, unknown>
 
 /**
- * Makes equal reads in requests, such as `["r", key, null]`, share one array. This saves memory, because millions of
- * transactions read only a few thousand keys.
+ * Makes equal micro-operations share one array, because a history has millions of them. Most of a reply repeats its
+ * request, and most reads repeat the last read of their key.
  */
-const shareQuestions = (request: unknown, known: Map<unknown, unknown>): void => {
-  const parts: Array<unknown> = Array.isArray(request) ? request : []
+const shareParts = (value: unknown, lastReads: LastParts, request?: unknown): void => {
+  const parts: Array<unknown> = Array.isArray(value) ? value : []
   for (let index = 0; index < parts.length; index++) {
     const part = parts[index]
-    if (Array.isArray(part) && part.length === 3 && part[2] === null) {
-      const same = known.get(part[1])
-      parts[index] = isSameList(same, part) ? same : part
-      known.set(part[1], parts[index])
+    if (!Array.isArray(part) || part.length !== 3) {
+      return
+    }
+    const isRead = part[0] === "r"
+    const known = isRead ? lastReads.get(part[1]) : Array.isArray(request) && request[index]
+    if (isSameList(known, part)) {
+      parts[index] = known
+    } else if (isRead) {
+      lastReads.set(part[1], part)
     }
   }
 }
@@ -218,7 +278,7 @@ const isSameList = (one: unknown, other: unknown): boolean =>
   Array.isArray(one) &&
   Array.isArray(other) &&
   one.length === other.length &&
-  one.every((item, index) => item === other[index])
+  one.every((item, index) => item === other[index] || isSameList(item, other[index]))
 
 const parseText = (text: string, what: string, inEdn: string, inJson: string): Result.Result<unknown, Misfit> => {
   const edn = isEdn(text)

@@ -3,16 +3,16 @@ import { Effect, Option, Path, Predicate, Result } from "effect"
 import { truncate } from "../../src/protocol/Text.ts"
 import { textOf } from "../../src/services/Files.ts"
 import * as Edn from "../data/Edn.ts"
-import { canonical } from "../data/JsonValue.ts"
+import { canonical, same } from "../data/JsonValue.ts"
 import { CannotRun, cannotRun } from "../plan/CannotRun.ts"
-import { clientOperations, type History, type Operation } from "../record/History.ts"
+import { clientOperations, type History, type Operation, pairs } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, workloads } from "../workloads/Workloads.ts"
 import * as HistoryFile from "./HistoryFile.ts"
 
 /**
  * The history in a file. With `isExcerpt`, the file has only some operations of a run. Fails with `CannotRun` if the
- * file cannot be read, or belongs to another workload.
+ * file cannot be read, belongs to another workload, or has an entry that the checker would skip or misread.
  */
 export const load = Effect.fn("HistoryOfWorkload.load")(function* (
   file: string,
@@ -22,11 +22,64 @@ export const load = Effect.fn("HistoryOfWorkload.load")(function* (
   const workload: AnyWorkload = workloads[name]
   const { functions } = workload
   const onlyFunction = functions.length === 1 ? functions[0] : undefined
-  const recorded = yield* Effect.mapError(HistoryFile.load(file, { onlyFunction, isExcerpt }), CannotRun.because)
-  const history = yield* complete(workload, recorded, file)
+  const loaded = yield* Effect.mapError(HistoryFile.loadWithLines(file, { onlyFunction, isExcerpt }), CannotRun.because)
+  const history = withArguments(workload, yield* complete(workload, loaded.history, file))
   const foreign = foreignTo(workload, history)
-  return foreign === undefined ? history : yield* cannotRun(`${file} is no history of ${name}: ${foreign}`)
+  if (foreign !== undefined) {
+    return yield* cannotRun(`${file} is no history of ${name}: ${foreign}`)
+  }
+  const { lines } = loaded
+  const placeOf = ({ index }: Operation): string =>
+    index < lines.length ? `line ${lines[index]}` : `entry ${index + 1}`
+  for (const entry of clientOperations(history)) {
+    const problem = problemOf(workload, entry, pairs(history).get(entry), placeOf)
+    if (problem !== undefined) {
+      return yield* cannotRun(`${file}:${lines[entry.index] ?? ` ${placeOf(entry)}`}: ${problem}`)
+    }
+  }
+  return history
 })
+
+/** Why the checker would skip or misread an entry, given its invocation or completion; undefined if it would not. */
+const problemOf = (
+  { argumentOf, foreignFunctions = [], functions, name, neverSucceeds = [] }: AnyWorkload,
+  entry: Operation,
+  counterpart: Operation | undefined,
+  placeOf: (entry: Operation) => string
+): string | undefined => {
+  const { f, process, type } = entry
+  if (!functions.includes(f) && !neverSucceeds.includes(f) && !foreignFunctions.includes(f)) {
+    return `expected an operation of ${name} (${functions.join(", ")}), found ${excerpt(f)}`
+  }
+  if (type === "invoke") {
+    return undefined
+  }
+  if (counterpart?.f !== f) {
+    const invoked = counterpart ? `invoked ${counterpart.f} in ${placeOf(counterpart)}` : "has no open invocation"
+    return `this entry completes ${f}, but process ${process} ${invoked}`
+  }
+  const argument = argumentOf?.(counterpart)
+  return argument === undefined ||
+    (type !== "ok" && entry.value === null) ||
+    same(argument, argumentOf?.(entry) ?? null)
+    ? undefined
+    : `the value ${excerpt(entry.value)} does not fit its invocation in ${placeOf(counterpart)}, ` +
+        `whose value is ${excerpt(counterpart.value)}`
+}
+
+const excerpt = (value: unknown): string => truncate(canonical(value), 80)
+
+/** Adds the value of the invocation to each completion that leaves it out and would only repeat it. */
+const withArguments = ({ argumentOf }: AnyWorkload, history: History): History => {
+  const leftOut = (entry: Operation): unknown => {
+    const invocation = entry.type === "invoke" ? undefined : pairs(history).get(entry)
+    const isRepeated = invocation?.f === entry.f && argumentOf?.(invocation) === invocation.value
+    return isRepeated && entry.value === null ? invocation.value : null
+  }
+  return argumentOf !== undefined && history.some((entry) => leftOut(entry) !== null)
+    ? history.map((entry) => (leftOut(entry) === null ? entry : { ...entry, value: leftOut(entry) }))
+    : history
+}
 
 /**
  * Adds missing results of operations from the `history.txt` beside the history. Older versions of Maelstrom store them
@@ -92,7 +145,7 @@ const misfitIn = ({ functions, misfit }: AnyWorkload, history: History): string 
     }
     const expected = functions.includes(entry.f) ? misfit?.(entry) : undefined
     if (expected !== undefined) {
-      return `expected ${expected} in entry ${entry.index}, found ${truncate(canonical(entry.value), 80)}`
+      return `expected ${expected} in entry ${entry.index}, found ${excerpt(entry.value)}`
     }
   }
   return undefined

@@ -5,6 +5,7 @@
  * again.
  */
 import { Effect, FileSystem, identity, Result, Stream } from "effect"
+import { isUtf8 } from "node:buffer"
 import { createReadStream } from "node:fs"
 import { Readable } from "node:stream"
 import * as Zlib from "node:zlib"
@@ -80,8 +81,11 @@ const pieceBytes = 2 ** 18
 
 const newline = 0x0a
 
-/** A line as text, or the bytes of a long line, see {@link LongLines}. */
+/** A line as text, or as bytes if it is long (see {@link LongLines}) or near bytes that are not UTF-8. */
 type Line = string | Buffer
+
+/** Whether a line is valid UTF-8. */
+export const isText = (line: Line): boolean => typeof line === "string" || isUtf8(line)
 
 /** For each piece, the lines that end in it. The rest after the last newline is a line too. */
 export const lines = <E, R>(pieces: Stream.Stream<Uint8Array, E, R>): Stream.Stream<ReadonlyArray<Line>, E, R> =>
@@ -98,17 +102,17 @@ export const lines = <E, R>(pieces: Stream.Stream<Uint8Array, E, R>): Stream.Str
 
 /** Most lines are short, so many are decoded at a time. */
 const split = (bytes: Buffer): ReadonlyArray<Line> => {
-  const lines: Array<Line> = []
-  let start = 0
-  while (bytes.length - start > long) {
-    const last = bytes.lastIndexOf(newline, start + long)
-    const next = last < start ? bytes.indexOf(newline, start) : last
-    const end = next === -1 ? bytes.length : next
-    const part = bytes.subarray(start, end)
-    lines.push(...(last < start ? [part] : textOf(part).split("\n")))
-    start = end + 1
+  const groups: Array<ReadonlyArray<Line>> = []
+  const isValid = isUtf8(bytes)
+  for (let start = 0; start <= bytes.length;) {
+    const last = bytes.length - start > long ? bytes.lastIndexOf(newline, start + long) : bytes.length
+    const isSingle = last < start || !isValid
+    const next = isSingle ? bytes.indexOf(newline, start) : last
+    const part = bytes.subarray(start, next === -1 ? bytes.length : next)
+    groups.push(isSingle ? [part] : textOf(part).split("\n"))
+    start += part.length + 1
   }
-  return start > bytes.length ? lines : [...lines, ...textOf(bytes.subarray(start)).split("\n")]
+  return groups.flat()
 }
 
 /** The minimum number of bytes in a long line. */

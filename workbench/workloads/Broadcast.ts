@@ -34,6 +34,7 @@ const growingSet = <const F extends string>(add: F) => ({
   functions: [add, "read"],
   misfit: ({ f, type, value }: Operation) =>
     f === "read" && type === "ok" && value !== null && !Array.isArray(value) ? "a list" : undefined,
+  argumentOf: ({ f, value }: Operation) => (f === add ? value : undefined),
   results: Results,
   check: checker(add),
   stableLatency: ({ stableLatencies }: Partial<Results>) => stableLatencies,

@@ -5,6 +5,7 @@
  * After `maelstrom.workload.pn-counter` and `maelstrom.workload.g-counter`.
  */
 import { Effect, Predicate, Schema } from "effect"
+import { maxOf } from "../data/Extremes.ts"
 import { Counter } from "../../src/protocol/WorkloadCalls.ts"
 import { isFinalRead, unansweredFinalReads } from "../checkers/FinalReads.ts"
 import { type Anomaly, type CheckOptions, Validity } from "../checkers/Verdict.ts"
@@ -73,6 +74,7 @@ const counter = (
     type === (f === "add" ? "invoke" : "ok") && !(Predicate.isNumber(value) || isExactNumber(value))
       ? "a number"
       : undefined,
+  argumentOf: ({ f, value }) => (f === "add" ? value : undefined),
   results: Results,
 
   generator: (_options, random) => ({
@@ -229,7 +231,7 @@ const disagreements: Search = (all, counterparts, options) => {
   const reads = all.filter(isFinalRead)
   const values = [...Map.groupBy(reads, ({ value }) => canonical(value)).values()].map((equal) => ({
     first: equal[0]!,
-    lastBegan: Math.max(...equal.map((read) => counterparts.get(read)?.index ?? read.index))
+    lastBegan: maxOf(equal.map((read) => counterparts.get(read)?.index ?? read.index))
   }))
   const operations = values
     .filter((one) =>

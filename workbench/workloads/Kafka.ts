@@ -84,6 +84,11 @@ export const workload: Workload<KafkaInvocation, KafkaGenerator, Results> = {
       (f === "assign" || value.every((part) => Array.isArray(part) && Predicate.isString(part[0]))))
       ? undefined
       : `a list such as ${f === "assign" ? '["1"]' : '[["send", "1", 2]]'}`,
+  foreignFunctions: ["subscribe", "txn"],
+  argumentOf: ({ f, value }) =>
+    f === "send" && Array.isArray(value)
+      ? value.filter(Array.isArray).map(([, key, sent]) => [key, Array.isArray(sent) ? sent[1] : sent])
+      : undefined,
   malformed: ({ f, value }) =>
     f === "send" && !(Array.isArray(value) && Array.isArray(value[0]) && value[0].length === 3)
       ? 'a record such as [["send", "1", 2]]'

@@ -46,6 +46,7 @@ export const workload: Workload<LinKvInvocation, LinKvGenerator, Results> = {
   functions: ["read", "write", "cas"],
   isConditional: true,
   misfit: ({ f, value }) => (f === "cas" && !isPair(value) ? "a key with the old and the new value" : undefined),
+  argumentOf: ({ f, value }) => (f !== "read" ? value : isPair(value) ? value[0] : undefined),
   // Histories may have a single key, without a name.
   malformed: ({ f, value }) =>
     isPair(value) && (f !== "cas" || isPair(value[1]))

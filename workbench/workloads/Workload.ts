@@ -113,6 +113,9 @@ export interface Workload<
   /** The functions (`f`) of its operations. A history with none of them belongs to another workload. */
   readonly functions: ReadonlyArray<string>
 
+  /** Further functions that the checker understands, and that only Jepsen's clients invoke. */
+  readonly foreignFunctions?: ReadonlyArray<string>
+
   /** Further functions that never succeed by their nature. Every other function must succeed at least once. */
   readonly neverSucceeds?: ReadonlyArray<string>
 
@@ -133,6 +136,12 @@ export interface Workload<
    * form. Absent if the checker accepts any value.
    */
   readonly misfit?: (operation: Operation) => string | undefined
+
+  /**
+   * The part of an operation's value that its completion must repeat, such as the key of a read. Undefined if there is
+   * no such part. A history in which a completion has another argument is refused.
+   */
+  readonly argumentOf?: (operation: Operation) => unknown
 
   /** Returns the form that clients need beyond {@link misfit}, if the value of an operation has another form. */
   readonly malformed?: (operation: Invocation) => string | undefined

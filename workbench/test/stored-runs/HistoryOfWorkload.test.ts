@@ -1,0 +1,118 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import * as HistoryOfWorkload from "../../stored-runs/HistoryOfWorkload.ts"
+import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { jepsenLine } from "./jepsenLine.ts"
+
+const entry = (type: string, f: string, value?: unknown) => JSON.stringify({ type, process: 0, f, value })
+const call = (f: string, request: unknown, reply = request) => [entry("invoke", f, request), entry("ok", f, reply)]
+
+/** The node acknowledges "café" and loses it. */
+const lost = [...call("broadcast", "café"), ...call("broadcast", "cafè"), ...call("read", null, ["cafè"])]
+
+const load = Effect.fnUntraced(function* (content: string | Uint8Array, workload: WorkloadName = "broadcast") {
+  const fs = yield* FileSystem.FileSystem
+  const file = `${yield* fs.makeTempDirectoryScoped()}/history`
+  yield* fs.writeFile(file, Buffer.from(content))
+  return yield* Effect.mapError(HistoryOfWorkload.load(file, workload, { isExcerpt: false }), ({ message }) =>
+    message.replace(file, "")
+  )
+})
+
+const refusal = (lines: ReadonlyArray<string>, workload?: WorkloadName) => Effect.flip(load(lines.join("\n"), workload))
+
+layer(NodeServices.layer)("a history", (it) => {
+  it.effect("with an unknown operation is refused with the line and the name", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(
+        yield* refusal(["", ...lost, ...call("Broadcast", 1)]),
+        ':8: expected an operation of broadcast (broadcast, read), found "Broadcast"'
+      )
+    })
+  )
+
+  it.effect.each([
+    ["broadcast", "broadcast", undefined, 1],
+    ["g-set", "add", 1, "1"],
+    ["g-counter", "add", 3, 4],
+    ["lin-kv", "write", [0, 1], [0, 2]],
+    ["lin-kv", "cas", [0, [1, 2]], [0, [1, 3]]],
+    ["lin-kv", "read", [0, null], [1, 5]],
+    ["lin-kv", "read", [0, null], null],
+    ["kafka", "send", [["send", "1", 2]], [["send", "1", [0, 3]]]],
+    ["kafka", "send", [["send", "1", 2]], [["send", "2", [0, 2]]]]
+  ] as const)(
+    "of %s is refused if a completion of %s does not repeat the invocation",
+    ([workload, f, request, reply]) =>
+      Effect.gen(function* () {
+        assert.strictEqual(
+          yield* refusal([entry("invoke", f, request), entry("ok", f, reply)], workload),
+          `:2: the value ${JSON.stringify(reply)} does not fit its invocation in line 1, ` +
+            `whose value is ${JSON.stringify(request ?? null)}`
+        )
+      })
+  )
+
+  it.effect("is refused if a completion has another function than its invocation", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(
+        yield* refusal([entry("invoke", "read"), entry("ok", "broadcast", 1), ...lost]),
+        ":2: this entry completes broadcast, but process 0 invoked read in line 1"
+      )
+    })
+  )
+
+  it.effect("is refused if a completion has no invocation", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(
+        yield* refusal([...lost, entry("ok", "broadcast", 1)]),
+        ":7: this entry completes broadcast, but process 0 has no open invocation"
+      )
+    })
+  )
+
+  it.effect("may leave out a value that its completion would only repeat", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(
+        yield* load(lost.with(1, entry("ok", "broadcast")).join("\n")),
+        yield* load(lost.join("\n"))
+      )
+    })
+  )
+
+  it.effect("that is not in UTF-8 is refused with the first such line", () =>
+    Effect.gen(function* () {
+      const text = [...call("broadcast", 1), ...lost].join("\n")
+      assert.strictEqual(
+        yield* Effect.flip(load(Buffer.from(text, "latin1"))),
+        ":3: this line is not valid UTF-8: save the file as UTF-8"
+      )
+    })
+  )
+
+  it.effect("is read in the same way with other line ends, and with entries on several lines", () =>
+    Effect.gen(function* () {
+      const clean = yield* load(lost.join("\n"))
+      const saved = [
+        lost.join("\r"),
+        lost.join("\r\n"),
+        Buffer.from(lost.join("\r"), "utf16le"),
+        lost.map((line) => JSON.stringify(JSON.parse(line), null, 2)).join("\n"),
+        clean.map((operation) => jepsenLine(operation).replaceAll(", :", ", ; a comment with {\n :")).join("\n")
+      ]
+      for (const content of saved) {
+        assert.deepStrictEqual(yield* load(content), clean)
+      }
+    })
+  )
+
+  it.effect("with an entry that never ends is refused with the line in which the entry begins", () =>
+    Effect.gen(function* () {
+      for (const index of [2, 5]) {
+        const problem = yield* refusal(lost.with(index, lost[index]!.slice(0, -1)))
+        assert.include(problem, `:${index + 1}: expected an entry of a history`)
+      }
+    })
+  )
+})
