@@ -1,22 +1,31 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Array, Effect } from "effect"
 import { Worker } from "node:worker_threads"
-import { designs } from "./designs.ts"
+import { type Design, designs } from "./designs.ts"
 
-/** Runs all tests of a design. Node keeps the modules of each program that a thread has started until that ends. */
-const problemsOf = (index: number): Effect.Effect<unknown> =>
+/** Runs all tests of some designs in a new thread. */
+const problemsOf = (some: ReadonlyArray<Design>): Effect.Effect<unknown> =>
   Effect.callback((resume) => {
-    const thread = new Worker(new URL("thread.ts", import.meta.url), { workerData: index })
+    const thread = new Worker(new URL("thread.ts", import.meta.url), { workerData: some })
     thread.on("message", (problems) => resume(Effect.succeed(problems)))
     thread.on("error", (error) => resume(Effect.die(error)))
     return Effect.promise(() => thread.terminate())
   })
 
+/**
+ * Node keeps the modules of each program that a thread has started until the thread ends. But loading and optimising the
+ * workbench takes as long as the tests of one design, so several designs share a thread.
+ */
+const designsPerThread = 8
+
 describe("a correct node is judged valid by every search and under every fault that it tolerates", () => {
-  const named = designs.map(({ program, workload }, index) => ({ index, name: `${workload} by ${program[1]}` }))
-  it.live.each(named)("$name", ({ index }) =>
+  const groups = Array.chunksOf(designs, designsPerThread).map((some) => ({
+    some,
+    name: Array.dedupe(some.map(({ program }) => program[1])).join("; ")
+  }))
+  it.live.each(groups)("$name", ({ some }) =>
     Effect.gen(function* () {
-      assert.deepStrictEqual(yield* problemsOf(index), [])
+      assert.deepStrictEqual(yield* problemsOf(some), [])
     })
   )
 })
