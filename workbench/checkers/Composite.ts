@@ -7,15 +7,16 @@ import { catalogue } from "../../src/protocol/RpcError.ts"
 import { found } from "./findings/Finding.ts"
 import {
   type Call,
-  calls,
+  clientOperations,
+  invocations,
   type ClientOperation,
   completions,
   entries,
   type History,
-  isClientOperation,
   nodeName,
   pairs
 } from "../record/History.ts"
+import { callsWhere } from "./callsWhere.ts"
 import * as JepsenKeys from "../record/JepsenKeys.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
 import { Traffic } from "../record/Statistics.ts"
@@ -185,8 +186,8 @@ export const checkAvailability = (
   history: History,
   { availability: goal }: Pick<CheckOptions, "availability">
 ): Verdict.Verdict<AvailabilityResults> => {
-  const all = calls(history)
-  const unsuccessful = all.filter(({ completion }) => completion?.type !== "ok")
+  const all = invocations(history)
+  const unsuccessful = callsWhere(history, isUnsuccessful)
   const fraction = Math.fround(all.length === 0 ? 1 : (all.length - unsuccessful.length) / all.length)
   const results = {
     validity: goal === null || (goal === "total" ? 1 : goal) <= fraction,
@@ -303,7 +304,7 @@ export const refusals = (
 const refusedUnderLoad = (history: History): ReadonlySet<ClientOperation> => {
   const refused = new Set<ClientOperation>()
   let waiting = 0
-  for (const operation of history.filter(isClientOperation)) {
+  for (const operation of clientOperations(history)) {
     waiting += operation.type === "invoke" ? 1 : -1
     if (waiting >= heavyLoad && refusalIn(operation) === "temporarily-unavailable") {
       refused.add(operation)
@@ -346,18 +347,19 @@ const withoutCause = (
   errorIn: (call: Ended) => string | undefined
 ): ReadonlyArray<Verdict.Anomaly> => {
   const wasFaulty = faultiness(history)
-  const all = calls(history)
-  const failed = all
+  const failed = callsWhere(history, isUnsuccessful)
     .filter((call): call is Ended => call.completion !== undefined)
     .filter(
       (call) => errorIn(call) !== undefined && !wasFaulty(call.invocation.time - recoveryNanos, call.completion.time)
     )
   return [...Map.groupBy(failed, ({ invocation }) => invocation.f)].flatMap(([f, alike]) => {
     const example = alike.find(({ invocation }) => invocation.time > startNanos)
-    const of = all.filter(({ invocation }) => invocation.f === f).length
+    const of = invocations(history).filter((invocation) => invocation.f === f).length
     return example ? found({ kind, f, count: alike.length, of, error: errorIn(example)! }, entries(example)) : []
   })
 }
+
+const isUnsuccessful = ({ completion }: Call): boolean => completion?.type !== "ok"
 
 /** How long requests may fail after the start of the nodes: some nodes elect a leader first. */
 const startNanos = 1e9

@@ -3,7 +3,6 @@ import { Equal } from "effect"
 import { found } from "./findings/Finding.ts"
 import {
   type Call,
-  calls,
   type ClientBinding,
   type ClientOperation,
   entries,
@@ -11,6 +10,7 @@ import {
   nodeName,
   threadIndex
 } from "../record/History.ts"
+import { callsWhere } from "./callsWhere.ts"
 import type { Anomaly } from "./Verdict.ts"
 
 /** Whether an entry completes a final read successfully. */
@@ -22,7 +22,7 @@ export const isFinalRead = ({ f, final, type }: ClientOperation): boolean =>
  * node was not checked.
  */
 export const unansweredFinalReads = (history: History, options: ClientBinding): ReadonlyArray<Anomaly> => {
-  const reads = calls(history).filter(({ invocation }) => invocation.final === true)
+  const reads = callsWhere(history, ({ invocation }) => invocation.final === true)
   const isRepeated = ({ invocation: read }: Call, index: number) =>
     reads
       .slice(index + 1)

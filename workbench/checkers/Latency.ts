@@ -1,6 +1,6 @@
 /** Latencies and completion rates of operations: the figures behind Jepsen's graphs. */
 import { Record, Schema } from "effect"
-import { type Call, calls, type ClientOperation, completions, type History } from "../record/History.ts"
+import { type ClientOperation, completions, type History, invocations, pairs } from "../record/History.ts"
 import * as JepsenKeys from "../record/JepsenKeys.ts"
 import { Validity } from "./Verdict.ts"
 import * as Verdict from "./Verdict.ts"
@@ -9,7 +9,7 @@ import * as Verdict from "./Verdict.ts"
 export const check = (history: History): Verdict.Verdict<Results> =>
   Verdict.make({
     validity: true,
-    latencyGraph: { validity: true, byF: latencies(calls(history)) },
+    latencyGraph: { validity: true, byF: latencies(history) },
     rateGraph: { validity: true, byF: rates(completions(history)) }
   })
 
@@ -17,38 +17,48 @@ export const check = (history: History): Verdict.Verdict<Results> =>
 const windowOfLatencies = 30
 const windowOfRates = 10
 
-const latencies = (all: ReadonlyArray<Call>) => {
-  const ended = all.flatMap(({ completion, invocation: { f, time } }) =>
-    completion === undefined ? [] : { f, time, type: completion.type, milliseconds: (completion.time - time) / 1e6 }
-  )
-  const quantilesOf = (some: typeof ended) => quantiles(some.map(({ milliseconds }) => milliseconds))
-  return by("f", ended, (ofFunction) => ({
-    outcomes: by("type", ofFunction, quantilesOf),
+const latencies = (history: History) => {
+  const counterparts = pairs(history)
+  const completionOf = (invocation: ClientOperation): ClientOperation => counterparts.get(invocation)!
+  const quantilesOf = (some: ReadonlyArray<ClientOperation>): Quantiles =>
+    quantiles(some.map((invocation) => (completionOf(invocation).time - invocation.time) / 1e6))
+  const ended = invocations(history).filter((invocation) => counterparts.get(invocation) !== undefined)
+  return by(ended, functionOf, (ofFunction) => ({
+    outcomes: by(ofFunction, (invocation) => completionOf(invocation).type, quantilesOf),
     windows: middles(ofFunction, windowOfLatencies, quantilesOf)
   }))
 }
 
 const rates = (ended: ReadonlyArray<ClientOperation>) =>
-  by("f", ended, (ofFunction) =>
-    by("type", ofFunction, (alike) => middles(alike, windowOfRates, ({ length }) => length / windowOfRates))
+  by(ended, functionOf, (ofFunction) =>
+    by(ofFunction, typeOf, (alike) => middles(alike, windowOfRates, ({ length }) => length / windowOfRates))
   )
 
-type Timed = Pick<ClientOperation, "f" | "type" | "time">
+const functionOf = ({ f }: ClientOperation): string => f
+const typeOf = ({ type }: ClientOperation): string => type
 
-/** Summarises the operations of each function or type. */
-const by = <A extends Timed, B>(field: "f" | "type", all: ReadonlyArray<A>, summary: (group: Array<A>) => B) =>
-  Record.fromEntries(
-    Array.from(
-      Map.groupBy(all, ({ [field]: name }) => name),
-      ([name, group]) => [name, summary(group)]
-    )
-  )
+type Summary<A> = (group: ReadonlyArray<ClientOperation>) => A
+
+/** Summarises the operations of each name. */
+const by = <A>(all: ReadonlyArray<ClientOperation>, nameOf: (entry: ClientOperation) => string, summary: Summary<A>) =>
+  Record.fromEntries(Array.from(groups(all, nameOf), ([name, group]) => [name, summary(group)]))
 
 /** Summarises the operations of each window, with its middle. As in Jepsen, empty windows are left out. */
-const middles = <A extends Timed, B>(all: ReadonlyArray<A>, width: number, summary: (group: Array<A>) => B) =>
-  [...Map.groupBy(all, ({ time }) => Math.floor(time / 1e9 / width))]
+const middles = <A>(all: ReadonlyArray<ClientOperation>, width: number, summary: Summary<A>) =>
+  [...groups(all, ({ time }) => Math.floor(time / 1e9 / width))]
     .toSorted(([left], [right]) => left - right)
     .map(([window, group]) => [window * width + width / 2, summary(group)] as const)
+
+/** Like `Map.groupBy`, but a million operations that all have the same key are not copied. */
+const groups = <K>(
+  all: ReadonlyArray<ClientOperation>,
+  keyOf: (entry: ClientOperation) => K
+): ReadonlyMap<K, ReadonlyArray<ClientOperation>> => {
+  const first = all[0] && keyOf(all[0])
+  return first !== undefined && all.every((entry) => keyOf(entry) === first)
+    ? new Map([[first, all]])
+    : Map.groupBy(all, keyOf)
+}
 
 /**
  * The quantiles of a non-empty sample by the nearest rank, as Jepsen computes them. The quantile `q` is the value at

@@ -4,6 +4,7 @@
  * After `jepsen.checker/linearizable` with `knossos.model/cas-register`.
  */
 import { Schema } from "effect"
+import { maxOf } from "../data/Extremes.ts"
 import { unansweredFinalReads } from "./FinalReads.ts"
 import * as Verdict from "./Verdict.ts"
 import { type Anomaly, type CheckOptions, type PictureOf, Validity, worst } from "./Verdict.ts"
@@ -189,7 +190,7 @@ const explain = (kind: "nonlinearizable" | "wrong-refusal", outcome: Judgement):
   }
   const { isShort, key, misfit, possible, values } = outcome
   const held = possible.map(({ state }) => (state === "nothing" ? [] : [values.values[state]]))
-  const before = Math.max(...possible.map(({ order }) => order.length))
+  const before = maxOf(possible.map(({ order }) => order.length))
   const proof = isShort ? possible.flatMap(({ order }) => order) : possible.slice(0, shownStates).flatMap(writer)
   const operations = [...proof, misfit].flatMap(({ call }) => entries(call))
   const { call, ended, input, value } = misfit

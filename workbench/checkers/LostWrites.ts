@@ -2,6 +2,7 @@
  * `lost-write`: acknowledged writes that disappear. Most consistency models allow reads of old values, so Maelstrom
  * also accepts a store that forgets. These checks only give warnings.
  */
+import { maxOf } from "../data/Extremes.ts"
 import type { Anomaly } from "./Verdict.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { among, content, entries, versionOf } from "./elle/Explanation.ts"
@@ -64,7 +65,7 @@ const unreadWrites = (history: TransactionHistory, binding: ClientBinding): Read
   const lastReads = new Map<string, Map<number, FinalRead & { readonly newest: number }>>()
   for (const reader of history.transactions) {
     const reads = reader.externalReads
-    const newest = Math.max(-1, ...reads.map(({ version }) => writers[version]?.invocation.index ?? -1))
+    const newest = maxOf(reads.map(({ version }) => writers[version]?.invocation.index ?? -1))
     const ofNode = getOrInsert(lastReads, nodeOf(reader), () => new Map())
     for (const read of reads) {
       for (const version of read.elements ?? [read.version]) {

@@ -1,8 +1,13 @@
 /** Collections of 32-bit integers in typed arrays, for histories with millions of entries. */
 
 export class IntList {
-  #items = new Int32Array(16)
+  #items: Int32Array
   #length = 0
+
+  /** A list that stays within its `capacity` is never copied. */
+  constructor(capacity = 0) {
+    this.#items = new Int32Array(Math.max(capacity, 16))
+  }
 
   get length(): number {
     return this.#length

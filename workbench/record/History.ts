@@ -82,7 +82,7 @@ export interface Counterparts {
 export const pairs = Function.memoize((history: History): Counterparts => {
   const pending = new Map<number, ClientOperation>()
   const counterparts = Array.from<ClientOperation | undefined>({ length: history.length })
-  for (const operation of history.filter(isClientOperation)) {
+  for (const operation of clientOperations(history)) {
     const invocation = pending.get(operation.process)
     if (operation.type === "invoke") {
       pending.set(operation.process, operation)

@@ -5,11 +5,11 @@
  * No model forbids such a history, so the search for anomalies can be skipped. If no order is found, nothing follows.
  * The search is not trusted: the transactions are replayed in the order that it found.
  */
-import { firstWhere } from "../../data/Sorted.ts"
+import { Groups, IntList } from "../../data/IntList.ts"
+import { firstIndex } from "../../data/Sorted.ts"
 import {
   endOf,
   externalAccesses,
-  isWrite,
   type MicroOperation,
   ownWriteBefore,
   type Transaction,
@@ -93,22 +93,16 @@ const endsWithUnknown = ({ transactions }: TransactionHistory): boolean => {
 const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | undefined => {
   const { initial, keys, versions } = history
   const jobs = jobsOf(history)
+  const readsOf = versionsRead(history)
   const writerOf = Array<Job | undefined>(versions.size).fill(undefined)
-  const readers = Array<Array<Job> | undefined>(versions.size).fill(undefined)
-  const writersOfKey = keys.values.map((): Array<Job> => [])
   /** When the last reader of each version began. */
   const lastRead = new Int32Array(versions.size).fill(-1)
   for (const job of jobs) {
-    for (const version of job.reads) {
-      readers[version] ??= []
-      readers[version].push(job)
-      lastRead[version] = Math.max(lastRead[version]!, job.began)
-    }
-    for (const version of job.writes) {
-      writersOfKey[versions.first(version)]!.push(job)
-      writerOf[version] = job
-    }
+    readsOf(job).forEach((version) => (lastRead[version] = Math.max(lastRead[version]!, began(job))))
+    writesOf(job).forEach((version) => (writerOf[version] = job))
   }
+  const readers = ranksBy(jobs, versions.size, readsOf)
+  const writersOfKey = ranksBy(jobs, keys.values.length, (job) => writesOf(job).map((each) => versions.first(each)))
 
   const order: Array<Job> = []
   /** The versions of each key in the schedule so far. The last version is current. */
@@ -119,27 +113,29 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
   /** The conflicts so far. The last remaining choice of each conflict is in force. */
   const lessons: Array<{ readonly choices: Array<Choice>; readonly length: number }> = []
 
-  /** The first unscheduled job in the list, other than `job`, that is due before `until`. */
-  const waiting = (sorted: ReadonlyArray<Job> = [], job: Job, until: number): Job | undefined => {
-    for (let index = firstWhere(sorted, ({ rank }) => rank >= next); (sorted[index]?.due ?? until) < until; index++) {
-      if (sorted[index] !== job && sorted[index]!.place < 0) {
-        return sorted[index]
+  /** The first unscheduled job in a group, other than `job`, that is due before `until`. */
+  const waiting = ({ members, offsets }: Groups, group: number, job: Job, until: number): Job | undefined => {
+    const end = offsets[group + 1]!
+    for (let index = firstIndex(offsets[group]!, end, (at) => members[at]! >= next); index < end; index++) {
+      const other = jobs[members[index]!]!
+      if (other.due >= until || (other !== job && other.place < 0)) {
+        return other.due < until ? other : undefined
       }
     }
     return undefined
   }
 
   const obstacleTo = (job: Job): Obstacle | undefined => {
-    const first = job.predecessors.find(({ place }) => place < 0)
-    const missing = job.reads.find((version) => writtenTo(version).at(-1) !== version)
+    const first = job.predecessors?.find(({ place }) => place < 0)
+    const missing = readsOf(job).find((version) => writtenTo(version).at(-1) !== version)
     if (first !== undefined || missing !== undefined) {
       return { job: first ?? writerOf[missing!] }
     }
-    for (const version of job.writes) {
+    for (const version of writesOf(job)) {
       // A job that writes the key, and is due before the last reader of this version began, must come first.
-      const writer = waiting(writersOfKey[versions.first(version)], job, lastRead[version]!)
+      const writer = waiting(writersOfKey, versions.first(version), job, lastRead[version]!)
       const hidden = writtenTo(version).at(-1)!
-      const reader = waiting(readers[hidden], job, Infinity)
+      const reader = waiting(readers, hidden, job, Infinity)
       if (writer !== undefined || reader !== undefined) {
         return writer === undefined ? { job: reader, hidden } : { job: writer }
       }
@@ -155,7 +151,7 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     const choices = conflict.flatMap(({ hidden = -1 }, index): Choice | [] => {
       const [first, hasty] = [conflict[index - 1]?.job, writerOf[hidden]]
       // If a value was written twice, its writer can be an unscheduled job.
-      const isOpen = first && hasty && hasty.place >= 0 && hasty.due >= first.began && !first.reads.includes(hidden)
+      const isOpen = first && hasty && hasty.place >= 0 && hasty.due >= began(first) && !readsOf(first).includes(hidden)
       return isOpen ? { first, hasty } : []
     })
     const byPlace = choices.toSorted((left, right) => left.hasty.place - right.hasty.place)
@@ -163,15 +159,16 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     while (lessons.at(-1)?.choices.length === 0) {
       lessons.pop()
       const wrong = lessons.at(-1)?.choices.pop()
-      wrong?.hasty.predecessors.pop()
+      wrong?.hasty.predecessors?.pop()
     }
     const lesson = lessons.at(-1)
     if (lesson !== undefined) {
       const { first, hasty } = lesson.choices.at(-1)!
+      hasty.predecessors ??= []
       hasty.predecessors.push(first)
       for (const job of order.splice(lesson.length)) {
         job.place = -1
-        job.writes.forEach((version) => writtenTo(version).pop())
+        writesOf(job).forEach((version) => writtenTo(version).pop())
         next = Math.min(next, job.rank)
       }
     }
@@ -189,7 +186,7 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     const obstacle = obstacleTo(job)
     if (obstacle === undefined) {
       job.place = order.push(job) - 1
-      job.writes.forEach((version) => writtenTo(version).push(version))
+      writesOf(job).forEach((version) => writtenTo(version).push(version))
       path.pop()
       fruitless = order.length > furthest ? 0 : fruitless
       furthest = Math.max(furthest, order.length)
@@ -201,7 +198,7 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     }
     const known = path.findIndex((step) => step.job === obstacle.job)
     path.push(obstacle)
-    if (known !== -1 || obstacle.job.began > jobs[next]!.due) {
+    if (known !== -1 || began(obstacle.job) > jobs[next]!.due) {
       if (!resolve(path.slice(Math.max(0, known)))) {
         return undefined
       }
@@ -209,6 +206,19 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     }
   }
   return order.map(({ transaction }) => transaction)
+}
+
+/** The ranks of the jobs in each of `count` groups, in order. */
+const ranksBy = (jobs: ReadonlyArray<Job>, count: number, groupsOf: (job: Job) => ReadonlyArray<number>): Groups => {
+  const size = jobs.reduce((sum, job) => sum + groupsOf(job).length, 0)
+  const [groups, ranks] = [new IntList(size), new IntList(size)]
+  for (const job of jobs) {
+    for (const group of groupsOf(job)) {
+      groups.push(group)
+      ranks.push(job.rank)
+    }
+  }
+  return new Groups(count, groups, ranks)
 }
 
 /** The search gives up after this many steps without a longer schedule than ever before. */
@@ -230,47 +240,72 @@ interface Choice {
  * A transaction to schedule. Times are indexes of history entries.
  *
  * - `due`: when the transaction or its first reader ended. It had taken place by then.
- * - `reads`, `writes`: its external versions. An append also reads the element before it, if a list reveals that.
  * - `predecessors`: the jobs that conflicts have put before it.
  * - `rank`, `place`: its index among all jobs, and its index in the schedule or -1.
  */
 interface Job {
   readonly transaction: Transaction
-  readonly began: number
   readonly due: number
-  readonly reads: ReadonlyArray<number>
-  readonly writes: ReadonlyArray<number>
-  readonly predecessors: Array<Job>
   readonly rank: number
+  predecessors: Array<Job> | undefined
   place: number
 }
 
 /** The committed transactions, and the transactions of unknown outcome whose writes were read, sorted by `due`. */
 const jobsOf = (history: TransactionHistory): ReadonlyArray<Job> => {
-  const { initial, versions } = history
   const writers = lastWriters(history, ["ok", "info"], externalAccesses)
-  const dues = new Map<Transaction, number>()
+  const hasJob = new Uint8Array(history.transactions.length)
+  const jobs: Array<Job> = []
+  const observe = (transaction: Transaction | undefined, reader: Transaction): void => {
+    if (transaction !== undefined && hasJob[transaction.index] === 0) {
+      hasJob[transaction.index] = 1
+      jobs.push({ transaction, due: endOf(reader), rank: jobs.length, predecessors: undefined, place: -1 })
+    }
+  }
   for (const reader of history.committed) {
-    dues.set(reader, dues.get(reader) ?? endOf(reader))
+    observe(reader, reader)
     for (const { elements, version } of reader.microOperations) {
       for (const seen of elements ?? [version]) {
-        const writer = writers[seen]
-        if (writer !== undefined && !dues.has(writer)) {
-          dues.set(writer, endOf(reader))
-        }
+        observe(writers[seen], reader)
       }
     }
   }
+  return jobs
+}
+
+const began = ({ transaction }: Job): number => transaction.invocation.index
+
+/**
+ * The external versions that a job read. An append also reads the element before it, if a list reveals that. Like
+ * {@link writesOf}, they are not stored: two lists for each of a million jobs would take 100 MB.
+ */
+const versionsRead = (history: TransactionHistory): ((job: Job) => ReadonlyArray<number>) => {
+  const { initial, versions } = history
   const elementBefore = new Int32Array(versions.size).fill(-1)
   for (const [key, list] of listOrder(history).versions) {
     list.forEach((version, index) => (elementBefore[version] = list[index - 1] ?? versions.add(key, initial)))
   }
-  const extendsList = (write: MicroOperation): boolean =>
-    elementBefore[write.version] !== -1 && isWrite(write) && ownWriteBefore(write) === undefined
-  return Array.from(dues, ([transaction, due], rank): Job => {
-    const reading = [...transaction.externalReads, ...transaction.microOperations.filter(extendsList)]
-    const reads = reading.map(({ kind, version }) => (kind === "r" ? version : elementBefore[version]!))
-    const writes = transaction.externalWrites.map(({ version }) => version)
-    return { transaction, began: transaction.invocation.index, due, reads, writes, predecessors: [], rank, place: -1 }
-  })
+  return ({ transaction: { microOperations, status } }) => {
+    const read: Array<number> = []
+    for (const operation of microOperations) {
+      const { isExternal, kind, version } = operation
+      if (kind === "r" && isExternal && status === "ok") {
+        read.push(version)
+      } else if (kind === "w" && elementBefore[version] !== -1 && ownWriteBefore(operation) === undefined) {
+        read.push(elementBefore[version]!)
+      }
+    }
+    return read
+  }
+}
+
+/** The external versions that a job wrote. */
+const writesOf = ({ transaction }: Job): ReadonlyArray<number> => {
+  const written: Array<number> = []
+  for (const { isExternal, kind, version } of transaction.microOperations) {
+    if (kind === "w" && isExternal) {
+      written.push(version)
+    }
+  }
+  return written
 }

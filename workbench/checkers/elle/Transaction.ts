@@ -1,7 +1,7 @@
 /** Transactions over registers or lists as a history records them, and their order per client and in real time. */
 import { PairIndex } from "../../data/IntList.ts"
-import { type Call, calls, type History, type Operation } from "../../record/History.ts"
-import { ValueIndex } from "../../data/JsonValue.ts"
+import { type Call, type History, invocations, type Operation, pairs } from "../../record/History.ts"
+import { same, ValueIndex } from "../../data/JsonValue.ts"
 
 /**
  * The transactions of a history, in the order of their completions.
@@ -32,19 +32,40 @@ export const transactionHistory = (history: History, over: Objects = "registers"
 
   /** The latest micro-operation on each key in the list that is being parsed. */
   const latest: Array<MicroOperation | undefined> = []
+  /** The initial version of each key. */
+  const initials: Array<number> = []
+  /** The last list that was read of each key. Most reads repeat or extend it. */
+  const lastRead: Array<ReadonlyArray<number> | undefined> = []
+
+  const elementsOf = (key: number, items: unknown): ReadonlyArray<number> => {
+    if (!Array.isArray(items) || items.length === 0) {
+      return noElements
+    }
+    const last = lastRead[key] ?? noElements
+    const isKnown = (item: unknown, at: number): boolean =>
+      at < last.length && values.values[versions.second(last[at]!)] === item
+    return items.length === last.length && items.every(isKnown)
+      ? last
+      : (lastRead[key] = items.map((item, at) => (isKnown(item, at) ? last[at]! : versions.add(key, values.add(item)))))
+  }
+
   const parse = (list: unknown, transaction: Transaction): ReadonlyArray<MicroOperation> => {
     const operations = (Array.isArray(list) ? list : []).filter(isMicroOperation).map((part): MicroOperation => {
       const kind = part[0] === "r" ? "r" : "w"
       const key = keys.add(part[1])
-      const empty = versions.add(key, initial)
-      const versionOf = (value: unknown): number => versions.add(key, values.add(value))
-      const items = Array.isArray(part[2]) ? part[2] : []
-      const elements = over === "lists" && kind === "r" ? items.map(versionOf) : undefined
-      const version = elements === undefined ? versionOf(part[2] ?? null) : (elements.at(-1) ?? empty)
+      const empty = (initials[key] ??= versions.add(key, initial))
+      const elements = over === "lists" && kind === "r" ? elementsOf(key, part[2]) : undefined
+      const version =
+        elements === undefined ? versions.add(key, values.add(part[2] ?? null)) : (elements.at(-1) ?? empty)
       const previous = latest[key]
-      const isExternal = kind === "w" || previous === undefined
       const value = versions.second(version)
-      return (latest[key] = { transaction, kind, key, value, version, elements, previous, isExternal })
+      // Most micro-operations have no elements and no predecessor, and are smaller without these fields.
+      return (latest[key] =
+        previous !== undefined
+          ? { transaction, kind, key, value, version, isExternal: kind === "w", elements, previous }
+          : elements !== undefined
+            ? { transaction, kind, key, value, version, isExternal: true, elements }
+            : { transaction, kind, key, value, version, isExternal: true })
     })
     for (const operation of operations) {
       latest[operation.key] = undefined
@@ -56,14 +77,18 @@ export const transactionHistory = (history: History, over: Objects = "registers"
     return operations
   }
 
-  const transactions = calls(history)
-    .toSorted((left, right) => endOf(left) - endOf(right))
-    .map((call, index) => new Transaction(index, call, parse))
+  const counterparts = pairs(history)
+  const lastIndex = (invocation: Operation): number => counterparts.get(invocation)?.index ?? Infinity
+  const transactions = invocations(history)
+    .toSorted((left, right) => lastIndex(left) - lastIndex(right))
+    .map((invocation, index) => new Transaction(index, { invocation, completion: counterparts.get(invocation) }, parse))
   const committed = transactions.filter(({ status }) => status === "ok")
   const reads: Array<MicroOperation> = []
   committed.forEach(({ microOperations }) => microOperations.forEach((each) => isWrite(each) || reads.push(each)))
   return { over, transactions, committed, reads, keys, values, versions, initial }
 }
+
+const noElements: ReadonlyArray<number> = []
 
 /**
  * One transaction.
@@ -88,12 +113,11 @@ export class Transaction {
     this.status = completion === undefined || completion.type === "invoke" ? "info" : completion.type
     this.invocation = invocation
     this.completion = completion
-    const [requested, done] = [parse(invocation.value, this), parse((completion ?? invocation).value, this)]
-    // Histories have millions of micro-operations, so a request is only kept if it differs from its reply.
-    const isRepeated = ({ key, kind, version }: MicroOperation, at: number): boolean =>
-      kind === done[at]!.kind && (kind === "r" ? key === done[at]!.key : version === done[at]!.version)
-    this.requested = requested.length === done.length && requested.every(isRepeated) ? done : requested
-    this.microOperations = done
+    const reply = (completion ?? invocation).value
+    // Histories have millions of micro-operations, so a request is only parsed if it differs from its reply.
+    const requested = repeats(reply, invocation.value) ? undefined : parse(invocation.value, this)
+    this.microOperations = parse(reply, this)
+    this.requested = requested ?? this.microOperations
   }
 
   /** The first access to each key, if it is a read and the transaction committed. */
@@ -107,6 +131,23 @@ export class Transaction {
   }
 }
 
+/** Whether a reply has the micro-operations of its request, apart from the values that were read. */
+const repeats = (reply: unknown, request: unknown): boolean =>
+  Array.isArray(reply) &&
+  Array.isArray(request) &&
+  reply.length === request.length &&
+  request.every((asked, at) => {
+    const done: unknown = reply[at]
+    return (
+      asked === done ||
+      (Array.isArray(asked) &&
+        Array.isArray(done) &&
+        asked[0] === done[0] &&
+        same(asked[1], done[1]) &&
+        (asked[0] === "r" || same(asked[2], done[2])))
+    )
+  })
+
 /**
  * A read or write of a register or a list. An append is a write, and the last element is the value of a list.
  *
@@ -119,9 +160,9 @@ export interface MicroOperation {
   readonly value: number
   readonly version: number
   /** The versions in a list that was read, one for each element. */
-  readonly elements: ReadonlyArray<number> | undefined
+  readonly elements?: ReadonlyArray<number> | undefined
   /** The transaction's previous micro-operation on the same key. */
-  readonly previous: MicroOperation | undefined
+  readonly previous?: MicroOperation | undefined
   /** Whether this is a read without a previous micro-operation, or the transaction's last write to the key. */
   isExternal: boolean
 }

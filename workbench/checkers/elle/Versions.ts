@@ -74,7 +74,7 @@ export const versionOrder = (history: TransactionHistory, options: VersionOrderO
     return { graph: whole, cyclic: [] }
   }
   let trusted: typeof all = []
-  const cyclic: Array<AnomalyCase> = []
+  let cyclic: ReadonlyArray<AnomalyCase> = []
   for (const source of used) {
     const combined = [...trusted, source]
     const cycles = Digraph.cyclicComponents(graphOf(combined))
@@ -82,7 +82,7 @@ export const versionOrder = (history: TransactionHistory, options: VersionOrderO
       trusted = combined
     }
     const sources = combined.map(([name]) => name)
-    cyclic.push(...cycles.map((versions) => cyclicVersionsCase(history, versions, sources)))
+    cyclic = cyclic.concat(cycles.map((versions) => cyclicVersionsCase(history, versions, sources)))
   }
   return { graph: graphOf(trusted), cyclic }
 }
@@ -208,9 +208,15 @@ export const lastWriters = (
   history: TransactionHistory,
   outcomes: ReadonlyArray<Transaction["status"]>,
   { writes }: Pick<Accesses, "writes"> = allAccesses
-): Writers =>
-  firstWriters(history, history.transactions.filter(({ status }) => outcomes.includes(status)).toReversed(), writes)
-    .writers
+): Writers => {
+  const writers = Array<Transaction | undefined>(history.versions.size).fill(undefined)
+  for (const transaction of history.transactions) {
+    for (const { version } of outcomes.includes(transaction.status) ? writes(transaction) : []) {
+      writers[version] = transaction
+    }
+  }
+  return writers
+}
 
 /** The indexes of the committed transactions that read each version from another transaction. */
 export const readersOf = (history: TransactionHistory, { reads }: Accesses = externalAccesses): Groups => {
@@ -235,20 +241,34 @@ export interface ListOrder {
 
 /** The order of the elements of each list. Lists only grow at the end, so the longest list contains all others. */
 export const listOrder = ({ reads }: TransactionHistory): ListOrder => {
-  const lists = reads.filter(({ elements }) => elements !== undefined && elements.length > 0)
-  const byKey = Array.from(Map.groupBy(lists, ({ key }) => key).values(), (ofKey) =>
-    ofKey.toSorted((left, right) => left.elements!.length - right.elements!.length)
+  const longest = new Map<number, ReadonlyArray<number>>()
+  const disputed = new Set<number>()
+  for (const { elements, key } of reads) {
+    if (elements !== undefined && elements.length > 0) {
+      const known = longest.get(key) ?? elements
+      const [shorter, longer] = known.length > elements.length ? [elements, known] : [known, elements]
+      longest.set(key, longer)
+      if (!isPrefix(shorter, longer)) {
+        disputed.add(key)
+      }
+    }
+  }
+  const ofDisputed = Map.groupBy(
+    reads.filter(({ elements, key }) => disputed.has(key) && elements!.length > 0),
+    ({ key }) => key
   )
   return {
-    versions: new Map(byKey.map((ofKey) => [ofKey[0]!.key, [...new Set(ofKey.at(-1)!.elements)]])),
-    incompatible: byKey.flatMap((ofKey) => {
-      const longer = ofKey.findIndex(({ elements }, at) =>
-        ofKey[at - 1]?.elements!.some((element, index) => element !== elements![index])
-      )
-      return longer === -1 ? [] : [[ofKey[longer - 1]!, ofKey[longer]!] as const]
+    versions: new Map(Array.from(longest, ([key, elements]) => [key, [...new Set(elements)]])),
+    incompatible: Array.from(ofDisputed.values(), (ofKey) => {
+      const sorted = ofKey.toSorted((left, right) => left.elements!.length - right.elements!.length)
+      const longer = sorted.findIndex(({ elements }, at) => at > 0 && !isPrefix(sorted[at - 1]!.elements!, elements!))
+      return [sorted[longer - 1]!, sorted[longer]!] as const
     })
   }
 }
+
+const isPrefix = (shorter: ReadonlyArray<number>, longer: ReadonlyArray<number>): boolean =>
+  shorter === longer || shorter.every((element, index) => element === longer[index])
 
 /** Links each version to the next, and the last version that was read to all unread appends, whose order is unknown. */
 export const versionGraph = (history: TransactionHistory, { versions }: ListOrder): Digraph.Digraph => {

@@ -1,5 +1,6 @@
 /** One case of an anomaly: its fields in the results, its finding, and its picture. */
 import { Array as Arrays, Order, Schema } from "effect"
+import { maxOf } from "../../data/Extremes.ts"
 import type { Anomaly, Picture } from "../Verdict.ts"
 import { getOrInsert } from "../../data/MultiMap.ts"
 import { type Finding, found } from "../findings/Finding.ts"
@@ -91,7 +92,7 @@ export const smallest = (cases: ReadonlyArray<AnomalyCase>, observations: Observ
     getOrInsert(sizes, operation, () => JSON.stringify(operation.value)?.length ?? 0)
   const rank = ({ operations }: AnomalyCase): ReadonlyArray<number> => [
     operations.reduce((sum, operation) => sum + sizeOf(operation), 0),
-    Math.max(...operations.map(({ index }) => index))
+    maxOf(operations.map(({ index }) => index))
   ]
   const example = Arrays.sortWith(cases, rank, Order.Array(Order.Number))[0]!
   const picture = draw(example, observations)
