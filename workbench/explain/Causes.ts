@@ -1,14 +1,36 @@
 /** Finds the cause of an anomaly in the records of the network and the stores. Most anomalies have only their steps. */
 import type { Anomaly } from "../checkers/Verdict.ts"
+import { minOf } from "../data/Extremes.ts"
 import type { Call } from "../record/History.ts"
 import { arrival } from "../record/Replies.ts"
 import { isBetweenServers, isRequest } from "../record/Trace.ts"
-import { endOf, type Reason, type Run, sentDuring, sentOf } from "./IndexedRun.ts"
-import type { Proof } from "./Proof.ts"
+import { isOfMessage } from "../world/faults/Intervention.ts"
+import { endOf, index, type Reason, type Run, sentDuring, sentOf, type Setting } from "./IndexedRun.ts"
+import * as Proof from "./Proof.ts"
 import * as Stores from "./Stores.ts"
 import * as Traffic from "./Traffic.ts"
 
-export const find = (run: Run, { finding }: Anomaly, proof: Proof): Reason | undefined => {
+/**
+ * The anomaly with the fewest operations. Of several, one without a stale read is preferred, because a stale read would
+ * hide another cause.
+ */
+export const clearest = (run: Run, alike: ReadonlyArray<Anomaly>): Anomaly => {
+  const fewest = minOf(alike.map(({ operations }) => operations.length))
+  const smallest = alike.filter(({ operations }) => operations.length === fewest).slice(0, 5)
+  const isFresh = (anomaly: Anomaly) => !Stores.hasStaleRead(run, Proof.make(run, anomaly, true))
+  return (smallest.length > 1 ? smallest.find(isFresh) : undefined) ?? smallest[0]!
+}
+
+/** Whether another run has these anomalies for the same reason. A lost update and a stale read are different bugs. */
+export const isKept = ({ cause }: Anomaly, alike: ReadonlyArray<Anomaly>, setting: Setting): boolean => {
+  if (cause?.kind !== "blind-write" && cause?.kind !== "overtaken-write" && cause?.kind !== "stale-read") {
+    return true
+  }
+  const run = index(setting)
+  return Stores.reasonFor(run, Proof.make(run, clearest(run, alike), true))?.cause.kind === cause.kind
+}
+
+export const find = (run: Run, { finding }: Anomaly, proof: Proof.Proof): Reason | undefined => {
   switch (finding?.kind) {
     case "endless-messages":
       return Traffic.repetition(run)
@@ -54,7 +76,9 @@ const failedHandler = ({ nodeOf, nodes, trace }: Run, calls: ReadonlyArray<Call>
 }
 
 /** A node that stopped answering, if it received requests for long enough after its last reply. */
-const silence = ({ periods, trace: { messages, replyTo } }: Run, node: string): Reason | undefined => {
+const silence = (run: Run, node: string): Reason | undefined => {
+  const { faults = {}, interventions = [], periods } = run
+  const { messages, replyTo } = run.trace
   const last = messages.findLast(({ message }) => message.src === node && message.body.in_reply_to !== undefined)
   const arrived = messages
     .filter(({ message, receivedAt = -1 }) => message.dest === node && receivedAt > (last?.position ?? -1))
@@ -64,7 +88,11 @@ const silence = ({ periods, trace: { messages, replyTo } }: Run, node: string): 
   if (open.every(isBetweenServers) || open.length < 2 || end - arrival(first) < timeout) {
     return undefined
   }
+  // The history does not record faults of single messages, nor those that last for the whole test.
+  const isUnrecorded =
+    interventions.some(isOfMessage) || Object.values<number>(faults).some((probability) => probability > 0)
   const wasFaulty = (until: number) =>
+    isUnrecorded ||
     periods.some(({ from, to = Infinity }) => from <= until && to >= Math.min(last?.sent ?? Infinity, arrival(first)))
   const spoke = messages.findLast(({ message, position }) => message.src === node && position < first.receivedAt!)
   const next = arrived.find(({ receivedAt }) => receivedAt! > (spoke?.position ?? -1))!

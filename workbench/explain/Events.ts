@@ -4,6 +4,7 @@ import { list } from "../data/list.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import { inWords, isOutage, linksOf, type Period } from "../record/FaultsInForce.ts"
 import { isClient } from "../record/isClient.ts"
+import { linkNumbers } from "../record/Journal.ts"
 import type { Traced } from "../record/Trace.ts"
 import type { ClockSetting } from "../world/time/VirtualTime.ts"
 import type { FaultEvent } from "./Explanation.ts"
@@ -21,6 +22,8 @@ export interface Event {
   readonly traced?: Traced
   /** Whether `traced` arrives here. A message that goes to a client or has not arrived is an event when it is sent. */
   readonly isArrival?: boolean
+  /** The milliseconds that an intervention chose for the way of the message. */
+  readonly delay?: number | undefined
   readonly fault?: Fault
   readonly reaction?: Reactions.Reaction | undefined
 }
@@ -35,6 +38,7 @@ export interface Fault extends FaultEvent {
 export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): ReadonlyArray<Event> => {
   const { journal, originNanos, trace } = run
   const reactions = Reactions.of(run)
+  const delays = delaysOf(run)
   const events: Array<Event> = []
   for (let order = 0; order <= end; order++) {
     const { event, message, timeNanos } = journal[order]!
@@ -43,7 +47,8 @@ export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): Read
     const isArrival = event === "recv"
     if (messages.has(traced) && isArrival !== isWhenSent && !(isArrival && trace.crashAt(message.dest, order))) {
       const [time, node] = [Math.round(timeNanos - originNanos), isArrival ? message.dest : message.src]
-      events.push({ order, time, node, traced, isArrival, reaction: reactions.at.get(order) })
+      const delay = isArrival && order !== traced.receivedAt ? undefined : delays.get(traced)
+      events.push({ order, time, node, traced, isArrival, delay, reaction: reactions.at.get(order) })
     }
   }
   const own = reactions.own.map((reaction): Event => ({
@@ -68,6 +73,17 @@ export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): Read
   return [...faults, ...restarts, ...own, ...events]
     .filter(({ order }) => order < end + 1)
     .toSorted((left, right) => left.order - right.order || left.time - right.time)
+}
+
+const delaysOf = ({ interventions = [], trace }: Run): ReadonlyMap<Traced, number | undefined> => {
+  const chosen = new Map(
+    interventions.flatMap((each) =>
+      each.what === "delay" ? [[`${each.src} ${each.dest} ${each.nth}`, each.millis]] : []
+    )
+  )
+  const numberOf = linkNumbers()
+  const delayOf = ({ message: { dest, src } }: Traced) => chosen.get(`${src} ${dest} ${numberOf(src, dest)}`)
+  return new Map(chosen.size === 0 ? [] : trace.messages.map((traced) => [traced, delayOf(traced)]))
 }
 
 type Timed = readonly [time: number, fault: Fault]

@@ -76,8 +76,7 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
   }
   const run = index(setting)
   const proofs = Array.from(Map.groupBy(anomalies, ({ name }) => name).values(), (alike): Evidence => {
-    const smallest = alike.reduce((least, next) => (next.operations.length < least.operations.length ? next : least))
-    return { ...explain(run, smallest, true), count: alike.length }
+    return { ...explain(run, Causes.clearest(run, alike), true), count: alike.length }
   })
   // An anomaly without operations, such as "nothing was tested", is usually a consequence of the others.
   const size = ({ operations }: Evidence) => (operations.length === 0 ? Number.MAX_SAFE_INTEGER : operations.length)
@@ -200,14 +199,13 @@ const faultsOf = (
   const times = calls.flatMap(entries).map(({ time }) => time)
   const [first, last] = [calls.every(({ invocation }) => invocation.final) ? -Infinity : minOf(times), maxOf(times)]
   const events = rows.flatMap(Rows.ownEvents)
-  const culprits = events
-    .map(({ traced }) => traced && run.trace.fateOf(traced))
-    .map((fate) => fate?.kind === "lost" && fate.fault?.from)
+  const fates = events.map(({ traced }) => traced && run.trace.fateOf(traced))
+  const culprits = new Set(fates.map((fate) => fate?.kind === "lost" && fate.fault?.from))
   const periods = run.periods.filter((period) =>
     rows.length === 0
       ? period.from <= last && (period.to ?? Infinity) >= first
       : events.some(({ fault }) => fault?.periods.includes(period)) ||
-        (period.effect === "lost" && culprits.includes(period.from))
+        (period.effect === "lost" && culprits.has(period.from))
   )
   const faults = periods.slice(0, maxFaults).map((period) => inWords(period, new Set(calls.map(run.nodeOf))))
   return faults.length === 0 ? {} : { faults, faultsLeftOut: periods.length - faults.length }

@@ -72,11 +72,10 @@ const table = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
   const rows = steps.map((step, at) => {
     const time = seconds(step.time) === seconds(steps[at - 1]?.time ?? Number.NaN) ? "" : seconds(step.time)
     const what = step.event ? `── ${step.text}` : `${routeOf(step).padEnd(routeWidth)}  ${step.text}`
-    const notes = [
-      ...step.changes.map(changeText),
-      ...step.logged.map(({ node, text }) => `${node} logs: ${text}`),
-      ...step.notes
-    ]
+    const notes = step.changes.map(changeText).concat(
+      step.logged.map(({ node, text }) => `${node} logs: ${text}`),
+      step.notes
+    )
     return { line: `  ${step.isWrong ? "✗" : " "} ${String(at + 1).padStart(2)} ${time.padStart(9)}  ${what}`, notes }
   })
   const column = rows.reduce(

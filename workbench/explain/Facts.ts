@@ -38,7 +38,7 @@ export const find = (run: Run, { proof, reaches }: Subject, rows: ReadonlyArray<
   return [
     ...ofWrites.toSorted((left, right) => isStrong(right) - isStrong(left)).slice(0, 2),
     ...overlaps(context, asked).slice(0, 2),
-    ...unanswered(context, asked).slice(0, 1)
+    ...unanswered(context, asked)
   ]
 }
 
@@ -104,7 +104,8 @@ const knowledge = (context: Context, reach: Reach, answer: Traced, what: string)
       ) &&
       `No change was seen in the variables of ${node} when ${arrived.length > 1 ? "they" : "it"} arrived.`
   ]
-  return { kind: "reached", text: `Between ${what} and the answer of ${node}, ${parts.filter(Boolean).join(" ")}` }
+  const text = `Between ${what} and the answer of ${node}, ${parts.filter(Boolean).join(" ")}`
+  return { kind: "reached", text, row: arrived.map(rowOf).find((row) => row !== undefined) }
 }
 
 const hasArrived = ({ receivedAt = Infinity }: Traced, answer: Traced): boolean => receivedAt < answer.position
@@ -143,9 +144,12 @@ const overlaps = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): Readon
 const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
   asked
     .filter((request) => run.trace.replyTo(request) === undefined)
+    .slice(0, 1)
     .map((request) => {
       const [{ body, dest }, row] = [request.message, rowOf(request)]
-      return { kind: "unanswered", text: `${dest} never answered the ${body.type} of ${steps([row])}.`, row }
+      const f = run.calls.find((call) => run.requestsOf(call).includes(request))?.invocation.f ?? body.type
+      const so = f === body.type ? "" : `, so the ${f} that it belongs to did not succeed`
+      return { kind: "unanswered", text: `${dest} never answered the ${body.type} of ${steps([row])}${so}.`, row }
     })
 
 /** Names rows by their indexes, of which `undefined` is not shown: `steps 3 and 6`. */
@@ -154,5 +158,5 @@ const steps = (indexes: ReadonlyArray<number | undefined>): string => {
     .flatMap((at) => (at === undefined ? [] : at + 1))
     .toSorted((left, right) => left - right)
   const named = numbers.length > 5 || indexes.includes(undefined) ? [...numbers.slice(0, 3), "others"] : numbers
-  return numbers.length === 0 ? "not shown" : `${named.length > 1 ? "steps" : "step"} ${list(named.map(String))}`
+  return numbers.length === 0 ? "not shown" : `${numbers.length > 1 ? "steps" : "step"} ${list(named.map(String))}`
 }

@@ -5,6 +5,7 @@
  * Bodies of messages between nodes are only compared as a whole, so the choice does not depend on their form.
  */
 import { Function } from "effect"
+import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
 import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import { type Event, upTo } from "./Events.ts"
@@ -33,26 +34,22 @@ export interface Subject {
 
 /** The rows, and the number of messages and faults up to the last row that they leave out. */
 export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArray<Row>; readonly leftOut: number } => {
-  const { answer, isSmall, requests, wrong } = subject.proof
+  const { answer, isSmall, wrong } = subject.proof
   const { messages, replyTo } = run.trace
-  const pinned = new Set([...requests.flatMap((each) => [each, replyTo(each) ?? each]), ...subject.cited])
-  const lastOf = (each: Traced) => (isClient(each.message.dest) ? each.position : (each.receivedAt ?? each.position))
+  const pinned = pinnedOf(run, subject)
   // Without a wrong message, the absence of one may be the anomaly, up to the end of the run.
   const isOpenEnded = pinned.size === 0 || (isSmall && wrong.length === 0)
-  const end = isOpenEnded ? run.journal.length - 1 : [...pinned].reduce((last, each) => Math.max(last, lastOf(each)), 0)
-  const since = isSmall ? 0 : [...pinned].reduce((first, { position }) => Math.min(first, position), Infinity)
+  const end = isOpenEnded ? run.journal.length - 1 : maxOf(Array.from(pinned, shownAt))
+  const first = messages.find((each) => pinned.has(each))
+  const [since, sinceTime] = isSmall ? [-Infinity, -Infinity] : [first?.position ?? Infinity, first?.sent ?? Infinity]
   const before = messages.filter((each) => each.position <= end && !run.isSetup(each))
   const candidates = isSmall ? withoutNoise(run, before, pinned, end, answer !== undefined) : before
 
   const rankOf = ranking(run, subject, pinned)
-  const wanted = candidates.filter((each) => isSmall || (each.position >= since && rankOf({ traced: each }) < far))
+  const wanted = candidates.filter((each) => each.position >= since && rankOf({ traced: each }) < far)
   const all = upTo(run, end, new Set([...wanted, ...wanted.flatMap((each) => replyTo(each) ?? [])]))
-  const isRecent = ({ fault, order }: Event) =>
-    order >= since ||
-    fault?.periods.some(
-      ({ to = Infinity }) => to >= (messages.find((each) => each.position === since)?.sent ?? Infinity)
-    )
-  const events = all.filter((event) => isOfLinks(event) || isRecent(event))
+  const isInForce = ({ fault }: Event) => fault?.periods.some(({ to = Infinity }) => to >= sinceTime)
+  const events = all.filter((event) => event.order >= since || isInForce(event))
 
   const rank = ({ answer, event }: Row) => Math.min(rankOf(event), answer ? rankOf(answer) : far)
   const room = isSmall ? 30 : 15
@@ -79,6 +76,20 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   return { rows, leftOut: hidden.length }
 }
 
+/** The messages that are always shown. If no write can be followed, they include the last news before the answer. */
+const pinnedOf = ({ trace }: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
+  const { answer, isSmall, requests } = proof
+  const isNews = (each: Traced) =>
+    each.message.dest === answer!.message.src &&
+    isBetweenServers(each) &&
+    (each.receivedAt ?? Infinity) < answer!.position
+  const news = answer === undefined || isSmall || reaches.length + cited.length > 0 ? [] : trace.messages.filter(isNews)
+  return new Set([...requests, ...requests.flatMap((each) => trace.replyTo(each) ?? []), ...cited, ...news.slice(-3)])
+}
+
+const shownAt = (each: Traced): number =>
+  isClient(each.message.dest) ? each.position : (each.receivedAt ?? each.position)
+
 /** The events of a row, including those that are folded into it. */
 export const eventsIn = (row: Row): ReadonlyArray<Event> => [row, ...row.repeats].flatMap(ownEvents)
 
@@ -93,7 +104,7 @@ export const changesIn = (run: Run, row: Row) =>
 /** Whether a message has no field besides its type and ids. */
 export const isBare = ({ message }: Traced): boolean => fieldsOf(message.body).length === 0
 
-const isOfLinks = ({ fault }: Event): boolean => fault?.kind === "cut" || fault?.kind === "heal"
+const isOfLinks = ({ fault }: Partial<Event>): boolean => fault?.kind === "cut" || fault?.kind === "heal"
 
 /**
  * The request of a client from which each message follows, by the id of the message. A message is taken to follow from
@@ -136,7 +147,6 @@ const withoutNoise = (
     const isQuiet = Reactions.isQuiet(Reactions.of(run).at.get(request.receivedAt ?? -1))
     return origin !== undefined && origin.sent >= finalTime && !pinned.has(origin) && isRead && isQuiet
   }
-  const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${contentOf(traced)}`
   const hasArrived = ({ receivedAt = Infinity }: Traced) => receivedAt <= end
   const delivered = new Set(messages.filter(hasArrived).map(keyOf))
   const isSpare = (traced: Traced) =>
@@ -146,6 +156,8 @@ const withoutNoise = (
     delivered.has(keyOf(traced))
   return messages.filter((each) => pinned.has(each) || !(isOtherFinal(each) || isSpare(each)))
 }
+
+const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${contentOf(traced)}`
 
 /** The rank of events that are too far from the proof to be shown if there is no room for all. */
 const far = 9
@@ -161,25 +173,23 @@ const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Trac
     reaches.slice(-3).flatMap((reach) => {
       const own = [...reach.carriers].filter(({ message }) => message.src === reach.request.message.dest)
       const firsts = Map.groupBy(own, ({ message, received }) => `${message.dest} ${received === undefined}`)
-      return [...chainTo(reach, reader), ...Array.from(firsts.values(), ([first]) => first!)]
+      return chainTo(reach, reader).concat(Array.from(firsts.values(), ([first]) => first!))
     })
   )
-  return ({ fault, node, reaction, traced }: Partial<Event>): number => {
-    const isActive = !Reactions.isQuiet(reaction)
+  return (event: Partial<Event>): number => {
+    const { fault, node = "", reaction, traced } = event
     if (traced === undefined) {
-      const isNear = isSmall || (fault?.nodes ?? [node!]).some((each) => concerned.has(each))
-      return fault
-        ? isNear || fault.nodes.length === 0 || fault.kind === "cut" || fault.kind === "heal"
-          ? 1
-          : far
-        : isNear
-          ? 3
-          : far
+      const nodes = fault?.nodes ?? [node]
+      const isNear = isSmall || isOfLinks(event) || nodes.length === 0 || nodes.some((each) => concerned.has(each))
+      return !isNear ? far : fault ? 1 : 3
     }
     const { dest, id, src } = traced.message
     const origin = originsOf(run)[id]
     if (pinned.has(traced) || (isSmall && !isBetweenServers(traced) && (origin ?? traced).sent < finalTime)) {
       return 0
+    }
+    if (isSmall && (event.delay !== undefined || (event.isArrival && event.order !== traced.receivedAt))) {
+      return 1
     }
     if (
       ways.has(traced) ||
@@ -188,7 +198,7 @@ const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Trac
       return 2
     }
     const isNews = dest === reader && reaches.some(({ carriers }) => carriers.has(traced))
-    return isNews || (isSmall && isActive) ? 3 : isSmall ? 4 : far
+    return isNews || (isSmall && !Reactions.isQuiet(reaction)) ? 3 : isSmall ? 4 : far
   }
 }
 
@@ -276,8 +286,9 @@ const fold = (
 /** Rows are alike if their messages have the same ends, types and fates, and the same if all else is equal too. */
 const signature = (run: Run, row: Row, isExact: boolean): string =>
   JSON.stringify(
-    ownEvents(row).map(({ isArrival, node, order, reaction, traced }) => [
+    ownEvents(row).map(({ delay, isArrival, node, order, reaction, traced }) => [
       node,
+      delay,
       isExact && [changesIn(run, row).map(({ text }) => text), reaction?.logged],
       traced && [
         [traced.message.src, traced.message.dest].map((end) => (isClient(end) ? "client" : end)),

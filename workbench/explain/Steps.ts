@@ -1,9 +1,7 @@
 /** Puts the rows of an explanation into words. */
-import { Function } from "effect"
 import { truncate } from "../../src/protocol/Text.ts"
 import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
-import { linkNumbers } from "../record/Journal.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Crash } from "../world/disk/SimulatedDisk.ts"
 import type { Event } from "./Events.ts"
@@ -94,7 +92,7 @@ const sentOf = ({ trace }: Run, traced: Traced, asked?: string): Sent => {
   return { id, src, dest, type: String(body.type), text, fate: trace.fateOf(traced).kind }
 }
 
-const fateNotes = (run: Run, { isArrival, node, order, time, traced }: Event): ReadonlyArray<string> => {
+const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Event): ReadonlyArray<string> => {
   if (traced === undefined) {
     return []
   }
@@ -102,12 +100,12 @@ const fateNotes = (run: Run, { isArrival, node, order, time, traced }: Event): R
     ({ effect, nodes, struckAt, to = Infinity }) =>
       effect === "paused" && nodes.includes(node) && struckAt < time && time < to
   )
-  const [delay, newer] = [delaysOf(run).get(traced), Stores.newerThan(run, traced)]
+  const newer = Stores.newerThan(run, traced)
   return [
     !isArrival && !isClient(traced.message.dest) && whyNotThere(run, traced),
     isArrival === true && order !== traced.receivedAt && "DUPLICATE: arrives once more",
     isArrival === true && isPaused && `waits: ${node} is paused`,
-    delay !== undefined && order === traced.receivedAt && `DELAYED by ${Number(delay.toFixed(1))} ms`,
+    delay !== undefined && `DELAYED: takes ${Number(delay.toFixed(1))} ms`,
     newer !== undefined && `OUT OF DATE: the store has ${newer}`,
     isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && "NEVER ANSWERED"
   ].filter((note) => note !== false)
@@ -127,21 +125,6 @@ const whyNotThere = ({ trace }: Run, traced: Traced): string => {
     fault: "LOST during a fault"
   }[fate.by]
 }
-
-/** The milliseconds that interventions chose for single messages. */
-const delaysOf = Function.memoize(({ interventions = [], trace }: Run): ReadonlyMap<Traced, number> => {
-  const delays = interventions.flatMap((each) =>
-    each.what === "delay" ? [[`${each.src} ${each.dest} ${each.nth}`, each.millis] as const] : []
-  )
-  const [chosen, numberOf] = [new Map(delays), linkNumbers()]
-  return new Map(
-    (chosen.size === 0 ? [] : trace.messages).flatMap((traced) => {
-      const { dest, src } = traced.message
-      const millis = chosen.get(`${src} ${dest} ${numberOf(src, dest)}`)
-      return millis === undefined ? [] : [[traced, millis] as const]
-    })
-  )
-})
 
 /** A message is shown when it arrives, so the reader must be told if its sender has moved on since it sent it. */
 const orderNotes = (

@@ -1,7 +1,9 @@
 /** Finds lost updates and stale reads in the log of the key-value stores, whose messages have a known form. */
 import { Function } from "effect"
 import { canonical, label, same } from "../data/JsonValue.ts"
+import { maxOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
+import type { Call } from "../record/History.ts"
 import { arrival, reaction } from "../record/Replies.ts"
 import type { Traced } from "../record/Trace.ts"
 import * as Accesses from "../world/stores/Accesses.ts"
@@ -11,21 +13,28 @@ import type { Proof } from "./Proof.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
- * A write that replaced a write of the proof unseen, or any write if the proof names none, as that of a counter does.
- * Otherwise an old value that a node read during a wrong operation.
+ * A write that replaced a write of the proof unseen. If the proof names no write, as that of a counter does, any such
+ * write that can have had an effect on it. Otherwise an old value that a node read during a wrong operation.
  */
-export const reasonFor = (run: Run, { blamed, calls, changing }: Proof): Reason | undefined => {
-  const isDuring = (some: typeof calls, { message, sent }: Traced) =>
-    some.some((call) => run.nodeOf(call) === message.src && call.invocation.time <= sent && sent <= endOf(call))
-  const end = calls.reduce((last, call) => Math.max(last, endOf(call)), -Infinity)
-  const undone = overwritesOf(run).filter(({ newer }) => newer.answer.sent <= end)
-  const overwrite =
-    undone.find(({ newer }) => isDuring(calls, newer.last!.asked)) ?? (changing.length === 0 ? undone[0] : undefined)
-  const stale = accessesOf(run).find((access) => isStale(access) && isDuring(blamed, access.asked))
+export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
+  const { calls, changing } = proof
+  const begin = calls.every(({ invocation }) => invocation.final) ? -Infinity : calls[0]!.invocation.time
+  const end = maxOf(calls.map(endOf))
+  const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
+  const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
+  const overwrite = related.find(({ newer }) => !same(newer.value, newer.last!.value)) ?? related[0]
+  const stale = staleReadIn(run, proof)
   return overwrite?.reason ?? (stale && staleRead(stale))
 }
 
-export const causeKinds: ReadonlySet<string | undefined> = new Set(["blind-write", "overtaken-write", "stale-read"])
+/** Whether a store gave an old value to a node during a wrong operation. */
+export const hasStaleRead = (run: Run, proof: Proof): boolean => staleReadIn(run, proof) !== undefined
+
+const staleReadIn = (run: Run, { blamed }: Proof): Access | undefined =>
+  accessesOf(run).find((access) => isDuring(run, blamed, access.asked) && isStale(access))
+
+const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }: Traced): boolean =>
+  calls.some((call) => call.invocation.time <= sent && sent <= endOf(call) && nodeOf(call) === message.src)
 
 /** The key that a request to a store changed, if any. */
 export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
@@ -106,8 +115,6 @@ const isStale = ({ answer, isRead, last, value }: Access): boolean =>
 /** The writes that replaced another value unseen, in keys that nodes read. */
 const overwritesOf = Function.memoize((run: Run) => {
   const all = accessesOf(run)
-  const userOf = ({ asked, place }: Access) => `${asked.message.src} ${place.store} ${place.key}`
-  const answeredAt = ({ answer }: Access) => answer.receivedAt ?? Infinity
   const byUser = Map.groupBy(
     all.toSorted((left, right) => answeredAt(left) - answeredAt(right) || 0),
     userOf
@@ -123,10 +130,14 @@ const overwritesOf = Function.memoize((run: Run) => {
     const replaces = asked.message.body.type === "write" && last !== undefined && readKeys.has(place.key)
     const reason = replaces && last.asked !== asked ? undo(last, newer, basisOf) : undefined
     // A write of the value that is there loses nothing, unless both writes are updates of the same older value.
-    const isHarmless = same(last?.value, value) && !(isUpdate(newer, basisOf(newer)) && isUpdate(last!, basisOf(last!)))
-    return reason === undefined || isHarmless ? [] : { newer, reason }
+    const areUpdates = () => [newer, last!].every((write) => isUpdate(write, basisOf(write)))
+    return reason !== undefined && (!same(last!.value, value) || areUpdates()) ? { newer, reason } : []
   })
 })
+
+const userOf = ({ asked, place }: Access) => `${asked.message.src} ${place.store} ${place.key}`
+
+const answeredAt = ({ answer }: Access) => answer.receivedAt ?? Infinity
 
 /** Whether a node sent a write as soon as it had read the key. */
 const isUpdate = (write: Access, basis: Access | undefined): boolean =>

@@ -92,9 +92,9 @@ export const commonest = ({ trace }: Run): Reason | undefined => {
 export const slowRoute = (run: Run): Reason | undefined => {
   const { journal, nodes, requestsOf, workload } = run
   const writes = run.calls.filter(({ invocation }) => workload.written?.(invocation).length === 1)
+  const isEverywhere = (informed: ReadonlyMap<string, unknown>) => nodes.every((node) => informed.has(node))
   const routes = writes.slice(writes.length / 2, writes.length / 2 + sampleSize).flatMap((write) => {
     const request = requestsOf(write).find(({ received }) => received !== undefined)
-    const isEverywhere = (informed: ReadonlyMap<string, unknown>) => nodes.every((node) => informed.has(node))
     const reached = request && reach(run, request, journal.length, isEverywhere)
     const hops = reached && isEverywhere(reached.informed) ? chainTo(reached, [...reached.informed.keys()].at(-1)!) : []
     const { value } = workload.written!(write.invocation)[0]!

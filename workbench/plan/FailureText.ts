@@ -78,7 +78,6 @@ const problems = (report: TestReport, program: ReadonlyArray<string>): ReadonlyA
   const { smallest, stored, valid, warnings } = report
   const found = valid ? [] : problemsOf(report)
   // That nothing was tested follows from the other problems, if there are any.
-  const isTested = (each: Evidence) => Finding.description(each).isUntested !== true
   const all = found.some(isTested) ? found.filter(isTested) : found
   if (smallest?.evidence?.explanation !== undefined) {
     const replay = stored === undefined ? [] : [...program, "replay", `${stored}/${smallestFolder}`]
@@ -102,6 +101,8 @@ const problems = (report: TestReport, program: ReadonlyArray<string>): ReadonlyA
       .flatMap((each) => (each.explanation ? `  ${oneLine(each)}` : EvidenceText.lines(each)))
   ]
 }
+
+const isTested = (each: Evidence) => Finding.description(each).isUntested !== true
 
 /**
  * The command that tells more about a stored run with anomalies. Shrinking processes takes long enough to be left to

@@ -1,10 +1,8 @@
 /** Finds the smallest run that fails in the same way as another. It is easier to read than the original. */
 import { Array, Cause, Duration, Effect, Order } from "effect"
-import type { Anomaly, Verdict } from "../checkers/Verdict.ts"
+import type { Verdict } from "../checkers/Verdict.ts"
+import * as Causes from "../explain/Causes.ts"
 import * as Evidence from "../explain/Evidence.ts"
-import { index } from "../explain/IndexedRun.ts"
-import * as Proof from "../explain/Proof.ts"
-import * as Stores from "../explain/Stores.ts"
 import * as Intervention from "../world/faults/Intervention.ts"
 import { nodesOf, type TestOptions } from "../run/TestOptions.ts"
 import type { Progress, TestRecord } from "../run/TestProgram.ts"
@@ -48,23 +46,16 @@ export const findSmallest = Effect.fn("findSmallest")(function* (
     return undefined
   }
   const { name } = problem
-  /** A lost update and a stale read give the same wrong total, but they are different bugs. */
-  const isAlike = (options: TestOptions, record: TestRecord, found: ReadonlyArray<Anomaly>): boolean => {
-    const named = found.filter((anomaly) => anomaly.name === name)
-    if (named.length === 0 || !Stores.causeKinds.has(problem.cause?.kind)) {
-      return true
-    }
-    const run = index({ ...record, ...options, workload: workloads[workload] })
-    const smallest = named.reduce((least, next) => (next.operations.length < least.operations.length ? next : least))
-    return Stores.reasonFor(run, Proof.make(run, smallest, true))?.cause.kind === problem.cause?.kind
-  }
   const runOf = (
     options: TestOptions,
     record: TestRecord,
     found: Pick<Verdict, "anomalies" | "warnings">
   ): Shrink.Run => {
     const anomalies = problemsOf({ ...found, strict })
-    return { options, record, anomalies: isAlike(options, record, anomalies) ? anomalies : [] }
+    const alike = anomalies.filter((anomaly) => anomaly.name === name)
+    const isKept =
+      alike.length > 0 && Causes.isKept(problem, alike, { ...record, ...options, workload: workloads[workload] })
+    return { options, record, anomalies: isKept ? anomalies : [] }
   }
   const once = (options: TestOptions) =>
     execute({ ...plan, options }).pipe(

@@ -87,7 +87,7 @@ const causes = {
       : "Every hop takes time. To which nodes could a node send a value, so that it needs fewer hops?"
   ],
   "stale-read": ({ key, newer, node, store, value }: Place & { node: string; value: string; newer: Write }) => [
-    `${store} answered ${node} with an old value of ${key}, ${value}: ${newer.node} had ` +
+    `${store} answered ${node} ${value === "none" ? `that ${key} does not exist` : `with an old value of ${key}, ${value}`}: ${newer.node} had ` +
       `changed it to ${newer.value} at ${seconds(newer.at)}. That store may return old values`,
     "What makes sure that the store answers with its latest value?",
     "seq-kv shows a node everything up to the last change that the node made itself. Writing the value that a key has already is no change. So write another one each time, such as a growing number, and then read."
@@ -100,7 +100,9 @@ const causes = {
   "blind-write": ({ key, newer, older, read, store }: Replacement & { read?: string }) => [
     `At ${seconds(newer.at)} ${newer.node} wrote ${key} = ${brief(newer.value)} to ${store} over the ${brief(older.value)} ` +
       `that ${newer.node === older.node ? "it" : older.node} had written at ${seconds(older.at)}` +
-      (read === undefined ? "" : `. The last value that ${newer.node} had read there was ${brief(read)}`),
+      (read === undefined
+        ? ""
+        : `. When ${newer.node} had last read that key, it got ${read === "none" ? "no value" : brief(read)}`),
     ...compareAndSet
   ]
 }

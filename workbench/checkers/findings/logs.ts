@@ -182,7 +182,7 @@ export const logs = {
     meaning:
       "A record was acknowledged, and no successful poll returned it. A poll fails if the commit after it fails.",
     sentence: (facts: OneRecord) =>
-      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no client both polled it and finished that operation`,
+      `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no successful poll contains it`,
     questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
     blames: "none"
   },

@@ -362,12 +362,7 @@ describe("TxnRwRegister", () => {
     assert.strictEqual(validity, "unknown")
     assert.deepStrictEqual(
       anomalies.map(({ message, name }) => [name, message]),
-      [
-        [
-          "empty-transaction-graph",
-          "No transaction depends on any other, so nothing was tested. A longer test, fewer keys or fewer faults would help."
-        ]
-      ]
+      [["empty-transaction-graph", "No transaction that succeeded depends on any other, so nothing was tested."]]
     )
     assert.isTrue(under("serializable", serial("r x _, w x 1")).validity)
   })

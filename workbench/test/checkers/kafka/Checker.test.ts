@@ -383,7 +383,7 @@ describe("Kafka", () => {
       )
       assert.include(verdict.results.errorTypes, "inconsistent-offsets")
       assert.deepStrictEqual(evidenceFor(verdict, "inconsistent-offsets"), {
-        message: 'Offset 0 of log "k" holds "a" and "b".',
+        message: 'Offset 0 of log "k" was given to several records: "a" and "b".',
         indexes: [3, 5]
       })
     })
@@ -431,7 +431,7 @@ describe("Kafka", () => {
       assert.include(verdict.results.errorTypes, "inconsistent-offsets")
       assert.strictEqual(
         evidenceFor(verdict, "inconsistent-offsets").message,
-        'Offset 9007199254740993 of log "k" holds 1 and 2.'
+        'Offset 9007199254740993 of log "k" was given to several records: 1 and 2.'
       )
       assert.strictEqual(
         JSON.stringify(verdict.results.errors["duplicate"]),
