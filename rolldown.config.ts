@@ -52,7 +52,7 @@ const target = { target: "node20" } as const
  */
 const node: Plugin = {
   name: "node",
-  resolveId: (source) => (source === "./node/startNode.ts" ? { id: "./glomers-node.mjs", external: true } : undefined),
+  resolveId: (source) => (source.endsWith("/startNode.ts") ? { id: "./glomers-node.mjs", external: true } : undefined),
   async generateBundle() {
     const { output } = await build({
       input: join(import.meta.dirname, "workbench/cli/commands/node/startNode.ts"),
