@@ -110,7 +110,7 @@ const glomers = Command.make("glomers").pipe(
         tests(worker, async () => (await import("./commands/worker/runWorker.ts")).runWorker)
       ]
     },
-    runs(thread, async () => (await import("./threads/runThread.ts")).runThread)
+    runs(thread, async () => (await import("./commands/thread/runThread.ts")).runThread)
   ])
 )
 
@@ -132,9 +132,10 @@ const presentHelp = Effect.fnUntraced(function* (event: CliOutput.Presenter.Even
     return yield* CliOutput.defaultPresenter.present(event)
   }
   const sections = (yield* CliOutput.Formatter).formatHelpDoc(event.helpDoc).split("\n\n")
-  const isFlags = (section: string) => section.includes("GLOBAL FLAGS")
   yield* Console.log([...sections.filter((section) => !isFlags(section)), ...sections.filter(isFlags)].join("\n\n"))
 })
+
+const isFlags = (section: string): boolean => section.includes("GLOBAL FLAGS")
 
 /** Limits the help of `glomers test` to its main flags. Its first example shows how to list the others. */
 const abridged = (event: CliOutput.Presenter.Event): CliOutput.Presenter.Event => {

@@ -105,6 +105,6 @@ export const scenarioOf = Effect.fn("ScenarioPlan.scenarioOf")(function* (plan: 
   return scenario
 })
 
-/** The flag with the seed of a plan. It is omitted only if links and the command line both have this seed by default. */
+/** The flag with the seed of a plan. It is omitted only if this seed is the default of links and of commands. */
 export const seedFlag = (plan: TestPlan): Scenario["flags"] =>
   seedOf(plan) === 0 && TestRequest.usualSeed(plan.options) === 0 ? {} : { seed: plan.options.seed }

@@ -171,7 +171,7 @@ const hasOptions = (
 const withOneSeed = (json: unknown): unknown =>
   hasOptions(json) && json.seed !== null ? { ...json, options: Struct.omit(json.options, ["seed"]) } : json
 
-/** Up to version 2 both seeds were stored. They differ in some smallest runs, which ran with the seed of the options. */
+/** Up to version 2 both seeds were stored. If they differ, as in some smallest runs, the options have the true seed. */
 const withBothSeeds = (json: unknown): unknown => {
   if (!hasOptions(json)) {
     return json

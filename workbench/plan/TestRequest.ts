@@ -183,9 +183,11 @@ const plan = (request: Request, subject: Subject): TestPlan => {
  */
 export const usualSeed = ({ nemesis, nemesisAlwaysStrikes, nemesisTargets, nodeCount }: TestOptions): number => {
   const aim = { kinds: nemesis, targets: nemesisTargets, alwaysStrikes: nemesisAlwaysStrikes }
-  const canCut = partitionsOf(aim, nodeCount).some((kind) => cutsLinks(kind, nodeCount))
+  if (!partitionsOf(aim, nodeCount).some((kind) => cutsLinks(kind, nodeCount))) {
+    return 0
+  }
   let seed = 0
-  while (canCut && !beginsWithCut(aim, nodeCount, Seeds.random(String(seed), "nemesis"))) {
+  while (!beginsWithCut(aim, nodeCount, Seeds.random(String(seed), "nemesis"))) {
     seed++
   }
   return seed

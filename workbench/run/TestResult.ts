@@ -35,6 +35,10 @@ export interface Options {
   readonly limits?: Limits | undefined
   /** Whether warnings make a run invalid. False by default. */
   readonly strict?: boolean
+  /** The traffic as it was counted before, for a stored run whose messages are not loaded. */
+  readonly net?: Net | undefined
+  /** False if the options do not say how late messages were, as for a run of another tool. */
+  readonly isNetworkKnown?: boolean
 }
 
 /** Judges a test by the name of its workload. */
@@ -51,7 +55,7 @@ export const judgeBy = <Results extends CheckerResults>(
   workload: Workload<any, any, Results>,
   options: TestOptions,
   record: TestRecord,
-  { limits, strict = false }: Options = {}
+  { isNetworkKnown = true, limits, net, strict = false }: Options = {}
 ): TestResult<Results> => {
   const { anomalies, results: checked, validity, warnings: ofHistory } = composite(workload)(record.history, options)
   const specific = [
@@ -60,11 +64,11 @@ export const judgeBy = <Results extends CheckerResults>(
     ...(validity === false ? [] : LateRefusals.anomalies(workload, record, options))
   ]
   const isExplained = anomalies.length > 0 || specific.length > 0
-  const punctual = isPunctual(options)
+  const punctual = isNetworkKnown && isPunctual(options)
   const warnings = isExplained
     ? specific
     : [...refusals(record.history, workload.isConditional, punctual), ...unknownOutcomes(record.history, punctual)]
-  const results = { ...checked, net: { ...statistics(record.journal, record.history), validity: true } }
+  const results = { ...checked, net: net ?? { ...statistics(record.journal, record.history), validity: true } }
   const limitResults = limits === undefined ? [] : checkLimits(limits, figuresOf(workload, results))
   if (record.stopped !== undefined) {
     // Other anomalies are ignored: a stopped test has an incomplete history.

@@ -5,16 +5,19 @@ import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
-import { judgeBy, type Options } from "./TestResult.ts"
+import { judgeBy, type Options, type TestResult } from "./TestResult.ts"
 
 /** Judges a record, and selects the smallest proof for each kind of anomaly, and for a missed limit. */
-export const judgeWithEvidence = (
+export const judgeWithEvidence = (workload: AnyWorkload, options: TestOptions, record: TestRecord, judging: Options) =>
+  withEvidence(workload, options, record, judgeBy(workload, options, record, judging))
+
+/** Selects the proofs for a result. The record of a stored run may lack the messages. */
+export const withEvidence = (
   workload: AnyWorkload,
   options: TestOptions,
-  record: TestRecord,
-  judging: Options
+  record: Omit<TestRecord, "journal"> & Partial<Pick<TestRecord, "journal">>,
+  result: TestResult<any>
 ) => {
-  const result = judgeBy(workload, options, record, judging)
   const run = { ...record, ...options, workload }
   const excess = result.limits.flatMap(({ id, limit, measured, ok }) =>
     ok || id !== "serverMessagesPerOperation" || measured === undefined || record.stopped

@@ -4,7 +4,7 @@ import { counted } from "../plan/Text.ts"
 /** The accepted probability of a wrong conclusion. */
 const risk = 0.01
 
-/** What it means that all runs were valid. They miss a bug that shows in a share `p` with probability `(1 - p) ** n`. */
+/** The conclusion from `n` valid runs. They miss a bug in a share `p` of runs with probability `(1 - p) ** n`. */
 export const afterSuccess = (runs: number): string =>
   `With 99 % confidence, any remaining bug shows in less than ${percent(1 - risk ** (1 / runs), Math.ceil)} of runs.`
 

@@ -7,6 +7,7 @@ import * as Edn from "../data/Edn.ts"
 import type { Evidence } from "../explain/Evidence.ts"
 import { resultsOf, type RunResults } from "../run/Figures.ts"
 import type { WorkloadName } from "../workloads/Workloads.ts"
+import type { VerdictWord } from "../plan/TestReport.ts"
 
 /** Maelstrom's verdict, and each checker's results by the checker's name, under Maelstrom's keys. */
 export const Results = Schema.StructWithRest(Schema.Struct({ "valid?": Validity }), [
@@ -27,11 +28,9 @@ export const decode = (text: string): Option.Option<MaelstromResults> =>
 export const results = (workload: WorkloadName, written: MaelstromResults): RunResults =>
   Option.getOrElse(Schema.decodeUnknownOption(resultsOf(workload))(written), () => ({ validity: written["valid?"] }))
 
-export const verdict = ({ "valid?": validity }: MaelstromResults): Verdict => verdictOf(validity)
+export const verdict = ({ "valid?": validity }: MaelstromResults): VerdictWord => verdictOf(validity)
 
-export type Verdict = "valid" | "invalid" | "unknown"
-
-export const verdictOf = (validity: Validity): Verdict =>
+export const verdictOf = (validity: Validity): VerdictWord =>
   validity === "unknown" ? validity : validity ? "valid" : "invalid"
 
 /** The results of each checker that found the run invalid. */

@@ -60,6 +60,8 @@ const imports = files.flatMap(({ file, path: from, text }) =>
   }))
 )
 
+const commandOf = (file: string) => /^cli\/commands\/(\w+)\//.exec(file)?.[1]
+
 /** The workloads whose names a text quotes. */
 const named = ({ text }: { readonly text: string }) =>
   workloadNames.filter((name) => text.includes(`"${name}"`) || text.includes(`'${name}'`))
@@ -120,6 +122,15 @@ describe("the sources", () => {
     }
     assert.isAbove(edges.length, 50)
     assert.deepStrictEqual(left, [])
+  })
+
+  it("of a command are imported only by the list of commands, and never as a library", () => {
+    const ofCommands = imports.filter(({ target }) => commandOf(target) !== undefined)
+    assert.isAbove(ofCommands.length, 50)
+    assert.deepStrictEqual(
+      ofCommands.filter(({ file, target }) => commandOf(file) !== commandOf(target) && !/^cli\/\w+\.ts$/.test(file)),
+      []
+    )
   })
 
   it("keep comments within 120 columns, like formatted code", () => {

@@ -10,7 +10,7 @@ import { isMainThread } from "node:worker_threads"
 import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 
-/** Whether work of about this many bytes may exhaust the heap of the main thread. Estimates may be low by a factor of 4. */
+/** Whether work of about this many bytes may exhaust the main thread's heap, even if it needs four times that. */
 export const mayRunOut = (bytes: number): boolean =>
   isMainThread && 4 * bytes > getHeapStatistics().heap_size_limit - youngBytes
 

@@ -1,23 +1,21 @@
 /** Runs a stored run again, from its `results.json` alone, and prints the result. */
-import { Array, Console, Effect, FileSystem, Path } from "effect"
+import { Array, Console, Effect } from "effect"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as ProgramFlags from "../flags/ProgramFlags.ts"
-import { CannotRun, cannotRun, orMissing } from "../../plan/CannotRun.ts"
+import { cannotRun } from "../../plan/CannotRun.ts"
 import * as Version from "../../plan/Version.ts"
 import { prepareFolder } from "../output/Output.ts"
 import type { Nodes } from "../../plan/TestPlan.ts"
-import * as TestReport from "../../plan/TestReport.ts"
 import { runAndPrint } from "./runTests.ts"
-import type { Input } from "../flags/CommonFlags.ts"
-import type { parameters } from "../commands/replay/command.ts"
+import type { TestInput } from "./TestInput.ts"
 
 /** Fails with `Invalid` if the new run is not valid. */
 export const replayRun = Effect.fn("replayRun")(function* (
-  { json, out, run, login }: Input<typeof parameters>,
+  { json, out, run, login }: Pick<TestInput, "json" | "login" | "out"> & { readonly run: string },
   { shrink }: { readonly shrink: boolean } = { shrink: false }
 ) {
-  const stored = yield* read(run)
+  const stored = yield* StoredRun.repeatable(yield* StoredRun.open(run))
   const { changes, nodes } = yield* sinceThen(stored)
   yield* Effect.forEach(changes, (change) => Console.error(`${change}: the run may differ.`))
   const plan = { ...stored.plan, nodes }
@@ -34,30 +32,8 @@ export const replayRun = Effect.fn("replayRun")(function* (
     : again
 })
 
-/** Reads the report of a stored run, and the plan that repeats it. */
-export const read = Effect.fn("replayRun.read")(function* (run: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const info = yield* fileSystem.stat(run).pipe(Effect.mapError(orMissing(`${run}: there is no such file or folder`)))
-  const file = info.type === "Directory" ? (yield* Path.Path).join(run, "results.json") : run
-  const missing = `${file}: there is no such file; expected the folder of one run, such as store/latest`
-  const text = yield* fileSystem.readFileString(file).pipe(Effect.mapError(orMissing(missing)))
-  const report = yield* Effect.catchTag(StoredRun.parse(file, text), "SchemaError", ({ message }) =>
-    Effect.fail(CannotRun.because({ message: `${file} is not a results.json of glomers: ${message}` }))
-  )
-  const plan = TestReport.planOf(report)
-  if (plan === undefined) {
-    const { challenge, seed } = report
-    return yield* cannotRun(
-      challenge === null || seed === null
-        ? `${file} does not say what was run: glomers test did not write it`
-        : `${file} is from a release that did not store flags: run the test again with glomers test ${challenge}`
-    )
-  }
-  return { file, plan, report }
-})
-
 /** The current nodes of a stored run, and notes on the changes that may alter the run. */
-export const sinceThen = Effect.fn("replayRun.sinceThen")(function* (stored: Effect.Success<ReturnType<typeof read>>) {
+export const sinceThen = Effect.fn("replayRun.sinceThen")(function* (stored: StoredRun.Repeatable) {
   const { file, plan, report } = stored
   const then = plan.nodes
   const nodes: Nodes = then.kind === "guest" ? yield* ProgramFlags.nodesOf(then.bin, then.args, true) : then

@@ -47,7 +47,7 @@ const reasonToGiveUp = ({ failure, tally }: SoFar): string | undefined => {
   return Tally.isHopeless(tally) ? `none of the first ${tally.runs} runs came to a verdict` : undefined
 }
 
-/** Runs each plan with all seeds. Fails with `Invalid` if any run is not valid, and with `CannotRun` if none is judged. */
+/** Runs each plan with all seeds. Fails with `Invalid` if a run is not valid, or `CannotRun` if none is judged. */
 export const runSeeds = Effect.fnUntraced(function* (
   plans: ReadonlyArray<TestPlan>,
   seeds: Seeds,

@@ -3,7 +3,20 @@
  * if it never waits and blocks its thread.
  */
 import * as NodeWorker from "@effect/platform-node/NodeWorker"
-import { Duration, Effect, Layer, Option, Pool, Predicate, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import {
+  Context,
+  Duration,
+  Effect,
+  Layer,
+  Option,
+  Pool,
+  Predicate,
+  Schedule,
+  Schema,
+  type Scope,
+  Stream,
+  SubscriptionRef
+} from "effect"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import type { RpcClientError } from "effect/rpc/RpcClientError"
 import { realpathSync } from "node:fs"
@@ -28,13 +41,44 @@ import * as Heap from "../process/Heap.ts"
 /** Starts a thread for each core of this machine, but no more than there are tests to run. */
 export const makeFor = (tests: number) => make(Math.min(navigator.hardwareConcurrency, tests))
 
-export interface ThreadPool extends Effect.Success<ReturnType<typeof make>> {}
+/** Each call waits for the next free thread, so any number of them may be made at once. */
+export interface ThreadPool {
+  readonly size: number
+  /** Runs `TestRun.run` on a thread. */
+  readonly run: (
+    plan: TestPlan,
+    output: Output,
+    progress?: SubscriptionRef.SubscriptionRef<Progress>
+  ) => Effect.Effect<TestReport, CannotRun | RunFailed>
+  /** Runs `countSeeds` on a thread. */
+  readonly count: (plan: TestPlan, seeds: Seeds) => Effect.Effect<Counted, CannotRun>
+  /** Runs `explorePlan` on a thread. */
+  readonly explore: (
+    plan: TestPlan,
+    bounds: Bounds,
+    progress: SubscriptionRef.SubscriptionRef<number>
+  ) => Effect.Effect<Explored, CannotRun>
+  /** Runs `tryFuture` on a thread. */
+  readonly future: (
+    plan: TestPlan,
+    failure: Failure,
+    future?: Future
+  ) => Effect.Effect<typeof TriedFuture.Type, CannotRun>
+}
 
-/**
- * Starts `size` threads, which end with the scope. Each call waits for the next free thread, so any number of them may
- * be made at once.
- */
-export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
+/** Starts `size` threads, which end with the scope. */
+export const make = (size: number): Effect.Effect<ThreadPool, never, Scope.Scope> =>
+  Effect.flatMap(Factory, (makePool) => makePool(size))
+
+/** Makes pools. A thread starts the file of this program, so commands that run inside a test need another factory. */
+export const Factory = Context.Reference<(size: number) => Effect.Effect<ThreadPool, never, Scope.Scope>>(
+  "glomers/cli/threads/ThreadPool/Factory",
+  { defaultValue: () => ofThreads }
+)
+
+const ofThreads = Effect.fn("ThreadPool.make")(function* (
+  size: number
+): Effect.fn.Return<ThreadPool, never, Scope.Scope> {
   const threads = yield* Pool.make({ acquire: start, size })
 
   /** Makes a call that carries out `runs` runs of a plan. */
@@ -67,19 +111,14 @@ export const make = Effect.fn("ThreadPool.make")(function* (size: number) {
 
   return {
     size,
-    /** Runs `TestRun.run` on a thread. */
-    run: (plan: TestPlan, output: Output, progress?: SubscriptionRef.SubscriptionRef<Progress>) =>
+    run: (plan, output, progress) =>
       call(plan, 1, ({ follow, run }) =>
         progress === undefined ? run({ plan, output }) : resultOf(follow({ plan, output }), isReport, progress)
       ),
-    /** Runs `countSeeds` on a thread. */
-    count: (plan: TestPlan, seeds: Seeds) =>
-      orCannotRun(call(plan, sizeOf([seeds]), ({ count }) => count({ plan, seeds }))),
-    /** Runs `explorePlan` on a thread. */
-    explore: (plan: TestPlan, bounds: Bounds, progress: SubscriptionRef.SubscriptionRef<number>) =>
+    count: (plan, seeds) => orCannotRun(call(plan, sizeOf([seeds]), ({ count }) => count({ plan, seeds }))),
+    explore: (plan, bounds, progress) =>
       orCannotRun(call(plan, 1, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
-    /** Runs `tryFuture` on a thread. */
-    future: (plan: TestPlan, failure: Failure, future?: Future) =>
+    future: (plan, failure, future) =>
       orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) })))
   }
 })
@@ -270,7 +309,8 @@ const stuck = (thread: Watched): Effect.Effect<never, NodeFailed> =>
       } else if (cpuMillis - beganMillis > Duration.toMillis(maxComputing)) {
         const text =
           `has computed for ${Duration.format(maxComputing)} without reading a message, waiting or looking at the clock, ` +
-          "and time stands still meanwhile"
+          "and time stands still meanwhile; the usual cause is a loop that polls, such as Go's select with an empty " +
+          "default: wait or sleep in it, or run the program as processes"
         return yield* failure(thread, text)
       }
     }

@@ -165,6 +165,9 @@ const historyRows = {
   )
 }
 
+/** The options on which the verdict about a history depends, besides the names of the nodes. */
+export const historyOptions = Record.keys(historyRows)
+
 /** The other flags that determine how a test runs. */
 const runRows = {
   rate: within(range(0, 1_000_000), "Requests per second, all clients together"),

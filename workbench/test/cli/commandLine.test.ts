@@ -84,6 +84,15 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
     })
   )
 
+  it.effect("begins its help with what glomers is and with its commands, and ends it with the global flags", () =>
+    Effect.map(invoke(["--help"]), ({ stdout }) => {
+      const sections = stdout.trimEnd().split("\n\n")
+      assert.match(sections[0]!, /Solutions to the Gossip Glomers challenges/)
+      assert.match(sections[2]!, /^Start:/)
+      assert.match(sections.at(-1)!, /^GLOBAL FLAGS/)
+    })
+  )
+
   it.effect("prints the package's version", () =>
     Effect.map(run(["--version"]), ({ code, stdout }) => {
       assert.include(stdout, manifest.version)

@@ -66,6 +66,19 @@ layer(NodeServices.layer)("the messages of a run of Maelstrom", (it) => {
     })
   )
 
+  it.effect("are read from a file with 150,000 events", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* makeRun
+      const file = `${folder}/net-journal/1.fressian`
+      yield* fileSystem.remove(`${folder}/net-journal/0.fressian`)
+      const { length } = yield* MaelstromJournal.load(folder, history)
+      const copies = Math.ceil(150_000 / length)
+      yield* fileSystem.writeFile(file, Buffer.concat(Array(copies).fill(yield* fileSystem.readFile(file))))
+      assert.strictEqual((yield* MaelstromJournal.load(folder, history)).length, copies * length)
+    })
+  )
+
   it.effect("end before a partial message, which a killed run may leave behind", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem

@@ -12,4 +12,15 @@ describe("the record of a sweep", () => {
       assert.deepStrictEqual([done, shown, tally], [stored.done, stored.shown, { ...stored.tally, unknown: 0 }])
     }).pipe(Effect.provide(NodeServices.layer))
   )
+
+  it.effect("of version 2, whose plan repeats its seed, opens whole", () =>
+    Effect.gen(function* () {
+      const folder = `${import.meta.dirname}/../fixtures/released/sweeps/e12a08c5`
+      const stored = JSON.parse(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/sweep.json`))
+      const { seed, ...plan } = stored.plan
+      const now = JSON.parse(SweepRecord.encode(Option.getOrThrow(yield* SweepRecord.load(folder))))
+      assert.deepStrictEqual(now, { ...stored, format: { ...stored.format, version: 3 }, plan })
+      assert.strictEqual(plan.options.seed, String(seed))
+    }).pipe(Effect.provide(NodeServices.layer))
+  )
 })

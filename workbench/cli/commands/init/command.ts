@@ -1,6 +1,6 @@
 import { Argument, Command, Flag } from "effect/cli"
 import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { languageNames } from "./Language.ts"
+import { languageNames } from "../../templates/Language.ts"
 
 export const parameters = {
   challenge: CommonFlags.challenge("The challenge to solve, such as 3b"),

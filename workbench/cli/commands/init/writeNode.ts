@@ -1,29 +1,21 @@
 /** Writes the files of a new node, and prints the commands that run it. */
-import { Console, Effect, FileSystem, Path, Predicate, Schema } from "effect"
-import { fileURLToPath } from "node:url"
-import type { Challenge } from "../../../../src/challenges/Challenge.ts"
-import { official } from "../../../../src/challenges/Official.ts"
-import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"
-import { KeyValue } from "../../../../src/protocol/Services.ts"
+import { Console, Effect, FileSystem, Path } from "effect"
 import * as WorkloadCalls from "../../../../src/protocol/WorkloadCalls.ts"
 import { makeFolders } from "../../../../src/services/Files.ts"
 import { quoted } from "../../../plan/Text.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import * as Example from "../../output/ExampleMessages.ts"
 import * as RepeatCommand from "../../output/RepeatCommand.ts"
 import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
-import { languages, type Initial, type Language } from "./Language.ts"
+import { languages, type Language } from "../../templates/Language.ts"
 import * as PackageSource from "./PackageSource.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import { fillIn, templates } from "../../templates/Templates.ts"
 
 const manifest = "package.json"
 /** The dependencies of a TypeScript node and its test, besides this package. */
 const peers = ["effect", "@effect/platform-node", "@effect/vitest", "vitest"]
-
-/** The templates, which the build copies next to the program. */
-const templates = fileURLToPath(new URL("templates", import.meta.url))
 
 /** Writes the node. If a file exists already, writes nothing and fails with `CannotRun`. */
 export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, lang }: Input<typeof parameters>) {
@@ -42,7 +34,7 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   const files = new Map<string, string>()
   for (const name of (yield* filesIn(path.join(templates, lang))).toSorted()) {
     const template = yield* fileSystem.readFileString(path.join(templates, lang, name))
-    files.set(name, source.fillIn(withChallenge(withCalls(template, rpcs.calls, language), challenge)))
+    files.set(name, source.fillIn(fillIn(template, language, challenge)))
   }
   const page = yield* fileSystem.readFileString(path.join(templates, "README.md"))
   const readme = withWords(simulated === undefined ? withoutSimulation(page) : page, {
@@ -98,26 +90,6 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   )
 }, Effect.mapError(CannotRun.because))
 
-/** Whether the handlers of a program are still exactly those that {@link writeNode} wrote for a challenge. */
-export const isUntouched = Effect.fn("isUntouched")(function* (program: string, challenge: Challenge) {
-  const { readFileString } = yield* FileSystem.FileSystem
-  const path = yield* Path.Path
-  const { rpcs }: AnyWorkload = workloads[challenge.workload]
-  // Cargo builds into a subfolder of the project.
-  const folder = path.dirname(program).replace(/(^|[\\/])target[\\/].*/, "")
-  const isSame = Effect.fnUntraced(
-    function* ([lang, language]: readonly [string, Language]) {
-      const handlers = yield* readFileString(path.join(folder, language.handlers))
-      const template = yield* readFileString(path.join(templates, lang, language.handlers))
-      return handlers === withChallenge(withCalls(template, rpcs.calls, language), challenge)
-    },
-    Effect.orElseSucceed(() => false)
-  )
-  const name = path.parse(program).name
-  const own = Object.entries(languages).filter(([, { bin }]) => path.parse(bin).name === name)
-  return (yield* Effect.forEach(own, isSame)).includes(true)
-})
-
 /** All files in a folder and its subfolders, as paths relative to it. */
 const filesIn = Effect.fnUntraced(function* (folder: string) {
   const fileSystem = yield* FileSystem.FileSystem
@@ -128,75 +100,9 @@ const filesIn = Effect.fnUntraced(function* (folder: string) {
   )
 })
 
-/** The part of a template that is repeated for each call, between two marks in comments. */
-const repeated = /^[^\n]*glomers: each call\n(.*?)^[^\n]*glomers: end\n/gms
-
 /** Removes the section on simulated time, for languages that only run as processes. */
 const withoutSimulation = (readme: string): string => readme.replace(/^## In simulated time\n.*?(?=^## )/ms, "")
 
 /** Replaces placeholders, which are words in capitals. */
 const withWords = (template: string, words: { readonly [word: string]: string }): string =>
   template.replaceAll(/\b[A-Z]+\b/g, (word) => words[word] ?? word)
-
-/** Repeats the handler of a template for each call, except `echo` if the template answers it already. */
-const withCalls = (
-  template: string,
-  calls: ReadonlyArray<AnyRpc>,
-  { reply, sample: [type, field] = ["sample", "result"], separator }: Language
-): string =>
-  template.replaceAll(repeated, (_, handler: string) => {
-    const handlers = calls
-      .filter((rpc) => rpc.type !== WorkloadCalls.Echo.echo.type || !template.includes(WorkloadCalls.Echo.echo.type))
-      .map((rpc) =>
-        handler
-          .replaceAll("DESCRIPTION", () => rpc.documentation?.description ?? "")
-          .replaceAll("REQUEST", () => JSON.stringify(Example.request(rpc)))
-          .replaceAll("REPLY", () => JSON.stringify(Example.reply(rpc)))
-          .replaceAll(reply([field, "number"]), () => reply(fieldOf(rpc)))
-          .replaceAll(type, () => rpc.type)
-      )
-    return separator === undefined
-      ? handlers.join("")
-      : `${handlers.map((text) => text.trimEnd()).join(`${separator}\n`)}\n`
-  })
-
-/** The first field of the reply, with the type of its initial value. */
-const fieldOf = ({ reply }: AnyRpc): readonly [string, Initial] | undefined => {
-  const { properties } = Schema.toJsonSchemaDocument(reply).schema
-  const [field] = Object.entries(Predicate.isObject(properties) ? properties : {})
-  if (field === undefined) {
-    return undefined
-  }
-  const [name, schema] = field
-  const type = Predicate.hasProperty(schema, "type") ? schema.type : undefined
-  return [name, type === "array" ? "list" : type === "object" ? "object" : "number"]
-}
-
-/** Adapts the TypeScript template, a node and a test for challenge 2, to another challenge. */
-const withChallenge = (template: string, { flags, workload }: Challenge): string =>
-  template
-    .replaceAll(lastCall(official["2"].workload), () => lastCall(workload))
-    .replaceAll(settings(official["2"]), () => settings({ flags, workload }))
-    .replaceAll(groupOf(official["2"].workload), () => groupOf(workload))
-
-/** The first lines of a simulated test's options. */
-const settings = ({ flags, workload }: Pick<Challenge, "flags" | "workload">): string =>
-  [
-    `  workload: "${workload}",`,
-    `  nodeCount: ${flags.nodeCount},`,
-    ...(flags.nemesis === undefined ? [] : [`  nemesis: ["${flags.nemesis}"],`]),
-    ...(flags.consistencyModels === undefined ? [] : [`  consistencyModels: ["${flags.consistencyModels}"],`])
-  ].join("\n")
-
-/** The arguments of a client for the last call of a workload, which is the simplest. */
-const lastCall = (workload: Challenge["workload"]): string => {
-  const { rpcs }: AnyWorkload = workloads[workload]
-  const { documentation, type } = rpcs.calls.at(-1)!
-  return `${groupOf(workload)}.${type}, ${JSON.stringify(documentation?.request ?? {})}`
-}
-
-/** The exported name of a workload's group of calls. */
-const groupOf = (workload: Challenge["workload"]): string => {
-  const { rpcs }: { readonly rpcs: unknown } = workloads[workload]
-  return Object.entries({ ...WorkloadCalls, KeyValue }).find(([, group]) => group === rpcs)![0]
-}

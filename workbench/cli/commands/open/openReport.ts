@@ -1,14 +1,15 @@
 /** Opens the report page of a stored run in the browser of this machine. */
 import { Effect, FileSystem, Option } from "effect"
-import * as HistoryFile from "../../../stored-runs/HistoryFile.ts"
 import { CannotRun, cannotRun, orMissing } from "../../../plan/CannotRun.ts"
 import { smallestFolder } from "../../../plan/TestReport.ts"
 import * as Drawings from "../../../pages/files/Drawings.ts"
 import { fileName } from "../../../pages/data/PageData.ts"
-import * as StoredRuns from "../serve/StoredRuns.ts"
 import { showPage } from "../../output/showPage.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import { openRun } from "../../inspecting/openRun.ts"
+import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Creates the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
 export const openReport = Effect.fn("openReport")(function* ({ run }: Input<typeof parameters>) {
@@ -26,7 +27,7 @@ const written = Effect.fnUntraced(function* (folder: string, run: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const page = `${folder}/${fileName}`
   if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
-    const made = yield* Effect.mapError(StoredRuns.page(folder, run), CannotRun.because)
+    const made = yield* Effect.mapError(RunPage.make(yield* openRun(folder), run), CannotRun.because)
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
     }
@@ -41,8 +42,8 @@ const drawn = Effect.fnUntraced(
   function* (folder: string) {
     const fileSystem = yield* FileSystem.FileSystem
     if (!(yield* fileSystem.exists(`${folder}/${Drawings.latencyFile}`))) {
-      const report = yield* Effect.fromOption(yield* StoredRuns.load(folder))
-      yield* Drawings.write(folder, report, yield* HistoryFile.load(`${folder}/history.jsonl`))
+      const run = yield* StoredRun.open(folder)
+      yield* run.report === undefined ? Effect.void : Drawings.write(folder, run.report, yield* StoredRun.history(run))
     }
   },
   (effect) => Effect.ignore(effect)

@@ -1,30 +1,29 @@
 /** Searches a stored run for the moment at which it went wrong, prints it, and adds it to the report. */
 import { Clock, Console, Effect, FileSystem, Number, Option, Path, SubscriptionRef } from "effect"
 import { fileName } from "../../../pages/data/PageData.ts"
-import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
+import { cannotRun } from "../../../plan/CannotRun.ts"
 import { maxFutures } from "../../../search/pinpoint.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { mainProblem } from "../../../plan/TestReport.ts"
 import { failureOf } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
-import * as HistoryFile from "../../../stored-runs/HistoryFile.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
-import * as Replay from "../../testing/replayRun.ts"
-import * as StoredRuns from "../serve/StoredRuns.ts"
+import { sinceThen } from "../../testing/replayRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
 export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, run: name }: Input<typeof parameters>) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(name), (): ReadonlyArray<string> => [])
-  if (names.includes("jepsen.log") || names.includes("results.edn")) {
+  const run = yield* StoredRun.open(name)
+  if (StoredRun.isOfMaelstrom(run)) {
     return yield* cannotRun(`${name} is a run of Maelstrom, which has no seed to repeat it`)
   }
-  const stored = yield* Replay.read(name)
+  const stored = yield* StoredRun.repeatable(run)
   const { file, plan, report } = stored
   const problem = mainProblem(report)
   if (problem === undefined) {
@@ -38,14 +37,14 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
       `${file} is a run of ${plan.nodes.kind === "process" ? "processes" : "a cluster"}, which cannot be repeated exactly; --simulated runs many programs in simulated time`
     )
   }
-  const [change] = (yield* Replay.sinceThen(stored)).changes
+  const [change] = (yield* sinceThen(stored)).changes
   if (change !== undefined) {
     return yield* cannotRun(`${change}: run the test again`)
   }
 
-  const folder = path.dirname(file)
-  const history = yield* Effect.mapError(HistoryFile.load(path.join(folder, "history.jsonl")), CannotRun.because)
-  const journal = Option.getOrElse(yield* StoredRun.messages(folder, history), () => [])
+  const { folder } = run
+  const history = yield* StoredRun.history(run)
+  const journal = (yield* StoredRun.messages(run, history)) ?? []
   const failure = failureOf(plan, history, problem)
   const { future, size: concurrency } = yield* ThreadPool.makeFor(Infinity)
   const { fails, originNanos } = yield* future(plan, failure)
@@ -91,6 +90,6 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   )
   yield* print(point)
   yield* fileSystem.writeFileString(path.join(folder, TurningPoint.fileName), TurningPoint.encode(point))
-  const page = yield* StoredRuns.page(folder, name)
+  const page = yield* RunPage.make(run, name)
   yield* Option.isSome(page) ? fileSystem.writeFileString(path.join(folder, fileName), page.value) : Effect.void
 }, Effect.scoped)

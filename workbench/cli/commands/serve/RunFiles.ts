@@ -9,7 +9,8 @@ import * as Zip from "effect/encoding/Zip"
 import { HttpRouter, HttpServerRequest, HttpServerResponse, HttpStaticServer } from "effect/http"
 import * as PageData from "../../../pages/data/PageData.ts"
 import { Refusal, Store } from "./Store.ts"
-import * as StoredReport from "./StoredRuns.ts"
+import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as RunPage from "../../inspecting/RunPage.ts"
 
 /**
  * - `/files/<path in the store>`: a file or a folder. A missing `report.html` of a run is made on demand.
@@ -71,7 +72,7 @@ const policy = [
 
 /** The report page of a run. If that fails, as after a node failure, shows the reason and the list of files. */
 const madeReport = Effect.fnUntraced(function* (asked: string, folder: string, name: string) {
-  const made = yield* Effect.result(StoredReport.page(folder, name))
+  const made = yield* Effect.result(Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)))
   if (Result.isFailure(made)) {
     const why = made.failure.message.replaceAll(folder, () => name)
     return HttpServerResponse.setStatus(yield* listing(asked, folder, `There is no report: ${why}.`), 422)
@@ -82,7 +83,7 @@ const madeReport = Effect.fnUntraced(function* (asked: string, folder: string, n
 })
 
 const listing = Effect.fnUntraced(function* (asked: string, folder: string, note = "") {
-  const names = yield* StoredReport.names(folder)
+  const names = yield* RunPage.names(folder)
   const parent = ["/files", ...asked.split("/").filter(Boolean).map(encodeURIComponent)].join("/")
   const links = names.map((name) => {
     const [, base = "", slash = ""] = /^(.*?)(\/?)$/.exec(name) ?? []

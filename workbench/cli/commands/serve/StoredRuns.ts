@@ -1,35 +1,27 @@
 /**
- * The stored runs: the list, the details of a run, and its report page. Each run is read once after it has a verdict,
+ * The stored runs: their list, and the details of a run. Each run is read once after it has a verdict,
  * since it no longer changes.
  */
 import { Cache, Duration, Effect, Exit, FileSystem, Option, Order, Path, Schema, Struct } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import { challenges } from "../../../../src/challenges/registry.ts"
-import type { TestRecord } from "../../../run/TestProgram.ts"
-import { reportOf } from "../../../plan/execute.ts"
 import { entryOf, toArguments } from "../../../plan/Scenario.ts"
-import * as PageData from "../../../pages/data/PageData.ts"
-import * as PageFile from "../../../pages/files/PageFile.ts"
 import * as ReportPage from "../../../pages/data/ReportPage.ts"
-import type { Choices, Details, ListedRun as Run, Runs } from "../../../pages/data/ServerApi.ts"
-import { textOf } from "../../../../src/services/Files.ts"
-import * as HistoryFile from "../../../stored-runs/HistoryFile.ts"
+import type { Choices, Details, ListedRun, Runs } from "../../../pages/data/ServerApi.ts"
 import * as Nemesis from "../../../world/faults/Nemesis.ts"
-import type { History } from "../../../record/History.ts"
 import { Faults } from "../../../world/network/Fate.ts"
-import { runner } from "../../../plan/PackageManager.ts"
 import { scenarioOf } from "../../../plan/ScenarioPlan.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { Nodes } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
-import * as TurningPoint from "../../../search/TurningPoint.ts"
 import { LimitResult } from "../../../run/Figures.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
-import { judge } from "../check/checkHistory.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import { queriedPath, Refusal, Store } from "./Store.ts"
 import { pathInStore } from "../../output/Output.ts"
+import * as JepsenLog from "../../../stored-runs/JepsenLog.ts"
+import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Lists the runs of the store, newest first. Unreadable folders are skipped. */
 const makeList = Effect.gen(function* () {
@@ -42,7 +34,10 @@ const makeList = Effect.gen(function* () {
       Exit.isSuccess(exit) && exit.value !== undefined && exit.value.verdict !== "no verdict" ? Duration.infinity : 0
   })
 
-  const runsIn = Effect.fnUntraced(function* (folder: string, depth: number): Effect.fn.Return<ReadonlyArray<Run>> {
+  const runsIn = Effect.fnUntraced(function* (
+    folder: string,
+    depth: number
+  ): Effect.fn.Return<ReadonlyArray<ListedRun>> {
     const run = yield* Cache.get(runs, folder)
     if (run !== undefined) {
       return [run]
@@ -66,8 +61,8 @@ const makeList = Effect.gen(function* () {
 const depth = 4
 
 const newestFirst = Order.combine(
-  Order.flip(Order.mapInput(Order.Number, ({ began }: Run) => began ?? 0)),
-  Order.mapInput(Order.String, ({ path }: Run) => path)
+  Order.flip(Order.mapInput(Order.Number, ({ began }: ListedRun) => began ?? 0)),
+  Order.mapInput(Order.String, ({ path }: ListedRun) => path)
 )
 
 /**
@@ -80,11 +75,11 @@ const newestFirst = Order.combine(
 const read = Effect.fnUntraced(function* (
   root: string,
   folder: string
-): Effect.fn.Return<Run | undefined, never, FileSystem.FileSystem | Path.Path> {
+): Effect.fn.Return<ListedRun | undefined, never, FileSystem.FileSystem | Path.Path> {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   const workload = workloadNames.find((name) => name === path.basename(path.dirname(folder))) ?? null
-  const unjudged: Run = {
+  const unjudged: ListedRun = {
     path: pathInStore(root, folder),
     began: beganOf(path.basename(folder)),
     verdict: "no verdict",
@@ -98,7 +93,10 @@ const read = Effect.fnUntraced(function* (
     found: [],
     figures: []
   }
-  const own = Option.flatMap(yield* textOf(`${folder}/results.json`), Schema.decodeOption(Summary))
+  const own = Option.flatMap(
+    yield* Effect.option(StoredRun.textIn(`${folder}/results.json`)),
+    Schema.decodeOption(Summary)
+  )
   if (Option.isSome(own)) {
     const { anomalies = [], limits = [], nodes, options, results, valid, warnings = [], workload } = own.value
     const known = workloadNames.find((name) => name === workload)
@@ -115,10 +113,10 @@ const read = Effect.fnUntraced(function* (
     }
   }
   const names = yield* Effect.orElseSucceed(fileSystem.readDirectory(folder), () => [])
-  if (!names.some(isOfRun)) {
+  if (!StoredRun.isRun(names)) {
     return undefined
   }
-  const ofMaelstrom = { ...unjudged, ...(yield* StoredRun.subject(folder)) }
+  const ofMaelstrom = { ...unjudged, ...(yield* JepsenLog.subject(folder)) }
   return Option.match(yield* MaelstromResults.load(folder), {
     onNone: () => ofMaelstrom,
     onSome: (written) => ({
@@ -132,9 +130,6 @@ const read = Effect.fnUntraced(function* (
 
 const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
   ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
-
-/** Whether a file of this name identifies the folder of a run, ours or Maelstrom's. */
-const isOfRun = (name: string): boolean => /^(history\.|results\.(json|edn)$|jepsen\.log$|node-logs$)/.test(name)
 
 /** The names of anomalies. Early reports of 0.1.0 have them under other keys. */
 const Found = Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String })))
@@ -179,12 +174,12 @@ const beganOf = (name: string): number | null => {
 }
 
 /** The data of a run that the pages show and compare. */
-const details = Effect.fn("StoredReport.details")(function* (root: string, folder: string) {
+const details = Effect.fn("StoredRuns.details")(function* (root: string, folder: string) {
   const run = yield* read(root, folder)
   if (run === undefined) {
     return yield* Refusal.notFound("run there")
   }
-  const report = yield* load(folder)
+  const report = Option.fromUndefinedOr(yield* reportIn(folder))
   const plan = Option.flatMapNullishOr(report, TestReport.planOf)
   return {
     ...run,
@@ -197,61 +192,13 @@ const details = Effect.fn("StoredReport.details")(function* (root: string, folde
     // Pages cannot start a test of a cluster.
     arguments:
       Option.isSome(plan) && plan.value.nodes.kind !== "cluster" ? toArguments(yield* scenarioOf(plan.value)) : null,
-    files: yield* names(folder)
+    files: yield* RunPage.names(folder)
   } satisfies Details
 })
 
-/** The report in `results.json`; none for runs of Maelstrom, or of a newer release. */
-export const load = (folder: string) => Effect.orElseSucceed(StoredRun.report(folder), Option.none)
-
-/**
- * Makes the report page of a run from the stored files. A run of Maelstrom is judged for it. `name` is the folder as
- * the user knows it.
- */
-export const page = Effect.fn("StoredReport.page")(function* (folder: string, name: string) {
-  const path = yield* Path.Path
-  const own = yield* load(folder)
-  const files = (yield* names(folder)).filter((name) => name !== PageData.fileName)
-  const messages = (history: History) =>
-    Effect.map(
-      StoredRun.messages(folder, history),
-      Option.getOrElse(() => [])
-    )
-  if (Option.isSome(own) && own.value.options !== undefined) {
-    const history = yield* HistoryFile.load(path.join(folder, "history.jsonl"))
-    const run = { history, journal: yield* messages(history), originNanos: 0 }
-    const point = Option.flatMap(yield* textOf(`${folder}/${TurningPoint.fileName}`), TurningPoint.decode)
-    const report = withFacts(own.value, { ...run, logs: {} })
-    const summary = ReportPage.summary(report, {
-      ...ReportPage.example(report, run),
-      ...(Option.isSome(point) && { pinpoint: point.value }),
-      files,
-      again: `${runner()} glomers replay ${name}`
-    })
-    return yield* PageFile.make(folder, summary, { ...own.value.options, ...run })
-  }
-  const { report, setting } = yield* judge(folder)
-  const { challenge, strategy } = yield* StoredRun.subject(folder)
-  // Only Maelstrom has counted the messages.
-  const { net } = Option.match(yield* MaelstromResults.load(folder), {
-    onNone: () => report.results,
-    onSome: (written) => MaelstromResults.results(report.workload, written)
-  })
-  const results = net === undefined ? report.results : { ...report.results, net }
-  const summary = ReportPage.summary({ ...report, challenge, strategy, results }, { files })
-  return yield* PageFile.make(folder, summary, {
-    ...setting,
-    journal: yield* messages(setting.history),
-    originNanos: 0
-  })
-})
-
-/** The sorted names in a folder, with a slash after subfolders. */
-export const names = Effect.fn("StoredReport.names")(function* (folder: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const entries = yield* Effect.orElseSucceed(fileSystem.readDirectoryEntries(folder), () => [])
-  return entries.map(({ name, type }) => (type === "Directory" ? `${name}/` : name)).toSorted()
-})
+/** The report of a run; undefined for runs of Maelstrom, or of a newer release. */
+export const reportIn = (folder: string) =>
+  Effect.match(StoredRun.open(folder), { onSuccess: ({ report }) => report, onFailure: () => undefined })
 
 /** `/api/runs`, `/api/run?path=` and `/api/choices`. */
 export const api = HttpRouter.use(
@@ -270,17 +217,3 @@ export const api = HttpRouter.use(
 )
 
 const choices: Choices = { challenges: challenges.map(entryOf), faults: Nemesis.kinds }
-
-/**
- * A report whose anomalies have facts. Runs of earlier releases are judged again. If that finds other anomalies, as for
- * a run that was stopped, the stored messages are kept.
- */
-const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
-  const plan = TestReport.planOf(report)
-  const isOld = [...report.anomalies, ...report.warnings].some(({ finding }) => finding === undefined)
-  const { anomalies, warnings } = plan !== undefined && isOld ? reportOf(plan, record) : report
-  const namesOf = (all: typeof anomalies) => [...new Set(all.map(({ name }) => name))].toSorted().join()
-  return namesOf([...anomalies, ...warnings]) === namesOf([...report.anomalies, ...report.warnings])
-    ? { ...report, anomalies, warnings }
-    : report
-}

@@ -11,7 +11,7 @@ import { quoted } from "../../../plan/Text.ts"
 import { notStarted } from "../../../run/TestProgram.ts"
 import * as ProgramFlags from "../../flags/ProgramFlags.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
-import { load } from "./StoredRuns.ts"
+import { reportIn } from "./StoredRuns.ts"
 import { Refusal, Store } from "./Store.ts"
 import { fromArguments, type Scenario, toArguments } from "../../../plan/Scenario.ts"
 import { plansOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
@@ -115,8 +115,8 @@ export const api = (isLocal: boolean) =>
             text: "Programs can be started only if the server is not reachable from other machines."
           })
         }
-        const report = yield* Effect.flatMap(locate(run), load)
-        const nodes = report._tag === "Some" ? planOf(report.value)?.nodes : undefined
+        const report = yield* Effect.flatMap(locate(run), reportIn)
+        const nodes = report && planOf(report)?.nodes
         return nodes !== undefined && "bin" in nodes
           ? yield* ProgramFlags.nodesOf(nodes.bin, nodes.args, nodes.kind === "guest")
           : yield* Refusal.notFound(`program of ${run}`)

@@ -4,7 +4,7 @@ import { Effect, FileSystem, Path } from "effect"
 import { execFileSync } from "node:child_process"
 import manifest from "../../../../../package.json" with { type: "json" }
 import { challenges } from "../../../../../src/challenges/registry.ts"
-import { languageNames, languages } from "../../../../cli/commands/init/Language.ts"
+import { languageNames, languages } from "../../../../cli/templates/Language.ts"
 import type { AnyWorkload } from "../../../../workloads/Workload.ts"
 import { workloads } from "../../../../workloads/Workloads.ts"
 import { run } from "../../../Sources.ts"

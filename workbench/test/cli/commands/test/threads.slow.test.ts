@@ -104,6 +104,19 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect("begins no further seed after a node that never waits, and names the usual cause", () =>
+      Effect.gen(function* () {
+        const out = yield* temporaryDirectory
+        yield* (yield* FileSystem.FileSystem).writeFileString(`${out}/spins.mjs`, "for (;;) {}")
+        const bin = ["--bin", `${out}/spins.mjs`, "--simulated", "--out", out, "--json"]
+        const { code, stderr, stdout } = yield* run(["test", "1", ...bin, "--seeds", "1..400"])
+        assert.strictEqual(code, 2)
+        // Each core has begun one seed.
+        assert.lengthOf(parsed(stdout), navigator.hardwareConcurrency)
+        assert.match(stderr, /n0 never waits, so \d+ seeds remained untried\n.* the usual cause is a loop that polls/)
+      })
+    )
+
     it.effect("ends the processes that its threads have started when it is interrupted", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem

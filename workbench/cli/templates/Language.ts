@@ -4,7 +4,7 @@
  * The nodes themselves are in `templates`, one folder per language.
  */
 import { Record } from "effect"
-import { Echo, UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
+import { Echo, UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
 
 /** The initial value of a reply's field: an empty list, an empty object, or the number 0. */
 export type Initial = "list" | "object" | "number"

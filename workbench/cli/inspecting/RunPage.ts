@@ -1,0 +1,66 @@
+/** Makes the report page of a stored run from its files. */
+import { Effect, FileSystem, Option } from "effect"
+import { textOf } from "../../../src/services/Files.ts"
+import * as PageData from "../../pages/data/PageData.ts"
+import * as ReportPage from "../../pages/data/ReportPage.ts"
+import * as PageFile from "../../pages/files/PageFile.ts"
+import { reportOf } from "../../plan/execute.ts"
+import { runner } from "../../plan/PackageManager.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import type { TestRecord } from "../../run/TestProgram.ts"
+import * as TurningPoint from "../../search/TurningPoint.ts"
+import * as JepsenLog from "../../stored-runs/JepsenLog.ts"
+import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import { judgeStored } from "./judgeStored.ts"
+
+/**
+ * The page of a run; none if this program was built without pages. A run of Maelstrom is judged for it. `name` is the
+ * folder as the user knows it.
+ */
+export const make = Effect.fn("RunPage.make")(function* (run: StoredRun.StoredRun, name: string) {
+  const { folder, report: own } = run
+  const files = (yield* names(folder)).filter((name) => name !== PageData.fileName)
+  if (own?.options !== undefined) {
+    const history = yield* StoredRun.history(run)
+    const record = { history, journal: (yield* StoredRun.messages(run, history)) ?? [], originNanos: 0 }
+    const point = Option.flatMap(yield* textOf(`${folder}/${TurningPoint.fileName}`), TurningPoint.decode)
+    const report = withFacts(own, { ...record, logs: {} })
+    const summary = ReportPage.summary(report, {
+      ...ReportPage.example(report, record),
+      ...(Option.isSome(point) && { pinpoint: point.value }),
+      files,
+      again: `${runner()} glomers replay ${name}`
+    })
+    return yield* PageFile.make(folder, summary, { ...own.options, ...record })
+  }
+  const { history, messages, options, report } = yield* judgeStored(run)
+  const { challenge, strategy } = own ?? (yield* JepsenLog.subject(folder))
+  const summary = ReportPage.summary({ ...report, challenge, strategy }, { files })
+  return yield* PageFile.make(folder, summary, {
+    ...options,
+    history,
+    journal: (yield* messages) ?? [],
+    originNanos: 0
+  })
+})
+
+/** The sorted names in a folder, with a slash after subfolders. */
+export const names = Effect.fn("RunPage.names")(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const entries = yield* Effect.orElseSucceed(fileSystem.readDirectoryEntries(folder), () => [])
+  return entries.map(({ name, type }) => (type === "Directory" ? `${name}/` : name)).toSorted()
+})
+
+/**
+ * A report whose anomalies have facts. Runs of earlier releases are judged again. If that finds other anomalies, as for
+ * a run that was stopped, the stored messages are kept.
+ */
+const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {
+  const plan = TestReport.planOf(report)
+  const isOld = [...report.anomalies, ...report.warnings].some(({ finding }) => finding === undefined)
+  const { anomalies, warnings } = plan !== undefined && isOld ? reportOf(plan, record) : report
+  const namesOf = (all: typeof anomalies) => [...new Set(all.map(({ name }) => name))].toSorted().join()
+  return namesOf([...anomalies, ...warnings]) === namesOf([...report.anomalies, ...report.warnings])
+    ? { ...report, anomalies, warnings }
+    : report
+}

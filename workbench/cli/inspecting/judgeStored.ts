@@ -1,0 +1,112 @@
+/** Judges a stored run again, ours or Maelstrom's, with the judge that judges a run when it ends. */
+import { Clock, Effect, Option, Record, Struct } from "effect"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { cannotRun } from "../../plan/CannotRun.ts"
+import { historyOptions, type TestFlags, testOptions } from "../../plan/flags/TestFlags.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import type { History } from "../../record/History.ts"
+import { limitsOf, type RunResults } from "../../run/Figures.ts"
+import { withEvidence } from "../../run/judgeWithEvidence.ts"
+import type { TestOptions } from "../../run/TestOptions.ts"
+import type { TestRecord } from "../../run/TestProgram.ts"
+import { judgeBy } from "../../run/TestResult.ts"
+import * as HistoryOfWorkload from "../../stored-runs/HistoryOfWorkload.ts"
+import * as MaelstromResults from "../../stored-runs/MaelstromResults.ts"
+import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import type { AnyWorkload } from "../../workloads/Workload.ts"
+import { type WorkloadName, workloadNames, workloads } from "../../workloads/Workloads.ts"
+import * as Computation from "../process/Computation.ts"
+
+/** Flags that replace the settings of a run. */
+export interface Overrides extends Partial<Pick<TestFlags, (typeof historyOptions)[number]>> {
+  readonly workload?: Option.Option<WorkloadName>
+  readonly strict?: Option.Option<boolean>
+  readonly initialValue?: Option.Option<number>
+  readonly nodeNames?: Option.Option<ReadonlyArray<NodeId>>
+}
+
+/**
+ * Judges a run with its own settings unless others are given. Messages are many times larger than the history, so they
+ * are loaded only if the verdict may depend on them, or to explain a problem. Fails with `CannotRun` if there is no
+ * history, or if it belongs to another workload.
+ */
+export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.StoredRun, given: Overrides = {}) {
+  const beganMillis = yield* Clock.currentTimeMillis
+  const { report: stored } = run
+  const file = yield* StoredRun.historyFile(run)
+  const settings = yield* StoredRun.settings(run)
+  const name = yield* known(run.path, Option.getOrUndefined(given.workload ?? Option.none()), settings)
+  const workload: AnyWorkload = workloads[name]
+  const history = yield* HistoryOfWorkload.load(file, name, { isExcerpt: settings.key !== undefined })
+  const options = optionsOf(stored?.options, settings, given)
+  const strict = Option.getOrElse(given.strict ?? Option.none(), () => settings.strict)
+  const net = yield* trafficOf(run, name)
+  const limits = stored?.workload === name ? limitsOf(stored.limits) : undefined
+
+  const messages = yield* Effect.cached(StoredRun.messages(run, history))
+  const record = { history, originNanos: 0, logs: {}, ...observedOnly(stored) }
+  const forVerdict = dependsOnMessages(history, stored) ? yield* messages : undefined
+  const judging = { strict, limits, net, isNetworkKnown: stored?.options !== undefined }
+  const result = yield* Computation.run(() =>
+    judgeBy(workload, options, { ...record, journal: forVerdict ?? [] }, judging)
+  )
+  const journal = result.valid && result.warnings.length === 0 ? forVerdict : yield* messages
+  const explained = yield* Computation.run(() =>
+    withEvidence(workload, options, { ...record, ...(journal && { journal }) }, result)
+  )
+
+  const { challenge = null, seed = null, strategy = null } = stored ?? {}
+  const results: RunResults = net === undefined ? Struct.omit(result.results, ["net"]) : result.results
+  const report = TestReport.make(
+    { challenge, workload: name, strategy, seed, strict },
+    // The stored anomaly of a stopped run has its evidence already.
+    { ...explained, result: { ...result, results }, ...(record.stopped && { anomalies: stored!.anomalies }) },
+    (yield* Clock.currentTimeMillis) - beganMillis
+  )
+  return { report, settings, options, history, messages }
+})
+
+const known = Effect.fnUntraced(function* (
+  path: string,
+  given: WorkloadName | undefined,
+  { lacking = "does not say which workload it is of", workload }: StoredRun.Settings
+) {
+  const problem = workload === undefined ? lacking : `is of ${workload}, which cannot be judged here`
+  const expected = `expected --workload, one of: ${workloadNames.join(", ")}`
+  return (
+    given ?? workloadNames.find((name) => name === workload) ?? (yield* cannotRun(`${path} ${problem}: ${expected}`))
+  )
+})
+
+/** The options of a run, with the given flags in place of its own. */
+const optionsOf = (stored: TestOptions | undefined, settings: StoredRun.Settings, given: Overrides): TestOptions => {
+  const { initialValue = Option.none(), nodeCount = Option.none(), nodeNames = Option.none() } = given
+  const names = Option.isSome(nodeCount) ? nodeNames : Option.orElse(nodeNames, () => settings.nodeNames)
+  const usual = testOptions(Struct.pick(given, historyOptions), settings.flags, 0, names)
+  return {
+    ...(stored === undefined ? usual : Struct.omit(stored, ["nodeNames"])),
+    ...Struct.pick(usual, ["nodeNames", ...historyOptions]),
+    ...Record.getSomes({ initialValue })
+  }
+}
+
+/** The traffic as glomers or Maelstrom counted it during the run; undefined for a history without results. */
+const trafficOf = Effect.fnUntraced(function* (run: StoredRun.StoredRun, workload: WorkloadName) {
+  const theirs = StoredRun.isOfMaelstrom(run) ? yield* MaelstromResults.load(run.folder) : Option.none()
+  const { net } = run.report?.results ?? (Option.isSome(theirs) ? MaelstromResults.results(workload, theirs.value) : {})
+  return net !== undefined && "servers" in net ? net : undefined
+})
+
+/** The parts of a record that only the host of the nodes observed, and that the report has kept. */
+const observedOnly = (report: TestReport.TestReport | undefined): Pick<TestRecord, "complaints" | "stopped"> => {
+  const stopped = report?.anomalies.find(({ name }) => name === "endless-messages" || name === "failed-after-crash")
+  const complaints = (report?.warnings ?? []).flatMap(({ finding }) =>
+    finding?.kind === "unfinished-output" ? [[finding.node, finding.problem] as const] : []
+  )
+  return { complaints: Object.fromEntries(complaints), ...(stopped && { stopped }) }
+}
+
+/** Whether messages may show what a history does not: a refusal after a timeout, or a reply that fits no request. */
+const dependsOnMessages = (history: History, report: TestReport.TestReport | undefined): boolean =>
+  history.some(({ error }) => error === "net-timeout") ||
+  (report?.warnings.some(({ name }) => name === "unmatched-reply") ?? false)

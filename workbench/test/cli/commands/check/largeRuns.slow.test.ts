@@ -1,0 +1,57 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Layer } from "effect"
+import { Bundle } from "../../Bundle.ts"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import { run } from "../../Process.ts"
+
+/** A history of unique ids in which every request is refused. */
+const refusals = Effect.fnUntraced(function* (count: number) {
+  const file = `${yield* temporaryDirectory}/refused.jsonl`
+  const lines = Array.from({ length: 2 * count }, (_, index) => {
+    const outcome = index % 2 === 0 ? { type: "invoke" } : { type: "fail", error: ["not-supported", "no handler"] }
+    return `${JSON.stringify({ index, time: index * 1e6, process: 0, f: "generate", value: null, ...outcome })}\n`
+  })
+  yield* (yield* FileSystem.FileSystem).writeFileString(file, lines.join(""))
+  return file
+})
+
+const smallHeap = { NODE_OPTIONS: "--max-old-space-size=48" }
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a large run", (it) => {
+  it.effect("in which 50,000 operations fail is invalid, and overflows no stack", () =>
+    Effect.gen(function* () {
+      const { code, stderr, stdout } = yield* invoke(["check", "-w", "unique-ids", yield* refusals(50_000)])
+      assert.deepStrictEqual([code, stderr], [1, ""])
+      assert.include(stdout, "never-succeeded")
+    })
+  )
+
+  it.effect.each([[], ["--seeds", "1..1"]].map((flags) => ({ flags })))(
+    "that exhausts the heap ends the test with a message and exit code 2: $flags",
+    ({ flags }) =>
+      Effect.gen(function* () {
+        const args = ["test", "6c", "--time-limit", "2000", "--json", "--out", yield* temporaryDirectory, ...flags]
+        const { code, stderr } = yield* run(args, smallHeap)
+        assert.match(stderr, /^glomers: the JavaScript heap ran out[^\n]* --time-limit [^\n]*\n$/)
+        assert.strictEqual(code, 2)
+      })
+  )
+
+  it.effect("that exhausts the heap ends its check with a message and exit code 2", () =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* run(["check", "-w", "unique-ids", yield* refusals(300_000)], smallHeap)
+      assert.match(stderr, /^glomers: the JavaScript heap ran out: [^\n]*--max-old-space-size[^\n]*\n$/)
+      assert.strictEqual(code, 2)
+    })
+  )
+
+  it.effect("that fits into the heap of a thread is checked there", () =>
+    Effect.gen(function* () {
+      const { code, stderr, stdout } = yield* run(["check", "-w", "unique-ids", yield* refusals(10_000)], smallHeap)
+      assert.deepStrictEqual([code, stderr], [1, ""])
+      assert.include(stdout, "never-succeeded")
+    })
+  )
+})

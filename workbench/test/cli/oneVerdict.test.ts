@@ -1,0 +1,124 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Layer, Schema } from "effect"
+import { HttpRouter } from "effect/http"
+import { challenges } from "../../../src/challenges/registry.ts"
+import { Store } from "../../cli/commands/serve/Store.ts"
+import * as StoredRuns from "../../cli/commands/serve/StoredRuns.ts"
+import * as FailedTest from "../../exports/vitest/FailedTest.ts"
+import * as Simulate from "../../exports/vitest/simulate.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import { workloadNames } from "../../workloads/Workloads.ts"
+import { invoke } from "./Invocation.ts"
+import { parsed, temporaryDirectory } from "./Printed.ts"
+import { withoutThreads } from "./withoutThreads.ts"
+
+const fixture = (name: string) => `${import.meta.dirname}/../fixtures/verdicts/${name}.mjs`
+
+const verdictIn = (stdout: string) => TestReport.verdict(Schema.decodeSync(TestReport.Line)(stdout.trim()))
+
+const verdictAt = (path: string) => Effect.map(StoredRun.open(path), ({ report }) => TestReport.verdict(report!))
+
+/** The verdicts in the list of `glomers serve`. */
+const served = Effect.fnUntraced(function* (store: string) {
+  const routes = StoredRuns.api.pipe(Layer.provide(Store.layer(store)), Layer.provideMerge(NodeServices.layer))
+  const { handler } = yield* Effect.acquireRelease(
+    Effect.sync(() => HttpRouter.toWebHandler(routes, { disableLogger: true })),
+    ({ dispose }) => Effect.promise(dispose)
+  )
+  const { runs }: any = yield* Effect.promise(async () =>
+    (await handler(new Request("http://glomers/api/runs"))).json()
+  )
+  return [...new Set(runs.map(({ verdict }: any) => verdict))].join()
+})
+
+/** Asserts the verdict and the exit code of every command that judges a program with these flags. */
+const assertVerdict = Effect.fnUntraced(function* (
+  expected: TestReport.VerdictWord,
+  challenge: string,
+  program: string,
+  flags: ReadonlyArray<string>
+) {
+  const folder = yield* temporaryDirectory
+  const glomers = (...args: ReadonlyArray<string>) => withoutThreads(`${folder}/other`)(invoke([...args, "--json"]))
+  const [store, bin] = [`${folder}/store`, ["--bin", program, "--simulated"]]
+  const test = yield* glomers("test", challenge, ...bin, ...flags, "--no-shrink", "--out", store)
+  const check = yield* glomers("check", `${store}/latest`)
+  const replay = yield* glomers("replay", `${store}/latest`, "--out", store)
+  const compare = yield* glomers("compare", challenge, ...bin, ...flags)
+  const grading = ["--simulated", "--seeds", "0..0", "--out", `${folder}/grades`]
+  const [grade] = parsed((yield* glomers("grade", challenge, program, ...grading, ...flags)).stdout)
+
+  const { options, strict, workload } = (yield* StoredRun.repeatable(yield* StoredRun.open(`${store}/latest`))).plan
+  const context = { task: { name: "one verdict", file: { filepath: import.meta.filename } } }
+  const simulate = yield* Simulate.run({ program }, { ...options, strict, workload }, context).pipe(
+    Effect.matchEffect({ onSuccess: () => Effect.succeed("valid"), onFailure: () => verdictAt(`${folder}/it/latest`) }),
+    Effect.provideService(FailedTest.Directory, `${folder}/it`)
+  )
+
+  const verdicts = {
+    test: verdictIn(test.stdout),
+    check: verdictIn(check.stdout),
+    replay: verdictIn(replay.stdout),
+    compare: parsed(compare.stdout).find(({ strategy }) => strategy === program).verdict,
+    grade: grade.valid === 1 ? "valid" : yield* verdictAt(grade.report.replace(/\/report\.html$/, "")),
+    serve: yield* served(store)
+  }
+  const what = `${program} ${flags.join(" ")}`
+  assert.deepStrictEqual(
+    verdicts,
+    Object.fromEntries(Object.keys(verdicts).map((name) => [name, expected])) as any,
+    what
+  )
+  // A test of a library names no challenge, so it has no limits.
+  assert.strictEqual(simulate, expected === "over limit" ? "valid" : expected, what)
+  const code = expected === "valid" ? 0 : 1
+  assert.deepStrictEqual([test.code, check.code, replay.code], [code, code, code], what)
+  assert.deepStrictEqual(findingsIn(check.stdout), findingsIn(test.stdout), what)
+}, Effect.scoped)
+
+const findingsIn = (stdout: string) => {
+  const [{ anomalies, limits, results, warnings }] = parsed(stdout)
+  return { limits, results, names: [...anomalies, ...warnings].map(({ name }) => name) }
+}
+
+layer(NodeServices.layer, { excludeTestServices: true })(
+  "test, check, replay, compare, grade, serve and it.simulate",
+  (it) => {
+    it.effect.each(workloadNames)("give one verdict for valid, invalid and strictly invalid runs of %s", (workload) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* temporaryDirectory
+        const single = Effect.fnUntraced(function* (name: string, before: string) {
+          const text = `import { serve } from "${fixture("single")}"\nlet n = 0\nserve("${workload}", () => { ${before} })`
+          yield* fs.writeFileString(`${folder}/${name}.mjs`, text)
+          return `${folder}/${name}.mjs`
+        })
+        const { id } = challenges.find((challenge) => challenge.workload === workload)!
+        const flags = ["--node-count", "1", "--time-limit", "2", "--rate", "20", "--availability", "0", "--nemesis", ""]
+        const throws = yield* single("throws", 'if (++n === 28) throw new Error("oops")')
+        yield* assertVerdict("valid", id, yield* single("right", ""), [...flags, "--strict"])
+        yield* assertVerdict("valid", id, throws, flags)
+        yield* assertVerdict("invalid", id, throws, [...flags, "--strict"])
+        yield* assertVerdict("invalid", id, yield* single("broken", 'throw new Error("oops")'), flags)
+      })
+    )
+
+    it.effect("give one verdict for a race that needs the additional clients of --strict", () =>
+      assertVerdict("invalid", "2", fixture("racy"), [
+        "--node-count",
+        "1",
+        "--rate",
+        "200",
+        "--time-limit",
+        "1",
+        "--strict"
+      ])
+    )
+
+    it.effect("give one verdict for a run over a limit", () =>
+      assertVerdict("over limit", "3e", fixture("twice"), ["--time-limit", "1.5", "--recovery", "2"])
+    )
+  }
+)

@@ -1,0 +1,117 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Schema } from "effect"
+import { judgeStored } from "../../cli/inspecting/judgeStored.ts"
+import * as TestRun from "../../cli/testing/TestRun.ts"
+import { reportOf } from "../../plan/execute.ts"
+import { fromArguments } from "../../plan/Scenario.ts"
+import { planOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
+import * as TestReport from "../../plan/TestReport.ts"
+import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import { temporaryDirectory } from "../cli/Printed.ts"
+
+const released = `${import.meta.dirname}/../fixtures/released/runs/e12a08c5/broadcast`
+
+const jsonIn = (folder: string) =>
+  FileSystem.FileSystem.use((fs) =>
+    Effect.map(fs.readFileString(`${folder}/results.json`), (text): any => JSON.parse(text))
+  )
+
+/** A folder with only a `results.json`. */
+const folderWith = Effect.fnUntraced(function* (bytes: Uint8Array) {
+  const folder = yield* temporaryDirectory
+  yield* (yield* FileSystem.FileSystem).writeFile(`${folder}/results.json`, bytes)
+  return folder
+})
+
+const repeatable = (path: string) => Effect.flatMap(StoredRun.open(path), StoredRun.repeatable)
+
+const stored = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
+  const output = { directory: yield* temporaryDirectory, keep: "all", shrink: false } as const
+  return (yield* TestRun.run(yield* planOf(fromArguments(args)), output)).stored!
+})
+
+layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) => {
+  it.effect("has its seed once, and gives it to its plan", () =>
+    Effect.gen(function* () {
+      const folder = yield* stored("1", "--time-limit", "1", "--seed", "29")
+      const { format, options, seed } = yield* jsonIn(folder)
+      assert.deepStrictEqual([format.version, seed, "seed" in options], [3, 29, false])
+      assert.strictEqual((yield* repeatable(folder)).plan.options.seed, "29")
+    })
+  )
+
+  it.effect("of version 2 opens whole", () =>
+    Effect.gen(function* () {
+      const { format: _format, options, ...before } = yield* jsonIn(released)
+      const { report } = yield* repeatable(released)
+      const { format, options: now, ...after } = JSON.parse(TestReport.encode(report))
+      assert.deepStrictEqual([format.version, after, { ...now, seed: "0" }], [3, before, options])
+    })
+  )
+
+  it.effect("of version 2 with two different seeds has the seed with which it ran", () =>
+    Effect.gen(function* () {
+      const json = yield* jsonIn(`${released}/smallest`)
+      const text = JSON.stringify({ ...json, seed: 8, options: { ...json.options, seed: "29" } })
+      const { plan, report } = yield* repeatable(yield* folderWith(Buffer.from(text)))
+      assert.deepStrictEqual([report.seed, (yield* scenarioOf(plan)).flags["seed"]], [29, "29"])
+    })
+  )
+
+  it.effect("whose options got another seed, as in shrinking, names that seed in its report and its command", () =>
+    Effect.gen(function* () {
+      const whole = yield* planOf(fromArguments(["1", "--seed", "8"]))
+      const plan = { ...whole, options: { ...whole.options, seed: "29" } }
+      const { seed } = reportOf(plan, { history: [], journal: [], originNanos: 0, logs: {} })
+      assert.deepStrictEqual([seed, (yield* scenarioOf(plan)).flags["seed"]], [29, "29"])
+    })
+  )
+
+  it.effect("keeps the seed of a library that is no whole number", () =>
+    Effect.gen(function* () {
+      const { report } = yield* repeatable(released)
+      const named = { ...report, seed: TestReport.seedFrom("007"), options: { ...report.options!, seed: "007" } }
+      const { options, seed } = yield* Schema.decodeEffect(TestReport.Line)(TestReport.encode(named))
+      assert.deepStrictEqual([seed, options?.seed], [null, "007"])
+    })
+  )
+
+  it.effect.each(["utf16le", "utf8"] as const)("is read from a results.json in %s with a byte-order mark", (encoding) =>
+    Effect.gen(function* () {
+      const folder = yield* folderWith(Buffer.from(`\uFEFF${JSON.stringify(yield* jsonIn(released))}`, encoding))
+      assert.deepStrictEqual((yield* repeatable(folder)).plan, (yield* repeatable(released)).plan)
+    })
+  )
+
+  it.effect.each([
+    "0.0000001 cut n0 n1",
+    "999999999.9999999999 heal",
+    "1 skew n0 -0.0000001 0.0000002",
+    "delay n0 n1 1 0.0000001"
+  ])("is read back with the intervention %s", (text) =>
+    Effect.gen(function* () {
+      const args = ["3b", "--node-count", "2", "--time-limit", "1", "--interventions", text]
+      assert.deepStrictEqual((yield* repeatable(yield* stored(...args))).plan, yield* planOf(fromArguments(args)))
+    })
+  )
+
+  it.effect("is judged without its messages unless it has a problem", () =>
+    Effect.gen(function* () {
+      const fs = yield* FileSystem.FileSystem
+      const readsMessages = Effect.fnUntraced(function* (folder: string) {
+        const asked: Array<string> = []
+        const exists = (path: string) => (asked.push(path), fs.exists(path))
+        yield* Effect.provideService(judgeStored(yield* StoredRun.open(folder)), FileSystem.FileSystem, {
+          ...fs,
+          exists
+        })
+        return asked.some((path) => path.endsWith("messages.jsonl"))
+      })
+      assert.isFalse(
+        yield* readsMessages(yield* stored("3d", "--time-limit", "0.2", "--recovery", "1", "--node-count", "2"))
+      )
+      assert.isTrue(yield* readsMessages(released))
+    })
+  )
+})
