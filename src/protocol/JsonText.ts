@@ -61,7 +61,9 @@ export const outline = (before: Outline, piece: string): Outline => {
     const character = piece.charAt(at)
     if (string !== undefined && (isEscaped || character !== '"')) {
       isEscaped = !isEscaped && character === "\\"
-      string += level <= 2 && string.length < maxStringLength ? character : ""
+      if (level <= 2 && string.length < maxStringLength) {
+        string += character
+      }
     } else if (string !== undefined) {
       text += level > 2 ? "" : string.length < maxStringLength ? `"${string}"` : "[]"
       string = undefined
@@ -71,7 +73,9 @@ export const outline = (before: Outline, piece: string): Outline => {
       level += 1
       text += level <= 2 ? character : level === 3 ? "[]" : ""
     } else {
-      text += level <= 2 && character > " " ? character : ""
+      if (level <= 2 && character > " ") {
+        text += character
+      }
       level -= character === "]" || character === "}" ? 1 : 0
     }
   }

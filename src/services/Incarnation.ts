@@ -50,17 +50,6 @@ export const idGenerator: Effect.Effect<Effect.Effect<string>, never, Node> = Ef
   return Ref.modify(count, (last) => [`${prefix}-${last + 1}`, last + 1])
 })
 
-/**
- * Returns a function that generates a new id each time. No other node generates the same id, nor does this node after a
- * restart with empty memory, even if its clock was set back.
- */
-export const makeIds: Effect.Effect<() => string, never, Node> = Effect.gen(function* () {
-  const { id } = yield* Node
-  const incarnation = (yield* make).toString(36)
-  let count = 0
-  return () => `${id}-${incarnation}-${++count}`
-})
-
 const epochMillis = Date.UTC(2025, 0, 1)
 
 const latestMillis = Date.UTC(2100, 0, 1)

@@ -152,10 +152,8 @@ const monotonic = <Output, Input>(schedule: Schedule.Schedule<Output, Input>): S
   )
 
 /**
- * How long a request waits for its data to become durable before it fails with `Timeout`. Shorter than Maelstrom's
- * clients wait for an answer.
- *
- * @public
+ * How long a request waits for its data to become durable, or for its node to start, before it fails. Shorter than
+ * Maelstrom's clients wait for an answer.
  */
 export const DurableTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/DurableTimeout", {
   defaultValue: () => Duration.seconds(4)

@@ -1,5 +1,6 @@
 /** The limits of the reply to a poll. A consumer gets the remaining records with its next poll. */
-import * as MessageRoom from "../../services/MessageRoom.ts"
+import { Array } from "effect"
+import * as MessageBudget from "../../services/MessageBudget.ts"
 import type { Entry } from "./OffsetTree.ts"
 
 /** Records of several logs, each in order of their offsets. */
@@ -22,13 +23,10 @@ export const select = <A>(
   logs: ReadonlyArray<readonly [key: string, log: A]>,
   read: (log: A, max: number, key: string) => ReadonlyArray<Entry>
 ): Records => {
-  const room = MessageRoom.make(maxRecords)
-  let remaining = maxRecords
-  const selected = logs.map(([key, log], index) => {
-    const share = Math.ceil(remaining / (logs.length - index))
-    const records = room.take(read(log, Math.min(share, maxRecordsPerLog), key))
-    remaining -= records.length
-    return [key, records] as const
+  const [, selected] = Array.mapAccum(logs, MessageBudget.of(maxRecords), (budget, [key, log], index) => {
+    const share = Math.ceil(budget.items / (logs.length - index))
+    const [left, records] = MessageBudget.take(budget, read(log, Math.min(share, maxRecordsPerLog), key))
+    return [left, [key, records] as const]
   })
   return Object.fromEntries(selected.filter(([, records]) => records.length > 0))
 }

@@ -19,7 +19,7 @@ import { MalformedRequest, type RpcError } from "../../protocol/RpcError.ts"
 import type { Offsets } from "../../protocol/WorkloadCalls.ts"
 import { idGenerator } from "../../services/Incarnation.ts"
 import { LinKv, Reconnections } from "../../services/Kv.ts"
-import * as MessageRoom from "../../services/MessageRoom.ts"
+import * as MessageBudget from "../../services/MessageBudget.ts"
 import type { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
 import * as Segment from "./Segment.ts"
@@ -85,7 +85,7 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
 
   /** Creates a value that follows from a copy. Returns false if the key exists, or if the copy is no longer valid. */
   const create = Effect.fnUntraced(function* (known: Copy, key: string, value: Segment.Segment) {
-    if (MessageRoom.partsOf(value.records, Infinity).length > 1) {
+    if (MessageBudget.partsOf(value.records, Infinity).length > 1) {
       return yield* new MalformedRequest({ text: `${key} is too long for one message` })
     }
     return yield* Effect.when(values.createIfNotExists(key, value), isValid(known)).pipe(

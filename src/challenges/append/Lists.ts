@@ -4,7 +4,7 @@ import { Json, type Key, keyOf } from "../../protocol/Json.ts"
 import { isLongerThan } from "../../protocol/JsonText.ts"
 import { MalformedRequest } from "../../protocol/RpcError.ts"
 import type { CompletedListOperation, ListOperation } from "../../protocol/WorkloadCalls.ts"
-import * as MessageRoom from "../../services/MessageRoom.ts"
+import * as MessageBudget from "../../services/MessageBudget.ts"
 import { maxReplyLength } from "../6-transactions/Registers.ts"
 
 /** Keys are JSON, and are compared by content. */
@@ -57,7 +57,7 @@ export type Entry = typeof Entry.Type
 /** All lists. A list that is too long for one message is split into consecutive entries. */
 export const toEntries = (lists: Lists): ReadonlyArray<Entry> =>
   HashMap.toValues(lists).flatMap(({ key, list }) =>
-    MessageRoom.partsOf(Chunk.toReadonlyArray(list), list.length).map((part): Entry => [key, part])
+    MessageBudget.partsOf(Chunk.toReadonlyArray(list), list.length).map((part): Entry => [key, part])
   )
 
 export const fromEntries = (entries: ReadonlyArray<Entry>): Lists =>

@@ -5,7 +5,7 @@
 import type { Schema } from "effect"
 import { above } from "../Incarnation.ts"
 import { invariant } from "../Machine.ts"
-import * as MessageRoom from "../MessageRoom.ts"
+import * as MessageBudget from "../MessageBudget.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Proposal } from "./RaftMessage.ts"
 import { emit, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
@@ -44,7 +44,7 @@ const propose = (server: Server, commands: ReadonlyArray<PendingCommand>): void 
   if (leader === settings.self) {
     return onPropose(server, proposals)
   }
-  for (const part of MessageRoom.partsOf(proposals, settings.maxItems)) {
+  for (const part of MessageBudget.partsOf(proposals, settings.maxItems)) {
     send(server, leader, { _tag: "Propose", commands: part })
   }
 }

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { invariant } from "../Machine.ts"
-import * as MessageRoom from "../MessageRoom.ts"
+import * as MessageBudget from "../MessageBudget.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
@@ -43,7 +43,7 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   const maySend =
     (flow._tag === "Probe" && !flow.isSent) ||
     (flow._tag === "Replicate" && next - match <= maxMessagesAhead * settings.maxItems)
-  const entries = maySend ? MessageRoom.make(settings.maxItems).take(RaftLog.from(log, next, settings.maxItems)) : []
+  const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), settings.maxItems) : []
   if (entries.length === 0 && progress.sentRound === leader.round) {
     return false
   }

@@ -1,7 +1,7 @@
 /** Snapshots replace the beginning of the log, and bring a peer up to date that lacks the replaced entries (§ 5). */
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import * as MessageRoom from "../MessageRoom.ts"
+import * as MessageBudget from "../MessageBudget.ts"
 import * as Commands from "./Commands.ts"
 import * as Persistent from "./Persistent.ts"
 import * as Progress from "./Progress.ts"
@@ -46,7 +46,7 @@ export const sendPart = (server: Server, leader: Leader, peer: NodeId, progress:
     return false
   }
   const { of, received } = flow._tag === "Snapshot" && flow.received > 0 ? flow : { of: snapshot, received: 0 }
-  const elements = MessageRoom.make(settings.maxItems).take(of.elements.slice(received, received + settings.maxItems))
+  const elements = MessageBudget.firstPart(of.elements.slice(received, received + settings.maxItems), settings.maxItems)
   const part = { first: received, size: of.elements.length, snapshot: { ...of, elements } }
   send(server, peer, { _tag: "InstallSnapshot", term, ...part, round: leader.round })
   progress.flow = { _tag: "Snapshot", of, received, sentIn: leader.round }

@@ -4,7 +4,7 @@
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
  */
-import * as MessageRoom from "../MessageRoom.ts"
+import * as MessageBudget from "../MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, Run } from "./Gossip.ts"
 import { collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
@@ -57,14 +57,20 @@ export const runsFrom = (
 ): ReadonlyArray<Run> => {
   const { maxItems } = replica.settings
   const runs: Array<Run> = []
-  const room = MessageRoom.make(maxItems)
+  let budget = MessageBudget.of(maxItems)
   for (const position of positions) {
     const { items, start } = replica.logs.all[position]!
     const first = Math.max(from[position] ?? 0, start)
     const end = reportedCount(replica, position)
-    const run = end > first ? room.take(items.slice(first - start, Math.min(end, first + maxItems) - start)) : []
-    if (run.length > 0) {
-      runs.push([position, first, run])
+    if (end > first) {
+      const [left, run] = MessageBudget.take(
+        budget,
+        items.slice(first - start, Math.min(end, first + maxItems) - start)
+      )
+      budget = left
+      if (run.length > 0) {
+        runs.push([position, first, run])
+      }
     }
   }
   return runs

@@ -5,10 +5,13 @@ import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "../Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
-/** The journal of a strategy on a single node, as durable as `Durability` requires. `Replication` implements it too. */
+/** The journal of a strategy on a single node, as durable as `Durability` requires. */
 export interface Journal<A> {
-  /** Records a change. Another fiber may run just before, so use `appendIf` if the order of changes matters. */
-  append(change: A): Effect.Effect<unknown>
+  /**
+   * Runs `decide`, which may change the state, and records the change that it returns. Both happen in one step, so the
+   * journal has the changes in the order in which they were made.
+   */
+  appendIf<B>(decide: () => readonly [result: B, change: Option.Option<A>]): Effect.Effect<B>
 
   /**
    * Completes when all recorded changes are as durable as `Durability` requires. A request that made a change, or whose
@@ -18,18 +21,8 @@ export interface Journal<A> {
   readonly durable: Effect.Effect<void, RpcError>
 }
 
-/** The journal of a single node. */
-export interface LocalJournal<A> extends Journal<A> {
-  /**
-   * Runs `decide`, which may change the state, and records the change that it returns. Both happen in one step, so the
-   * journal has the changes in the order in which they were made.
-   */
-  appendIf<B>(decide: () => readonly [result: B, change: Option.Option<A>]): Effect.Effect<B>
-}
-
 /** Records nothing. Everything is durable at once. */
-export const inMemory: LocalJournal<unknown> = {
-  append: () => Effect.void,
+const inMemory: Journal<unknown> = {
   appendIf: (decide) => Effect.sync(() => decide()[0]),
   durable: Effect.void
 }
@@ -39,14 +32,14 @@ export const inMemory: LocalJournal<unknown> = {
  * `Durability` is `synced`, it is {@link inMemory}.
  *
  * `compacted` returns changes that build the current state from an empty one. They replace the journal whenever it has
- * doubled, so its size follows the state, not the history. The state must then change only within `appendIf`.
+ * doubled, so its size follows the state, not the history. The state must change only within `appendIf`.
  */
 export const open = Effect.fn("Journal.open")(function* <A>(
   name: string,
   change: Schema.Codec<A, Schema.Json>,
   redo: (change: A) => void,
   compacted?: () => ReadonlyArray<A>
-): Effect.fn.Return<LocalJournal<A>, StorageError, Storage | Scope.Scope> {
+): Effect.fn.Return<Journal<A>, StorageError, Storage | Scope.Scope> {
   const durability = yield* Durability
   if (durability !== "synced") {
     return inMemory
@@ -68,7 +61,6 @@ export const open = Effect.fn("Journal.open")(function* <A>(
   }
 
   return {
-    append: (change) => Effect.sync(() => log.append(change)),
     appendIf: (decide) =>
       Effect.sync(() => {
         const [result, change] = decide()
@@ -104,9 +96,6 @@ export interface CheckpointedJournal<A> {
 
   /** Completes when everything appended or checkpointed before is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
-
-  readonly append: (record: A) => void
-  checkpoint(records: Iterable<A>): Effect.Effect<void, StorageError>
 }
 
 /**
@@ -140,9 +129,7 @@ export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* 
     sync: Effect.andThen(
       Effect.catch(written, () => Effect.andThen(renew, written)),
       log.sync
-    ),
-    append: (record) => log.append(record),
-    checkpoint: (records) => (journal.checkpointUnsafe(records), Effect.ignore(written))
+    )
   }
   return { journal, recovered }
 })

@@ -280,6 +280,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.strictEqual((yield* send(1)).offset, Math.max(...offsets) + 1)
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")
@@ -306,6 +307,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.deepStrictEqual((yield* client.call(Kafka.list_committed_offsets, n0, { keys })).offsets, offsets)
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")
@@ -335,6 +337,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       }
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")

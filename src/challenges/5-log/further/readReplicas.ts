@@ -14,7 +14,7 @@ import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
-import * as MessageRoom from "../../../services/MessageRoom.ts"
+import * as MessageBudget from "../../../services/MessageBudget.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
 import * as OffsetTree from "../OffsetTree.ts"
@@ -47,7 +47,10 @@ const add = ({ history, topics }: Copy, appended: Appended): Copy => ({
 })
 
 const after = ({ history }: Copy, count: number): ReadonlyArray<Appended> =>
-  MessageRoom.make(maxFetched).take(OffsetTree.slice(history, count, Infinity, maxFetched).map(([, record]) => record))
+  MessageBudget.firstPart(
+    OffsetTree.slice(history, count, Infinity, maxFetched).map(([, record]) => record),
+    maxFetched
+  )
 
 const leader = Kafka.toLayer(
   Effect.gen(function* () {
