@@ -17,9 +17,9 @@ export const parameters = {
   workload: CommonFlags.workload("The workload (default: that of the challenge)").pipe(Flag.optional),
   strategy: CommonFlags.strategy("Built-in solution to test"),
   ...programFlags,
-  seed: CommonFlags.seed("Seed of all random choices (default: 0, or the first seed whose partition cuts a link)").pipe(
-    Flag.optional
-  ),
+  seed: CommonFlags.seed(
+    "Seed of all random choices (default: 0, or the first seed whose run begins with a cut link)"
+  ).pipe(Flag.optional),
   seeds: CommonFlags.seeds("Run all seeds of a range, such as 1..100, on all cores").pipe(Flag.optional),
   search: Flag.Literals("search", ["random", "pct", "guided"]).pipe(
     Flag.withDescription(

@@ -17,7 +17,7 @@ import { type Output, remark } from "../output/Output.ts"
 import * as RepeatCommand from "../output/RepeatCommand.ts"
 import { fromRun, isBlocked, isJudged, jsonLine, noVerdict, type Outcome } from "../../plan/Outcome.ts"
 import * as ThreadPool from "../threads/ThreadPool.ts"
-import { Invalid } from "../../plan/CannotRun.ts"
+import { cannotRun, Invalid } from "../../plan/CannotRun.ts"
 import * as Confidence from "../../search/Confidence.ts"
 import * as Tally from "../../search/Tally.ts"
 
@@ -26,7 +26,7 @@ interface SoFar {
   readonly tally: Tally.Tally
   /** The plan with the lowest seed whose run was judged and is not valid. */
   readonly invalid?: TestPlan | undefined
-  /** The first failure of a node, or the failure of a node that blocked its thread. */
+  /** The first failure of a node. */
   readonly failure?: RunFailed | undefined
 }
 
@@ -35,19 +35,14 @@ const add = ({ failure, invalid, tally }: SoFar, plan: TestPlan, outcome: Outcom
   return {
     tally: Tally.add(tally, Tally.of(outcome)),
     invalid: isJudged(outcome) && !outcome.valid && isLowest ? plan : invalid,
-    failure: !isJudged(outcome) && (failure === undefined || isBlocked(outcome)) ? outcome : failure
+    failure: failure ?? (isJudged(outcome) ? undefined : outcome)
   }
 }
 
-/** Why the remaining seeds of a plan are skipped; undefined if they are run. */
-const reasonToGiveUp = ({ failure, tally }: SoFar): string | undefined => {
-  if (failure !== undefined && isBlocked(failure)) {
-    return `${failure.node} never waits`
-  }
-  return Tally.isHopeless(tally) ? `none of the first ${tally.runs} runs came to a verdict` : undefined
-}
-
-/** Runs each plan with all seeds. Fails with `Invalid` if a run is not valid, or `CannotRun` if none is judged. */
+/**
+ * Runs each plan with all seeds. Fails with `Invalid` if a run is not valid. Fails with `CannotRun` if no run is
+ * judged, and as soon as a node blocks its thread.
+ */
 export const runSeeds = Effect.fnUntraced(function* (
   plans: ReadonlyArray<TestPlan>,
   seeds: Seeds,
@@ -57,10 +52,15 @@ export const runSeeds = Effect.fnUntraced(function* (
   const beganMillis = yield* Clock.currentTimeMillis
   const done = new Map<string, SoFar>(plans.map((plan) => [subjectOf(plan), { tally: Tally.none }]))
   const soFar = (plan: TestPlan): SoFar => done.get(subjectOf(plan))!
-  const all = withSeeds(plans, seeds, (plan) => reasonToGiveUp(soFar(plan)) !== undefined)
+  const all = withSeeds(plans, seeds, (plan) => Tally.isHopeless(soFar(plan).tally))
   const { run, size: cores } = yield* ThreadPool.makeFor(all.length)
   const runOne = Effect.fnUntraced(function* (plan: TestPlan) {
     const outcome = yield* fromRun(RepeatCommand.during(run(plan, output), plan, { json }))
+    if (!isJudged(outcome) && isBlocked(outcome)) {
+      return yield* cannotRun(
+        `${outcome.description}\nNo further seed is tried. Again: ${yield* RepeatCommand.command(plan)}`
+      )
+    }
     done.set(subjectOf(plan), add(soFar(plan), plan, outcome))
     yield* Console.log(json ? jsonLine(outcome) : describe(outcome, yield* RepeatCommand.command(plan)))
     return outcome
@@ -98,9 +98,10 @@ export const runSeeds = Effect.fnUntraced(function* (
     const lines = [...totals(done, total, seconds), ...(yield* confidence(done))]
     yield* Console.log([...lines, ...(hasPriorities ? [Tally.withoutLatencies] : [])].join("\n"))
   }
-  for (const [subject, runs] of done) {
-    const left = size([seeds]) - runs.tally.runs
-    yield* remark(left > 0 ? [`${subject}: ${reasonToGiveUp(runs)}, so ${counted(left, "seed")} remained untried`] : [])
+  for (const [subject, { tally }] of done) {
+    const left = size([seeds]) - tally.runs
+    const reason = `none of the first ${tally.runs} runs came to a verdict`
+    yield* remark(left > 0 ? [`${subject}: ${reason}, so ${counted(left, "seed")} remained untried`] : [])
   }
   if (!isAnyJudged(total)) {
     return yield* noVerdict(soFar(plans[0]!).failure!)

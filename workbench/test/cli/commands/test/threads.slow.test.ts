@@ -110,10 +110,11 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         yield* (yield* FileSystem.FileSystem).writeFileString(`${out}/spins.mjs`, "for (;;) {}")
         const bin = ["--bin", `${out}/spins.mjs`, "--simulated", "--out", out, "--json"]
         const { code, stderr, stdout } = yield* run(["test", "1", ...bin, "--seeds", "1..400"])
-        assert.strictEqual(code, 2)
-        // Each core has begun one seed.
-        assert.lengthOf(parsed(stdout), navigator.hardwareConcurrency)
-        assert.match(stderr, /n0 never waits, so \d+ seeds remained untried\n.* the usual cause is a loop that polls/)
+        assert.deepStrictEqual([code, stdout], [2, ""])
+        assert.match(
+          stderr,
+          /^glomers: .* the usual cause is a loop that polls.*\nNo further seed is tried\. Again: .*\n$/
+        )
       })
     )
 
