@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Fiber } from "effect"
+import { Effect, Fiber } from "effect"
 import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
-import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../services/replies.ts"
 import { pass, withTime } from "../../services/settle.ts"
@@ -57,26 +56,6 @@ describe("while the store is silent", () => {
       isError(yield* withTime(node.ask({ type: "add", delta: 1 }), "4500 millis"), 0, "not committed")
       isError(yield* node.ask({ type: "add", delta: -1 }), 12, "grow-only")
       assert.deepStrictEqual(yield* node.call(Counter.read, {}), { value: 0 })
-    })
-  )
-
-  it.effect("10,000 additions wait, and the next one is refused and never counted", () =>
-    Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
-      const add = (delta: number) => cluster.node("n0").ask({ type: "add", delta })
-      yield* cluster.isolate("seq-kv")
-      // The first addition is being written, and is no longer in the queue.
-      yield* Effect.forkChild(add(1))
-      yield* pass("100 millis")
-      const waiting = yield* Effect.forkChild(
-        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
-      )
-      yield* pass("100 millis")
-      isError(yield* add(1_000_000), 11, "already waiting")
-
-      yield* cluster.heal
-      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "add_ok"))
-      assert.deepStrictEqual(yield* readAll(cluster), [1 + maxQueuedRequests])
     })
   )
 })

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Fiber, Layer, Record, Schedule } from "effect"
+import { Array, type Duration, Effect, Fiber, Layer, Record, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
 import { challenge5a, challenge5b, challenge5c } from "../../../src/challenges/5-log/challenge.ts"
@@ -17,7 +17,8 @@ const { leader, sharded, cas } = challenge5b.strategies
 
 const alone = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = TestStore.make().peer) {
   const node = yield* TestNode.start(layer, { peers: { "lin-kv": peer, "seq-kv": TestStore.make().peer } })
-  const send = (key: string, msg: unknown) => askWithTime(node, { type: "send", key, msg }, "5 seconds")
+  const send = (key: string, msg: unknown, time: Duration.Input = "5 seconds") =>
+    askWithTime(node, { type: "send", key, msg }, time)
   const poll = (offsets: unknown) => Effect.map(askWithTime(node, { type: "poll", offsets }), ({ msgs }) => msgs)
   const committed = (...keys: ReadonlyArray<string>) =>
     Effect.map(askWithTime(node, { type: "list_committed_offsets", keys }), ({ offsets }) => offsets)
@@ -123,7 +124,7 @@ describe("a log in the store", () => {
           Effect.gen(function* () {
             const { poll, send } = yield* alone(layer, store.peer)
             for (let i = first; i < first + 70; i++) {
-              assert.strictEqual((yield* send("a", i)).offset, i)
+              assert.strictEqual((yield* send("a", i, "20 millis")).offset, i)
             }
             return yield* poll({ a: 0 })
           }).pipe(Effect.scoped)

@@ -1,11 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { layer } from "../../../src/challenges/5-log/further/replicated.ts"
-import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import type { TestBody } from "../../../src/services/Transport.ts"
 import { askWithTime } from "../../services/askWithTime.ts"
 import { isError } from "../../services/replies.ts"
-import { pass, withTime } from "../../services/settle.ts"
+import { pass } from "../../services/settle.ts"
 import * as TestCluster from "../../services/TestCluster.ts"
 import * as TestNode from "../../services/TestNode.ts"
 import { keyOf } from "./keyOf.ts"
@@ -61,23 +60,6 @@ describe("the owner of a replicated log", () => {
       yield* cluster.heal
       yield* pass("5 seconds")
       assert.strictEqual((yield* cluster.ask("n0", forward)).type, "forward_send_ok")
-    })
-  )
-
-  it.effect("acknowledges 10,000 records that no peer has, refuses the next, and skips them all after a crash", () =>
-    Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(layer)
-      yield* pass("1 second")
-      yield* cluster.cut("n0", "n1")
-      const sends = Array.makeBy(10_000, (msg) => cluster.node("n0").call(Kafka.send, { key, msg }))
-      assert.deepStrictEqual((yield* withTime(Effect.all(sends, { concurrency: 100 }))).at(-1), { offset: 9_999 })
-      isError(yield* cluster.ask("n0", { type: "send", key, msg: "one more" }), 11, "10000 records")
-
-      yield* cluster.crash("n0")
-      yield* cluster.heal
-      yield* cluster.restart("n0")
-      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key, msg: "next" }), { offset: 10_000 })
-      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key, msg: "no gap" }), { offset: 10_001 })
     })
   )
 })

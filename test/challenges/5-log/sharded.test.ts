@@ -1,7 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Duration, Effect, Fiber } from "effect"
+import { Array, Duration, Effect } from "effect"
 import { layer } from "../../../src/challenges/5-log/sharded.ts"
-import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import type { TestBody, TestPeer } from "../../../src/services/Transport.ts"
 import { askWithTime } from "../../services/askWithTime.ts"
@@ -112,29 +111,6 @@ describe("while the store is silent", () => {
       )
     })
   )
-
-  it.effect("10,000 sends wait, and the next one is refused and never stored", () =>
-    Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(layer)
-      const key = keyOf("n0", cluster.nodeIds)
-      yield* cluster.isolate("lin-kv")
-      const send = (id: string, msg: unknown) => cluster.node(id).ask({ type: "send", key, msg })
-      // The first send is being written, and is no longer in the queue.
-      yield* Effect.forkChild(send("n0", "first"))
-      yield* pass("100 millis")
-      const waiting = yield* Effect.forkChild(
-        Effect.all(
-          Array.makeBy(maxQueuedRequests, (msg) => send("n0", msg)),
-          { concurrency: "unbounded" }
-        )
-      )
-      yield* pass("100 millis")
-      assert.deepInclude(yield* send("n0", "refused"), { code: 11 })
-      yield* cluster.heal
-      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
-      assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
-    })
-  )
 })
 
 const startWithLimit = (limit: number) => {
@@ -241,24 +217,6 @@ describe("a log whose owner is silent", () => {
       yield* askWithTime(node, { type: "send", key: foreign, msg: "m" })
       const { msgs } = yield* askWithTime(idle, { type: "poll", offsets: { [foreign]: 0 } })
       assert.deepStrictEqual<unknown>(msgs, { [foreign]: [[0, "m"]] })
-    })
-  )
-})
-
-describe("a duplicated send", () => {
-  it.effect("is recognised by the owner after a restart", () =>
-    Effect.gen(function* () {
-      const store = TestStore.make()
-      const { asked, node } = yield* besideSilent(TestStore.make())
-      yield* askWithTime(node, { type: "send", key: foreign, msg: "m" })
-      const request = withoutId(asked[0]!)
-      const first = yield* Effect.scoped(Effect.flatMap(owner(store), (node) => askWithTime(node, request)))
-      const again = yield* owner(store)
-      const second = yield* askWithTime(again, request)
-      assert.deepStrictEqual([first.offset, second.offset], [0, 0])
-      assert.deepStrictEqual<unknown>((yield* again.ask({ type: "poll", offsets: { [foreign]: 0 } })).msgs, {
-        [foreign]: [[0, "m"]]
-      })
     })
   )
 })

@@ -1,0 +1,91 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Fiber } from "effect"
+import * as perNode from "../../src/challenges/4-counter/perNode.ts"
+import * as replicated from "../../src/challenges/5-log/further/replicated.ts"
+import * as sharded from "../../src/challenges/5-log/sharded.ts"
+import { maxQueuedRequests } from "../../src/protocol/Limits.ts"
+import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
+import { isError } from "../services/replies.ts"
+import { pass, withTime } from "../services/settle.ts"
+import * as TestCluster from "../services/TestCluster.ts"
+import { key, strategies } from "./5-log/owners.ts"
+
+describe("while the store is silent", () => {
+  it.effect("10,000 additions wait, and the next one is refused and never counted", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(perNode.layer("grow-only"), { nodes: 1 })
+      const add = (delta: number) => cluster.node("n0").ask({ type: "add", delta })
+      yield* cluster.isolate("seq-kv")
+      // The first addition is being written, and is no longer in the queue.
+      yield* Effect.forkChild(add(1))
+      yield* pass("100 millis")
+      const waiting = yield* Effect.forkChild(
+        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
+      )
+      yield* pass("100 millis")
+      isError(yield* add(1_000_000), 11, "already waiting")
+
+      yield* cluster.heal
+      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "add_ok"))
+      assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 1 + maxQueuedRequests })
+    })
+  )
+
+  it.effect("10,000 sends wait, and the next one is refused and never stored", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer)
+      yield* cluster.isolate("lin-kv")
+      const send = (id: string, msg: unknown) => cluster.node(id).ask({ type: "send", key, msg })
+      // The first send is being written, and is no longer in the queue.
+      yield* Effect.forkChild(send("n0", "first"))
+      yield* pass("100 millis")
+      const waiting = yield* Effect.forkChild(
+        Effect.all(
+          Array.makeBy(maxQueuedRequests, (msg) => send("n0", msg)),
+          { concurrency: "unbounded" }
+        )
+      )
+      yield* pass("100 millis")
+      assert.deepInclude(yield* send("n0", "refused"), { code: 11 })
+      yield* cluster.heal
+      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
+      assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
+    })
+  )
+})
+
+describe("the owner of a replicated log", () => {
+  it.effect("acknowledges 10,000 records that no peer has, refuses the next, and skips them all after a crash", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(replicated.layer)
+      yield* pass("1 second")
+      yield* cluster.cut("n0", "n1")
+      const sends = Array.makeBy(10_000, (msg) => cluster.node("n0").call(Kafka.send, { key, msg }))
+      assert.deepStrictEqual((yield* withTime(Effect.all(sends, { concurrency: 100 }))).at(-1), { offset: 9_999 })
+      isError(yield* cluster.ask("n0", { type: "send", key, msg: "one more" }), 11, "10000 records")
+
+      yield* cluster.crash("n0")
+      yield* cluster.heal
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key, msg: "next" }), { offset: 10_000 })
+      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key, msg: "no gap" }), { offset: 10_001 })
+    })
+  )
+})
+
+describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
+  it.effect("recognises a duplicate after 10,000 other sends", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      yield* cluster.ask("n0", forward("once"))
+      for (const sends of Array.chunksOf(Array.makeBy(10_000, String), 2_500)) {
+        const replies = yield* withTime(
+          Effect.forEach(sends, (msg) => cluster.node("n0").ask(forward(msg)), { concurrency: "unbounded" })
+        )
+        assert.strictEqual(replies.at(-1)?.type, "forward_send_ok")
+        yield* pass("1 second")
+      }
+      assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
+    })
+  )
+})
