@@ -45,10 +45,13 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
       Effect.acquireUseRelease(
         register(request),
         ({ answer, number }) =>
-          Effect.timeoutOrElse(Deferred.await(answer), {
-            duration: timeout,
-            orElse: () => Effect.andThen(request.giveUp(number), Deferred.await(answer))
-          }),
+          // A single node without a disk answers at once, and then needs no timer.
+          Deferred.isDoneUnsafe(answer)
+            ? Deferred.await(answer)
+            : Effect.timeoutOrElse(Deferred.await(answer), {
+                duration: timeout,
+                orElse: () => Effect.andThen(request.giveUp(number), Deferred.await(answer))
+              }),
         ({ number }, exit) => (Exit.hasInterrupts(exit) ? request.giveUp(number) : Effect.void)
       ),
     complete,
