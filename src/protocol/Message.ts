@@ -3,7 +3,7 @@
  *
  * From Maelstrom's `doc/protocol.md`.
  */
-import { Predicate, Schema } from "effect"
+import { Schema } from "effect"
 import { NodeId } from "./NodeId.ts"
 import type { Payload } from "./Payload.ts"
 import * as Rpc from "./Rpc.ts"
@@ -33,16 +33,6 @@ export const Body = Schema.declare<Body>((u): u is Body => isReserved(u), {
 })
 
 const isReserved = Schema.is(Reserved)
-
-/** A body without the reserved keys: the payload of its type. */
-export const payloadOf = ({ in_reply_to: _inReplyTo, msg_id: _msgId, type: _type, ...payload }: Payload): Payload =>
-  payload
-
-/**
- * A body of any form. Programs other than ours may use any format between themselves; the receiver of a message checks
- * it. An `AnyBody` can stand in for a {@link Body} where the reserved keys are not used.
- */
-export const AnyBody = Schema.declare<Body>((u): u is Body => Predicate.isObject(u), { expected: "object" })
 
 /** A message from `src` to `dest`. Maelstrom adds an `id` of its own to messages; nodes neither set nor need it. */
 export const Message = Schema.Struct({

@@ -1,4 +1,4 @@
-/** Human-readable text: explains schema errors, shortens long input, and escapes control characters. */
+/** Human-readable text: explains schema errors, and shortens long input. */
 import { Schema, SchemaIssue } from "effect"
 
 /**
@@ -27,23 +27,8 @@ const renderKey = (segment: PropertyKey | { readonly key: PropertyKey }): string
   return typeof key === "number" ? `[${key}]` : `.${String(key)}`
 }
 
-/** Truncates a text to `width` characters. If anything is cut off, the last character is an ellipsis. */
-export const truncate = (text: string, width: number): string =>
-  text.length > width ? `${text.slice(0, width - 1)}…` : text
-
 /** The first 200 characters of an input for an error or a log entry, with the total length if there are more. */
 export const excerpt = (input: string): string =>
   input.length > excerptLength ? `${input.slice(0, excerptLength)}… (${input.length} characters)` : input
 
 const excerptLength = 200
-
-/**
- * Escapes control characters, so text from a node cannot move the cursor of the terminal that shows it.
- *
- * Control characters (C0 except newline and tab, DEL, C1) and characters that change the writing direction are escaped
- * as in JSON: `\u001b` for ESC. JSON stays equivalent JSON.
- */
-export const printable = (text: string): string =>
-  text.replaceAll(hidden, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
-
-const hidden = /[[\p{Cc}\p{Bidi_Control}]--[\n\t]]/gv

@@ -12,7 +12,7 @@
  *
  * A release that changes a format raises `version`, sets `since` to itself, and still reads the earlier versions.
  */
-import { Effect, Option, Schema, SchemaGetter, SchemaIssue } from "effect"
+import { Option, Schema } from "effect"
 
 export const StoredFormat = Schema.Struct({ name: Schema.String, version: Schema.Int, since: Schema.String })
 export interface StoredFormat extends Schema.Schema.Type<typeof StoredFormat> {}
@@ -31,34 +31,3 @@ export const refusal = (expected: StoredFormat, found: StoredFormat): string | u
     ? `its format, ${found.name} ${found.version}, needs glomers ${found.since} or newer`
     : undefined
 }
-
-/** Why a JSON text cannot be read as `expected`. Undefined if it can, or if it does not name its format. */
-export const refusalOfText = (expected: StoredFormat, text: string): string | undefined =>
-  Option.getOrUndefined(Option.flatMapNullishOr(Option.flatMap(parse(text), of), (found) => refusal(expected, found)))
-
-const parse = Schema.decodeOption(Schema.fromJsonString(Schema.Unknown))
-
-/**
- * Adds the field `format` to the encoded form of an object, and refuses other formats and newer versions. `upgrade`
- * converts data without the field.
- */
-export const versioned = <A, I extends object>(
-  format: StoredFormat,
-  schema: Schema.Codec<A, I>,
-  upgrade: (stored: unknown) => unknown = (stored) => stored
-): Schema.Codec<A, I> =>
-  Schema.Unknown.pipe(
-    Schema.decodeTo(schema as Schema.Codec<A, unknown>, {
-      decode: SchemaGetter.transformEffect((stored, options) => {
-        const found = of(stored)
-        if (Option.isNone(found)) {
-          return Effect.succeed(upgrade(stored))
-        }
-        const message = refusal(format, found.value)
-        return message === undefined
-          ? Effect.succeed(stored)
-          : Effect.fail(new SchemaIssue.InvalidValue({ message }, stored, options))
-      }),
-      encode: SchemaGetter.transform((encoded) => ({ format, ...(encoded as I) }))
-    })
-  ) as Schema.Codec<A, I>

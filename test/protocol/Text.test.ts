@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result, Schema } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
 import { KeyValue } from "../../src/protocol/Services.ts"
-import { excerpt, explain, printable, truncate } from "../../src/protocol/Text.ts"
+import { excerpt, explain } from "../../src/protocol/Text.ts"
 import { Broadcast, Counter, Echo, Kafka, Txn } from "../../src/protocol/WorkloadCalls.ts"
 
 /** The explanation of a body that does not fit. */
@@ -104,32 +104,9 @@ describe("explain", () => {
   })
 })
 
-describe("truncate", () => {
-  it("keeps a text that fits, and shortens a longer one", () => {
-    assert.strictEqual(truncate("", 3), "")
-    assert.strictEqual(truncate("abc", 3), "abc")
-    assert.strictEqual(truncate("abcd", 3), "ab…")
-  })
-})
-
 describe("excerpt", () => {
   it("shows the beginning and the length of an input", () => {
     assert.strictEqual(excerpt("x".repeat(200)), "x".repeat(200))
     assert.strictEqual(excerpt("x".repeat(201)), `${"x".repeat(200)}… (201 characters)`)
-  })
-})
-
-describe("printable", () => {
-  it("escapes control characters, and leaves newlines, tabs and letters of all languages as they are", () => {
-    assert.strictEqual(
-      printable("\u001B[2J\u009B31m\u0007\u0000\u007F\r\u202E"),
-      String.raw`\u001b[2J\u009b31m\u0007\u0000\u007f\u000d\u202e`
-    )
-    assert.strictEqual(printable("héé 👩‍👩‍👧 שלום\n\tok"), "héé 👩‍👩‍👧 שלום\n\tok")
-  })
-
-  it("does not change the value of a JSON text", () => {
-    const value = { text: "\u001B]0;title\u0007 \u009B2J \u007F" }
-    assert.deepStrictEqual(JSON.parse(printable(JSON.stringify(value))), value)
   })
 })

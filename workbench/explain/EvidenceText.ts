@@ -1,5 +1,5 @@
 /** Formats evidence for a terminal: what the checker proved, the numbered steps, and the facts. */
-import { truncate } from "../../src/protocol/Text.ts"
+import { truncate } from "../data/DisplayText.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { FaultInForce } from "../record/FaultsInForce.ts"
 import type { Operation } from "../record/History.ts"

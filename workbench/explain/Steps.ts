@@ -1,5 +1,5 @@
 /** Puts the rows of an explanation into words. */
-import { truncate } from "../../src/protocol/Text.ts"
+import { truncate } from "../data/DisplayText.ts"
 import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"

@@ -1,7 +1,7 @@
 /** Formats variables and message bodies as short texts, and finds what has changed in a variable. */
 import { Predicate } from "effect"
 import type { Body } from "../../src/protocol/Message.ts"
-import { truncate } from "../../src/protocol/Text.ts"
+import { truncate } from "../data/DisplayText.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
 import type { Change } from "./Explanation.ts"
 

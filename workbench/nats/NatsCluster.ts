@@ -4,7 +4,7 @@
  */
 import { Array, Effect, Option, Schedule, Schema } from "effect"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { versioned } from "../../src/services/StoredFormat.ts"
+import { versioned } from "../data/versioned.ts"
 import * as Bucket from "./Bucket.ts"
 import { Nats } from "./Nats.ts"
 

@@ -3,7 +3,8 @@
  * the run without a verdict.
  */
 import { Predicate, Runtime, Schema, SchemaGetter, Struct } from "effect"
-import { type StoredFormat, versioned } from "../../src/services/StoredFormat.ts"
+import type { StoredFormat } from "../../src/services/StoredFormat.ts"
+import { versioned } from "../data/versioned.ts"
 import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { lastLines, type NodeFailed } from "../world/hosts/NodeHost.ts"

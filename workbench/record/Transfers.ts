@@ -1,7 +1,7 @@
 /** Transfers: messages of a trace in the form in which results store them. */
 import { Schema } from "effect"
-import { AnyBody } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
+import { AnyBody } from "../data/Bodies.ts"
 import type { Trace, Traced } from "./Trace.ts"
 
 /**

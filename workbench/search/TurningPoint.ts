@@ -1,8 +1,8 @@
 /** The result of a search for the moment at which a run went wrong: when it was, and what happened then. */
 import { Effect, Schema } from "effect"
-import { payloadOf } from "../../src/protocol/Message.ts"
-import { truncate } from "../../src/protocol/Text.ts"
-import * as StoredFormat from "../../src/services/StoredFormat.ts"
+import { versioned } from "../data/versioned.ts"
+import { payloadOf } from "../data/Bodies.ts"
+import { truncate } from "../data/DisplayText.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
 import * as Trace from "../record/Trace.ts"
 import type { Traced } from "../record/Trace.ts"
@@ -46,7 +46,8 @@ type Event = typeof Event.Type
 /**
  * Times are in nanoseconds of the history.
  *
- * - `causes`: the faults, the lost or held message, and the request of the stretch. Absent in files that were stored without them.
+ * - `causes`: the faults, the lost or held message, and the request of the stretch. Absent in files that were stored
+ * without them.
  * - `text`: the result, and the first of these events if there is one. No code parses it.
  * - `events`: a line for each fault and message of the stretch.
  */
@@ -65,7 +66,7 @@ export interface TurningPoint extends Schema.Schema.Type<typeof TurningPoint> {}
 
 /** The file beside a run that holds the result. */
 export const fileName = "pinpoint.json"
-const Stored = fromText(StoredFormat.versioned({ name: "pinpoint", version: 2, since: "0.3.0" }, TurningPoint))
+const Stored = fromText(versioned({ name: "pinpoint", version: 2, since: "0.3.0" }, TurningPoint))
 export const encode = Schema.encodeSync(Stored)
 export const decode = Schema.decodeOption(Stored)
 

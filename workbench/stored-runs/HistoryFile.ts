@@ -3,8 +3,8 @@
  * `.zst`.
  */
 import { Effect, FileSystem, PlatformError, Predicate, Record, Result, Schema, Stream } from "effect"
-import { printable, truncate } from "../../src/protocol/Text.ts"
 import * as Files from "../../src/services/Files.ts"
+import { printable, truncate } from "../data/DisplayText.ts"
 import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../data/GrowingList.ts"
 import * as Edn from "../data/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../data/ExactNumber.ts"

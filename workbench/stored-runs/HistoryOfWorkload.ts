@@ -1,7 +1,7 @@
 /** Reads a history for the checker of a workload, and refuses a history that the checker would misread. */
 import { Effect, Option, Path, Predicate, Result } from "effect"
-import { truncate } from "../../src/protocol/Text.ts"
 import { textOf } from "../../src/services/Files.ts"
+import { truncate } from "../data/DisplayText.ts"
 import * as Edn from "../data/Edn.ts"
 import { canonical, same } from "../data/JsonValue.ts"
 import { CannotRun, cannotRun } from "../plan/CannotRun.ts"

@@ -3,8 +3,8 @@
  * history.
  */
 import { Effect, Result, Schema, Stream } from "effect"
-import { AnyBody } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
+import { AnyBody } from "../data/Bodies.ts"
 import { LongLines, type SourceOf, type Take } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
 import { fromText } from "../data/ExactNumber.ts"

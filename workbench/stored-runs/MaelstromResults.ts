@@ -1,7 +1,7 @@
 /** Reads Maelstrom's verdict from `results.edn`. */
 import { Effect, type FileSystem, Option, Predicate, Result, Schema } from "effect"
-import { truncate } from "../../src/protocol/Text.ts"
 import { textOf } from "../../src/services/Files.ts"
+import { truncate } from "../data/DisplayText.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Edn from "../data/Edn.ts"
 import type { Evidence } from "../explain/Evidence.ts"

@@ -8,6 +8,7 @@ import type { Command } from "effect/cli"
 import { find as findChallenge } from "../../src/challenges/registry.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as StoredFormat from "../../src/services/StoredFormat.ts"
+import { refusalOfText } from "../data/versioned.ts"
 import { CannotRun, cannotRun, orMissing } from "../plan/CannotRun.ts"
 import { historyOptions, type UsualFlags } from "../plan/flags/TestFlags.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
@@ -79,7 +80,7 @@ export const textIn = (file: string) =>
 /** Parses the report in a file. Fails with `CannotRun` if a newer release wrote it, or a test of `glomers/vitest`. */
 const parse = (file: string, text: string): Effect.Effect<TestReport.TestReport, CannotRun | Schema.SchemaError> => {
   const problem = Option.match(decodeTest(text), {
-    onNone: () => StoredFormat.refusalOfText(TestReport.format, text),
+    onNone: () => refusalOfText(TestReport.format, text),
     onSome: ({ test }) => `it belongs to the test "${test}", which only Vitest can run and check`
   })
   return problem === undefined ? decode(text) : Effect.fail(cannotRun(`${file}: ${problem}`))

@@ -6,7 +6,8 @@
  */
 import { Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
 import { textOf } from "../../src/services/Files.ts"
-import * as StoredFormat from "../../src/services/StoredFormat.ts"
+import type { StoredFormat } from "../../src/services/StoredFormat.ts"
+import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { TestPlan } from "../plan/TestPlan.ts"
 import { Build } from "../plan/Version.ts"
@@ -42,9 +43,9 @@ export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
 export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
 
 /** Up to version 2, the plan repeated the seed of its options. */
-const format: StoredFormat.StoredFormat = { name: "sweep", version: 3, since: "0.3.0" }
+const format: StoredFormat = { name: "sweep", version: 3, since: "0.3.0" }
 
-const Line = fromText(StoredFormat.versioned(format, SweepRecord))
+const Line = fromText(versioned(format, SweepRecord))
 /** The record as one line of JSON. */
 export const encode = Schema.encodeSync(Line)
 
@@ -106,7 +107,7 @@ export const problem = Effect.fn("SweepRecord.problem")(function* (folder: strin
   if (Option.isNone(text)) {
     return undefined
   }
-  const refusal = StoredFormat.refusalOfText(format, text.value)
+  const refusal = refusalOfText(format, text.value)
   return refusal === undefined
     ? "is damaged, and may belong to this sweep: remove the folder to start again"
     : `cannot be read: ${refusal}`

@@ -1,5 +1,5 @@
 /** An append-only log in a file: recovers its records, appends with group commit, and replaces the file atomically. */
-import { Effect, FileSystem, MutableRef, Ref, Result, Schema, type Scope } from "effect"
+import { Effect, type FileSystem, MutableRef, Ref, Result, Schema, type Scope } from "effect"
 import { explain } from "../../protocol/Text.ts"
 import * as GroupCommit from "../GroupCommit.ts"
 import * as LogWriter from "./LogWriter.ts"
@@ -36,15 +36,6 @@ export interface Opened<A> {
   readonly recovered: ReadonlyArray<A>
   readonly log: StorageLog<A>
 }
-
-/** Fails with `StorageError` if a node could not recover this file. The node may be writing to the file meanwhile. */
-export const check = Effect.fn("LogFile.check")(function* (path: string) {
-  const bytes = yield* Effect.mapError(
-    FileSystem.FileSystem.use((fileSystem) => fileSystem.readFile(path)),
-    StorageError.because
-  )
-  yield* LogWriter.contentsOf(path, bytes)
-})
 
 /**
  * Opens the log `<folder>/<name>.log` until the scope closes, or creates it. Removes a torn write. Fails with

@@ -3,7 +3,7 @@
  * kind. Times are nanoseconds of the history's time, and values of stores are JSON text.
  */
 import type { Body } from "../../../src/protocol/Message.ts"
-import { truncate } from "../../../src/protocol/Text.ts"
+import { truncate } from "../../data/DisplayText.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import { list } from "../../data/list.ts"
 import { seconds } from "./Description.ts"

@@ -1,8 +1,8 @@
 /** Runs a command as the main program of this process: its logs, its errors and its exit code. */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, References, Runtime, String } from "effect"
-import { printable } from "../../../src/protocol/Text.ts"
 import * as Tracing from "../../../src/services/Tracing.ts"
+import { printable } from "../../data/DisplayText.ts"
 import { isNode } from "../../plan/flags/Arguments.ts"
 import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../plan/CannotRun.ts"
 

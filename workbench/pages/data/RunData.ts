@@ -1,6 +1,6 @@
 /** Derives the data of a report page from the record of a run. */
 import { Predicate, type Types } from "effect"
-import { truncate } from "../../../src/protocol/Text.ts"
+import { truncate } from "../../data/DisplayText.ts"
 import { prefixOf } from "../../data/GrowingList.ts"
 import * as Trace from "../../record/Trace.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"

@@ -4,8 +4,9 @@
  * Operations become a script. Faults of the nemesis, and the fates and latencies of messages, become interventions.
  */
 import { Duration, Equal, Predicate } from "effect"
-import { type Body, payloadOf } from "../../../src/protocol/Message.ts"
+import type { Body } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { payloadOf } from "../../data/Bodies.ts"
 import { isOfMessage, type Intervention, type OfMessage } from "../../world/faults/Intervention.ts"
 import * as Fate from "../../world/network/Fate.ts"
 import { type Journal, linkNumbers } from "../../record/Journal.ts"

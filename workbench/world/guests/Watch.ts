@@ -4,7 +4,7 @@
  * Runs repeat to the byte, so only a run that is shown has to be watched, by running it again. A watcher calls no
  * getter of a guest and never reads its clock, either of which could change the run.
  */
-import { truncate } from "../../../src/protocol/Text.ts"
+import { truncate } from "../../data/DisplayText.ts"
 import type { Journal } from "../../record/Journal.ts"
 import { type Program, splitLines, type Watcher } from "./Guest.ts"
 

@@ -5,7 +5,7 @@
 import { Duration, Effect, Runtime, Schema, type Random, type Scope } from "effect"
 import { Init, type Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { truncate } from "../../../src/protocol/Text.ts"
+import { truncate } from "../../data/DisplayText.ts"
 import type { FaultyDisk } from "../disk/SimulatedDisk.ts"
 import * as Seeds from "../time/Seeds.ts"
 import type { ClockSetting } from "../time/VirtualTime.ts"

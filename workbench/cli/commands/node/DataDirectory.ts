@@ -3,7 +3,7 @@ import { Effect, FileSystem, Layer, Option, Path, type PlatformError, Schedule }
 import { makeFolders } from "../../../../src/services/Files.ts"
 import { Storage, StorageOfNode } from "../../../../src/services/Storage.ts"
 import { lock } from "../../../../src/services/storage/lock.ts"
-import * as LogFile from "../../../../src/services/storage/LogFile.ts"
+import * as LogWriter from "../../../../src/services/storage/LogWriter.ts"
 import { type FolderInUse, StorageError } from "../../../../src/services/storage/StorageError.ts"
 
 /**
@@ -39,7 +39,9 @@ export const check = Effect.fn("DataDirectory.check")(
     const probe = yield* fileSystem.makeTempFileScoped({ directory: folder, prefix: "probe-" })
     yield* fileSystem.writeFile(probe, new Uint8Array(1 << 16))
     const logs = (yield* fileSystem.readDirectory(folder)).filter((name) => name.endsWith(".log"))
-    yield* Effect.forEach(logs, (name) => LogFile.check(`${folder}/${name}`), { discard: true })
+    for (const path of logs.map((name) => `${folder}/${name}`)) {
+      yield* LogWriter.contentsOf(path, yield* fileSystem.readFile(path))
+    }
   },
   Effect.scoped,
   Effect.mapError((error) => (error._tag === "StorageError" ? error : StorageError.because(error)))

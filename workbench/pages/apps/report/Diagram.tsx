@@ -1,7 +1,7 @@
 /** The space-time diagram of a run, in which the reader can move, zoom, search, and follow messages. */
 import { signal, untracked, useComputed, useSignal, useSignalEffect } from "@preact/signals"
 import { useEffect, useMemo, useRef } from "preact/hooks"
-import { truncate } from "../../../../src/protocol/Text.ts"
+import { truncate } from "../../../data/DisplayText.ts"
 import { maxOf } from "../../../data/Extremes.ts"
 import * as Replies from "../../../record/Replies.ts"
 import { draw } from "./draw.ts"

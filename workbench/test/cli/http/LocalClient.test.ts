@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { layer as singleNode } from "../../../../src/challenges/3-broadcast/singleNode.ts"
-import { payloadOf } from "../../../../src/protocol/Message.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as LocalClient from "../../../cli/http/LocalClient.ts"
 import * as NodeProgram from "../../../../src/services/NodeProgram.ts"
 import { TestTransport } from "../../../../src/services/Transport.ts"
 import { Transport } from "../../../../src/services/Transport.ts"
+import { payloadOf } from "../../../data/Bodies.ts"
 import { echo, slow } from "../../../../test/services/testChallenges.ts"
 
 const n0 = NodeId.make("n0")

@@ -28,8 +28,9 @@ import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import { existsSync, statSync } from "node:fs"
 import type { Message } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { excerpt, truncate } from "../../../../src/protocol/Text.ts"
+import { excerpt } from "../../../../src/protocol/Text.ts"
 import * as Files from "../../../../src/services/Files.ts"
+import { truncate } from "../../../data/DisplayText.ts"
 import type { Network } from "../../network/Network.ts"
 import {
   failureOf,

@@ -1,8 +1,9 @@
 /** Decodes what a node prints on its stdout: one message per line, and nothing else. */
 import { Cause, Exit, Predicate, Result, Schema } from "effect"
 import { excerpt, explain } from "../../../../src/protocol/Text.ts"
-import { AnyBody, type Message } from "../../../../src/protocol/Message.ts"
+import type { Message } from "../../../../src/protocol/Message.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import { AnyBody } from "../../../data/Bodies.ts"
 import { maxDepth, isDeep, parse } from "../../../data/ExactNumber.ts"
 import * as Integer from "../../../data/Integer.ts"
 import { isClient } from "../../../record/isClient.ts"

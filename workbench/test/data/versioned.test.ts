@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { explain } from "../../src/protocol/Text.ts"
-import { versioned } from "../../src/services/StoredFormat.ts"
+import { explain } from "../../../src/protocol/Text.ts"
+import { versioned } from "../../data/versioned.ts"
 
 const format = { name: "counts", version: 2, since: "0.4.0" }
 

@@ -1,0 +1,16 @@
+/** Makes text fit to be shown: short enough, and without control characters. */
+
+/** Truncates a text to `width` characters. If anything is cut off, the last character is an ellipsis. */
+export const truncate = (text: string, width: number): string =>
+  text.length > width ? `${text.slice(0, width - 1)}…` : text
+
+/**
+ * Escapes control characters, so text from a node cannot move the cursor of the terminal that shows it.
+ *
+ * Control characters (C0 except newline and tab, DEL, C1) and characters that change the writing direction are escaped
+ * as in JSON: `\u001b` for ESC. JSON stays equivalent JSON.
+ */
+export const printable = (text: string): string =>
+  text.replaceAll(hidden, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
+
+const hidden = /[[\p{Cc}\p{Bidi_Control}]--[\n\t]]/gv
