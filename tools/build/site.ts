@@ -179,7 +179,7 @@ const stories = async () => {
       network: "ideal",
       strict: "true",
       operations: JSON.stringify([{ time: 0, client: 0, f: "broadcast", value: 7 }]),
-      interventions: "0.15 cut n1 n2, 0.9 heal"
+      interventions: "0.05 cut n1 n2, 0.9 heal"
     }
   }
   const tell = async (program: string) => {

@@ -17,7 +17,7 @@ export const make = (data: PageData): Conclusion => {
   const { error = "Its error is in results.json.", figures, isValid, traffic, verdict } = data.summary
   const problem = Finding.first(data.summary)
   if (problem !== undefined) {
-    const { had = [], lacked = [] } = data.strip?.ending ?? {}
+    const { had = [], lacked = [] } = KeyFigures.ending(data.finalReads, problem.about) ?? {}
     const nodes = [...had, ...lacked]
     return {
       isValid,

@@ -11,6 +11,7 @@ import { textOf } from "../../explain/Values.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
 import type { Watch } from "../../world/guests/Watch.ts"
+import * as KeyFigures from "./KeyFigures.ts"
 import type { PageData } from "./PageData.ts"
 
 export interface Strip extends Omit<Explanation, "steps" | "hints"> {
@@ -19,12 +20,7 @@ export interface Strip extends Omit<Explanation, "steps" | "hints"> {
   readonly lanes: ReadonlyArray<string>
   /** All nodes of the run. A node may have no lane if it takes no part in the steps. */
   readonly nodes: ReadonlyArray<string>
-  /** The value in question, and the nodes whose final read had or lacked it. */
-  readonly ending?: {
-    readonly value: string
-    readonly had: ReadonlyArray<string>
-    readonly lacked: ReadonlyArray<string>
-  }
+  readonly ending?: KeyFigures.Ending
 }
 
 export interface Row extends Step {
@@ -65,12 +61,7 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
   const { hints: _hints, steps, ...words } = explanation
   // An example follows the value that its first operation wrote.
   const value = evidence.name === "example" ? life?.value : about
-  const readers = (has: boolean) =>
-    finalReads.filter(({ values }) => values.some((each) => each === value) === has).map(({ node }) => node)
-  const ending =
-    value === undefined || finalReads.length === 0
-      ? undefined
-      : { value: textOf(value), had: readers(true), lacked: readers(false) }
+  const ending = KeyFigures.ending(finalReads, value)
   // A headline that counts nodes needs all of them in the picture.
   const lanes = lanesOf(steps, nodes, ending !== undefined && nodes.length <= maxLanes)
   let cut: Row["cut"] = []

@@ -213,8 +213,8 @@ const pill = ({ text }: Change) => <span class="pill">{unbroken(text)}</span>
 
 const variable = ({ name, text }: Row["variables"][number]) => <span key={name}>{unbroken(`${name} = ${text}`)}</span>
 
-/** Keeps a value on the line of its name. */
-const unbroken = (text: string): string => text.replace(" = ", "\u00A0=\u00A0")
+/** Keeps a value on the line of its equals sign. */
+const unbroken = (text: string): string => text.replace(" = ", " =\u00A0")
 
 /** The nodes that had the value in question in the end. */
 const Ending = ({ had, lacked, lanes, value }: Pick<Strip, "lanes"> & NonNullable<Strip["ending"]>) => (

@@ -17,6 +17,10 @@ const violations = Effect.fnUntraced(function* (url: string, ready: string, pres
     yield* Effect.promise(() => page.getByRole("button", { name: pressed }).click())
   }
   yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }))
+  yield* Effect.promise(() => page.locator("main > *").first().waitFor())
+  yield* Effect.promise(() =>
+    page.locator(".fold").evaluateAll((folds) => folds.forEach((fold) => fold.setAttribute("open", "")))
+  )
   yield* Effect.promise(() => page.locator(ready).first().waitFor({ timeout: 120_000 }))
   yield* Effect.promise(() => page.evaluate(axe.source))
   const found = [...complaints]

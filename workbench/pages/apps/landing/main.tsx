@@ -23,14 +23,13 @@ const shown = signal<"lost" | "repaired">("lost")
 
 const nodes = ["n0", "n1", "n2", "n3", "n4"]
 
-/** The steps that tell the story: those of clients, faults and losses, and those in which a node gets the value. */
+/** The steps that tell the story: faults, losses, each node getting the value, and the read at the node cut off. */
 const scenesOf = ({ rows }: Strip): ReadonlyArray<Row> =>
-  rows.filter(({ event, holders, message }, index) => {
+  rows.filter(({ event, holders, message, node }, index) => {
     const before = rows[index - 1]?.holders ?? []
-    const isBetweenNodes = message && nodes.includes(message.src) && nodes.includes(message.dest)
-    return isBetweenNodes
-      ? holders.length > before.length || (message.fate === "lost" && before.includes(message.src))
-      : event !== undefined || message !== undefined
+    const isLoss = message?.fate === "lost" && before.includes(message.src)
+    const isRead = message !== undefined && !nodes.includes(message.src) && stories.lost.ending!.lacked.includes(node)
+    return event !== undefined || isLoss || isRead || holders.length > before.length
   })
 
 /** Each step takes one unit of time, and its message travels for most of it. */
@@ -92,7 +91,7 @@ const Landing = () => {
           ) : which === "lost" ? (
             `One message was lost, and one node never got the number ${value}. The checker says: not valid.`
           ) : (
-            "The checker agrees. The same link broke, and nothing was lost."
+            "The checker agrees. The same link broke, and every node got the number."
           )}
         </p>
         <div class="acts">

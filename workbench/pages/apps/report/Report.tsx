@@ -23,8 +23,6 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
   const problem = Finding.first(data.summary)
   const told = data.shrunk ? data.summary.smallest?.evidence : problem
   const hints = told === undefined ? [] : Finding.questions(told)
-  // A report with a problem is long enough without the raw data.
-  const isShort = problem === undefined
   // Charts wait until the top of the page has been painted, which happens between a frame's callbacks and the timer.
   const isPainted = useSignal(false)
   useEffect(() => void requestAnimationFrame(() => setTimeout(() => (isPainted.value = true))), [])
@@ -64,11 +62,11 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
         {pinpoint !== undefined && <Turn point={pinpoint} end={scene.end} />}
         <Problems data={data} end={scene.end} />
         {data.messages.id.length > 0 && (
-          <Fold title="What went over the network" class="messages" isOpen={isShort}>
+          <Fold title="What went over the network" class="messages" isOpen={false}>
             <Diagram data={data} scene={scene} />
           </Fold>
         )}
-        <Fold title="Over time" isOpen={isShort}>
+        <Fold title="Over time" isOpen={problem === undefined}>
           {isPainted.value && <Charts data={data} end={scene.end} />}
         </Fold>
         {plane !== undefined && (

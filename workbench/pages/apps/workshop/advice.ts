@@ -80,12 +80,8 @@ export const mistakeIn = (text: string, code: string): Mistake | undefined => {
 
 /** The error that made a run fail. If several handlers throw, it is the error that the proof's client received. */
 export const errorOf = ({ data, errors }: Judged, code: string): Mistake | undefined => {
-  const { messages = [], operations = [] } = Finding.first(data.summary) ?? {}
-  // A long proof has no messages, but its operations record their errors.
-  const received = new Set([
-    ...messages.map(({ message }) => message.body["text"]),
-    ...operations.flatMap(({ error }) => error)
-  ])
+  const { operations = [] } = Finding.first(data.summary) ?? {}
+  const received = new Set(operations.flatMap(({ error }) => error))
   const error = errors.find((text) => received.has(text.split("\n")[0])) ?? errors[0]
   return error === undefined ? undefined : mistakeIn(error, code)
 }
@@ -174,9 +170,8 @@ const unheardIn = (data: Data, code: string): string | undefined => {
 
 /** Says that a transaction came back with too few steps, if the proof is about a single one. */
 const missingSteps = ({ messages }: Evidence): string | undefined => {
-  // The proof may have messages of other types, between nodes.
-  const [asked, answered, ...others] = messages.flatMap(({ message: { body } }) =>
-    Array.isArray(body["txn"]) ? [body["txn"].length] : []
+  const [asked, answered, ...others] = messages.flatMap(({ message: { body }, role }) =>
+    role !== "context" && Array.isArray(body["txn"]) ? [body["txn"].length] : []
   )
   return asked === answered || others.length > 0
     ? undefined
@@ -200,7 +195,7 @@ const mistakes: Record<string, (problem: Evidence, data: Data, code: string) => 
 
 /** Explains an answer that is not an object, is empty, or contains a set. */
 const formOf = ({ messages }: Evidence, code: string): string | undefined => {
-  const answer = messages.findLast(({ message: { body } }) => body["in_reply_to"] !== undefined)
+  const answer = messages.findLast(({ role }) => role === "wrong" || role === "reply")
   if (answer === undefined) {
     return undefined
   }

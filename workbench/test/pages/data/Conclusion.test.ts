@@ -1,44 +1,38 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { readFileSync } from "node:fs"
-import { join } from "node:path"
-import type { PageData } from "../../../pages/data/PageData.ts"
+import { inFlight, type PageData } from "../../../pages/data/PageData.ts"
 import * as RunData from "../../../pages/data/RunData.ts"
 import * as NodeRun from "../../../pages/apps/workshop/NodeRun.ts"
 import { fromCommand } from "../../../plan/Scenario.ts"
 import * as Conclusion from "../../../pages/data/Conclusion.ts"
+import * as KeyFigures from "../../../pages/data/KeyFigures.ts"
+import * as Series from "../../../pages/data/Series.ts"
+import { fixture, nodeOf, programOf, source } from "../programs.ts"
+import { lineOf, linesOf } from "./lines.ts"
 
-const source = (path: string) => readFileSync(join(import.meta.dirname, "../../..", path), "utf8")
-
-const stepsIn = ({ strip }: PageData) =>
-  (strip?.rows ?? []).map(({ isBad, words }) => ({ isBad, text: words.join("") }))
+const stepsIn = ({ strip }: PageData) => (strip?.rows ?? []).map((row) => ({ isBad: row.isWrong, text: lineOf(row) }))
 
 /** The steps of a run of our own nodes. */
 const stepsOf = (command: string) =>
-  Effect.map(NodeRun.run(fromCommand(`npx glomers test ${command}`)!), ({ data }) =>
-    stepsIn(data).map(({ text }) => text)
-  )
+  Effect.map(NodeRun.run(fromCommand(`npx glomers test ${command}`)!), ({ data }) => linesOf(data.strip))
 
 /** The conclusion of a strict test whose nodes run this JavaScript. */
 const tell = Effect.fnUntraced(function* (challenge: string, seconds: number, program: string) {
-  const files = { "node.mjs": program, "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs") }
   const flags = { strict: "true", "time-limit": String(seconds) }
-  const { data, conclusion } = yield* NodeRun.run({ challenge, flags }, { files })
+  const { data, conclusion } = yield* NodeRun.run({ challenge, flags }, programOf(program))
   return { ...conclusion, steps: stepsIn(data) }
 })
-
-const nodeOf = (name: string) => source(`pages/apps/workshop/nodes/${name}.mjs`)
 
 describe("the conclusion of a run", () => {
   it.effect("of a counter shows in the store how one addition overwrites another", () =>
     Effect.gen(function* () {
       const { headline, steps } = yield* tell("4", 5, nodeOf("shared-total").replaceAll("seq-kv", "lin-kv"))
       assert.strictEqual(headline[0]!.text, "The total is wrong.")
-      const writes = steps.flatMap(({ text }) => /^(n\d) writes (\d+) to key "total"\./.exec(text) ?? [])
+      const writes = steps.flatMap(({ text }) => /^(n\d) → lin-kv write key="total" value=(\d+)/.exec(text) ?? [])
       const [, first, , , second] = writes
       assert.isDefined(second)
       assert.notStrictEqual(first, second)
-      assert.match(steps.at(-1)!.text, /value: \d+\. Expected \d+\.$/)
+      assert.match(steps.at(-1)!.text, /WRONG: Expected \d+\.$/)
       assert.isTrue(steps.at(-1)!.isBad)
     })
   )
@@ -60,7 +54,7 @@ node.on("read"`
       const program = nodeOf("shared-total").replace(/\n  const value = \(await[^]*?node\.on\("read"/, () => add)
       const { lead, steps } = yield* tell("4", 10, program)
       assert.include(lead, "answered n2 with an old value")
-      const [, from, to] = /^n\d asks to change key "total" from (\d+) to (\d+)\./.exec(steps[0]!.text) ?? []
+      const [, from, to] = /cas key="total" from=(\d+) to=(\d+)/.exec(steps.map(({ text }) => text).join()) ?? []
       assert.isBelow(Number(from), Number(to))
     })
   )
@@ -84,15 +78,14 @@ node.run()`
         10,
         nodeOf("own-totals").replace(/const totals[^]*/, () => once)
       )
-      assert.match(steps.map(({ text }) => text).join("\n"), /^n\d sends plus \d to n\d\. The message is lost\.$/m)
+      assert.match(steps.map(({ text }) => text).join("\n"), /^n\d → n\d plus \d; LOST/m)
     })
   )
 
   it.effect("names the requests that never succeed while others do", () =>
     Effect.gen(function* () {
       const program = nodeOf("remember").replace("seen.add(message)", "$&\n  return new Promise(() => {})")
-      const files = { "node.mjs": program, "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs") }
-      const { conclusion } = yield* NodeRun.run({ challenge: "3a", flags: { "time-limit": "1" } }, { files })
+      const { conclusion } = yield* NodeRun.run({ challenge: "3a", flags: { "time-limit": "1" } }, programOf(program))
       assert.deepStrictEqual(conclusion.headline, [{ text: "No broadcast succeeded.", isBad: true }])
     })
   )
@@ -113,14 +106,14 @@ node.run()`
       const add = JSON.stringify([{ time: 0, client: 0, f: "add", value: 4 }])
       const flags = `--nemesis '' --interventions 'lose n1 n0 1' --operations '${add}'`
       const steps = yield* stepsOf(`4 --strategy shared-cas ${flags}`)
-      assert.match(steps.at(-1)!, /value: 8\. Expected 4\.$/)
+      assert.match(steps.at(-1)!, /8; WRONG: Expected 4\.$/)
     })
   )
 
   it.effect("of a message that no reader gets names the crash in which it was lost", () =>
     Effect.gen(function* () {
       const steps = yield* stepsOf("5c --strategy replicated --nemesis crash --seed 10")
-      assert.strictEqual(steps.at(-1), "n1 crashes and loses its memory.")
+      assert.include(steps, "n1 crashes")
     })
   )
 
@@ -129,7 +122,7 @@ node.run()`
       const forgetful = nodeOf("log").replace("return { msgs }", "for (const key in msgs) msgs[key].splice(1, 1)\n  $&")
       const { headline, steps } = yield* tell("5a", 0.5, forgetful)
       assert.strictEqual(headline[0]!.text, "A record was passed over.")
-      assert.match(steps.at(-1)!.text, /poll .*msgs: .* It skips offset \d+\.$/)
+      assert.match(steps.at(-1)!.text, /poll .* ⇒ .*WRONG: It skips offset \d+\.$/)
     })
   )
 
@@ -170,14 +163,14 @@ node.run()`
   it.effect("of a commit that a node forgot ends with the answer that lacks it", () =>
     Effect.gen(function* () {
       const { steps } = yield* tell("5a", 1, nodeOf("log").replace(/committed\[key\] = .*/, ""))
-      assert.match(steps.at(-1)!.text, /list_committed_offsets.*offsets: \{\}\./)
+      assert.match(steps.at(-1)!.text, /list_committed_offsets.* ⇒ \{\}/)
     })
   )
 
   it.effect("shows the node that lacks the value, though another one was asked later", () =>
     Effect.gen(function* () {
       const steps = yield* stepsOf("3b --strategy flood --time-limit 3 --loss 0.05")
-      assert.match(steps.join("\n"), /messages: .* \d+ is missing\.$/m)
+      assert.match(steps.join("\n"), /WRONG: \d+ is missing\.$/m)
     })
   )
 
@@ -190,26 +183,22 @@ node.run()`
 node.on("never", () => new Promise(() => {}))
 node.run()`
       const { steps } = yield* tell("3b", 0.5, nodeOf("remember").replace("node.run()", handler))
-      assert.match(steps[0]!.text, /Answer: error 0: no reply from n0 within 10 ms\.$/)
+      assert.match(steps.map(({ text }) => text).join(), /error 0 "no reply from n0 within 10 ms"/)
     })
   )
 
   it.effect("of a key-value store shows how a write went from node to node", () =>
     Effect.gen(function* () {
-      const program = readFileSync(join(import.meta.dirname, "../../fixtures/explain/old-copy.mjs"), "utf8")
-      const files = {
-        "node.mjs": program.replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"'),
-        "maelstrom.mjs": source("cli/commands/init/templates/js/maelstrom.mjs")
-      }
+      const program = source("test/fixtures/explain/old-copy.mjs").replace(/"\S*maelstrom.mjs"/, '"./maelstrom.mjs"')
       // With four clients, most writes go to n2, which passes them on.
       const flags = { "time-limit": "5", nemesis: "clock", concurrency: "4" }
-      const { data, conclusion } = yield* NodeRun.run({ challenge: "lin-kv", flags }, { files })
+      const { data, conclusion } = yield* NodeRun.run({ challenge: "lin-kv", flags }, programOf(program))
       assert.strictEqual(conclusion.headline[0]!.text, "One answer fits nowhere.")
       const steps = stepsIn(data).map(({ text }) => text.replaceAll(/\bn\d/g, "n").replaceAll(/\d/g, "0"))
-      for (const sender of ["A client sends write", "n sends write", "n sends copy"]) {
-        assert.include(steps.join("\n"), `${sender} key: 0, value: 0 to n`)
+      for (const sender of ["c → n write", "n → n write", "n → n copy"]) {
+        assert.include(steps.join("\n"), `${sender} key=0 value=0`)
       }
-      assert.include(steps.join("\n"), "A client sends read 0 to n")
+      assert.include(steps.join("\n"), "c → n read 0")
     })
   )
 
@@ -222,7 +211,7 @@ node.run()`
       const wrong = stepsIn(data).filter(({ isBad }) => isBad)
       assert.strictEqual(wrong.length, 2)
       // Named as in the sentence above them.
-      const named = wrong.map(({ text }) => / This is (T\d)\./.exec(text)?.[1])
+      const named = wrong.map(({ text }) => / (T\d): /.exec(text)?.[1])
       assert.sameMembers(named, ["T1", "T2"])
       assert.match(lead, /^T1 read key .* before T2/)
     })
@@ -245,11 +234,11 @@ node.run()`
 
   it.effect("that serves as an example shows the answer to each request", () =>
     Effect.gen(function* () {
-      const program = readFileSync(join(import.meta.dirname, "../../fixtures/workshop/5c-store.mjs"), "utf8")
+      const program = fixture("5c-store")
       const { steps } = yield* tell("5c", 3, program)
       const count = (pattern: RegExp) => steps.filter(({ text }) => pattern.test(text)).length
-      assert.isAtLeast(count(/^A client/), 2)
-      assert.strictEqual(count(/^A client.* Answer: |^n\d answers \w+ with/), count(/^A client/))
+      assert.isAtLeast(count(/^c → /), 2)
+      assert.strictEqual(count(/^c → .* ⇒ |^n\d → c /), count(/^c → /))
     })
   )
 
@@ -263,16 +252,34 @@ node.run()`
 
   it.effect("that Maelstrom accepts although nodes lack a value says so", () =>
     Effect.gen(function* () {
-      const flags = { strategy: "flood", loss: "0.02", rate: "3", "time-limit": "5" }
-      for (let seed = 1; ; seed++) {
-        const { data } = yield* NodeRun.run({ challenge: "3b", flags: { ...flags, seed: String(seed) } })
-        if (data.summary.isValid && data.summary.warnings.length > 0) {
-          const { headline, lead } = Conclusion.make(data)
-          assert.isTrue(headline.some(({ isBad }) => isBad))
-          assert.match(lead, /Maelstrom accepts that; --strict does not\.$/)
-          return
-        }
-      }
+      // The value misses only n2, and the last read is at another node.
+      const operations = JSON.stringify([{ time: 0, client: 0, f: "broadcast", value: 7 }])
+      const flags = { strategy: "flood", "time-limit": "1", interventions: "lose n1 n2 1", operations }
+      const { conclusion, data } = yield* NodeRun.run({ challenge: "3b", flags })
+      assert.isTrue(data.summary.isValid)
+      assert.isTrue(conclusion.headline.some(({ isBad }) => isBad))
+      assert.match(conclusion.lead, /Maelstrom accepts that; --strict does not\.$/)
+    })
+  )
+
+  it.effect("without faults counts no message as lost, though some are in flight at the end", () =>
+    Effect.gen(function* () {
+      const flags = { latency: "500", "time-limit": "1" }
+      const { conclusion, data } = yield* NodeRun.run({ challenge: "3b", flags }, programOf(nodeOf("gossip")))
+      assert.include(data.messages.took, inFlight)
+      assert.strictEqual(conclusion.lead, "The checker agrees: every number reached every node.")
+      assert.notMatch(JSON.stringify(KeyFigures.make(data)), /lost|arrive/)
+      assert.match(Series.all(data, 1e7)[2]!.description, / 0 were lost\.$/)
+    })
+  )
+
+  it.effect("within limits gives only its own figures, and is ranked among results that keep the limits", () =>
+    Effect.gen(function* () {
+      const { conclusion, data } = yield* NodeRun.run({ challenge: "3d", flags: { "time-limit": "1" } })
+      assert.match(conclusion.lead, /^The checker agrees: [^.]*\. Your score: .* of 30 messages .* of 400 ms\.$/)
+      const latencies = data.summary.plane!.published.map(({ latency }) => latency)
+      assert.include(latencies, 84)
+      assert.isBelow(Math.max(...latencies), 400)
     })
   )
 })

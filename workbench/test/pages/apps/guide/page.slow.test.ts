@@ -16,11 +16,23 @@ describe.skipIf(browserPath === undefined)("the site", () => {
           const says = yield* Effect.promise(() => page.locator(".run figcaption").allInnerTexts())
           assert.deepStrictEqual(
             says.map((text) => text.trim()),
-            ["One knows. Four don’t.", "Four know. One doesn’t."]
+            ["One knows. One doesn’t.", "One knows. One doesn’t."]
           )
           const steps = yield* Effect.promise(() => page.locator(".run .is-open").allInnerTexts())
-          assert.match(steps[1]!, /is lost/)
-          assert.include(yield* Effect.promise(() => page.locator(".names").first().innerText()), "2 of the 5 nodes")
+          assert.match(steps[1]!, /LOST/)
+          assert.include(yield* Effect.promise(() => page.locator(".run .title").first().innerText()), "has 2 nodes")
+          assert.deepStrictEqual(complaints, [])
+        }).pipe(Effect.scoped)
+      )
+
+      it.effect("tells on its landing page how a value is lost, and how a timer repairs that", () =>
+        Effect.gen(function* () {
+          const { complaints, page } = yield* open(`file://${join(yield* Site, "index.html")}`)
+          yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }).then(() => page.reload()))
+          const headline = Effect.promise(async () => (await page.locator(".now").innerText()).trim())
+          assert.match(yield* headline, /^Four know\.\s+One doesn’t\.$/)
+          yield* Effect.promise(() => page.getByText("Repair it").click())
+          assert.strictEqual(yield* headline, "All five know.")
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped)
       )

@@ -20,26 +20,33 @@ const openReport = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
 
 const textOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
 
+const unfold = (page: Page, title: string) =>
+  Effect.promise(() => page.locator(".fold > summary", { hasText: title }).first().click())
+
 describe.skipIf(browserPath === undefined)("the report page", () => {
   it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
-      assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
-      // The proof of the smallest run comes first, and the headline stays when the reader asks for the whole run.
-      assert.match(
-        yield* textOf(page, ".proof .which"),
-        /has 5 nodes\. The smallest .* \d nodes, 1 operation and 1 fault\./
-      )
-      assert.strictEqual(yield* textOf(page, ".proof .lead"), "Only the number 0 was lost.")
+      // The smallest run comes first, and the headline counts the nodes of the run that is drawn.
+      const lanes = Effect.promise(() => page.locator(".proof .names b").count())
+      assert.match(yield* textOf(page, ".proof .title"), /^The smallest .* 2 nodes, 1 operation and 1 fault/)
+      assert.match(yield* textOf(page, "h1"), /^One knows\.\s+One doesn’t\.$/)
+      assert.strictEqual(yield* lanes, 2)
       yield* Effect.promise(() => page.getByRole("button", { name: "Show the whole run" }).click())
-      assert.match(yield* textOf(page, ".proof .lead"), /^The number 0 is one of \d+ /)
+      assert.match(yield* textOf(page, ".proof .lead"), /^The value 0 was acknowledged/)
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
-      assert.match(yield* textOf(page, ".proof .is-open"), /n0 sends tell \[0\] to n3\. The message is lost\./)
+      assert.strictEqual(yield* lanes, 5)
+      assert.match(yield* textOf(page, ".proof .is-open"), /n0 → n3\s+LOST: the link is cut\s+tell \[0\]/)
       assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
+
+      // The lower part is folded, and a proof unfolds the diagram.
+      assert.strictEqual(yield* Effect.promise(() => page.locator(".fold[open]").count()), 0)
+      yield* unfold(page, "lost")
       const life = yield* textOf(page, ".life")
       assert.match(life, /c10 → n0\s+0 ms\s+\{"message":0/)
       assert.match(life, /n0 → n3\s+✕ did not arrive: n0 was cut off from n3/)
-      assert.include(yield* textOf(page, ".last-word"), "n2, n3 and n4 never had 0.")
+      yield* Effect.promise(() => page.getByText("Show in the diagram").first().click())
+      yield* unfold(page, "Over time")
 
       // Messages are copied even without the Clipboard API, which a page from another machine lacks.
       yield* Effect.promise(() =>
@@ -114,8 +121,8 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       assert.match(yield* textOf(page, ".u-legend"), /^\s*ok\s*failed or unknown/)
 
       // The smallest run that loses a value is a page away.
-      assert.match(yield* textOf(page, ".script"), /cut n0 n3\s+\d\.\d+ s {2}n0 is asked: broadcast 0/)
       yield* Effect.promise(() => page.getByText("its report").click())
+      yield* unfold(page, "network")
       assert.match(yield* textOf(page, "[role=status]"), /^\d\d messages$/)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
@@ -132,7 +139,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       )
       const flags = ["--simulated", "--node-count", "2", "--time-limit", "1", "--interventions", "0 cut n0 n1"]
       const { complaints, page } = yield* openReport(["3b", "--bin", join(folder, "node.mjs"), ...flags])
-      assert.match(yield* textOf(page, ".is-open"), /is lost.*seen = +\{\}.*node\.mjs, line 26\): node\.send\(/s)
+      assert.match(yield* textOf(page, ".is-open"), /LOST.*seen =\s\{\}.*node\.mjs, line 26\): node\.send\(/s)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
@@ -145,6 +152,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       const label = yield* Effect.promise(() => ring.getAttribute("aria-label"))
       assert.match(label!, /T1 before T2: rw, key \d+: \S+ → \d+\. T2 before T1: rw, key/)
 
+      yield* unfold(page, "network")
       const canvas = page.locator(".diagram canvas")
       const { height, width } = (yield* Effect.promise(() => canvas.boundingBox()))!
       const find = Effect.gen(function* () {
@@ -164,6 +172,8 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
   it.live("holds every message of a run of 27,000", () =>
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3d"])
+      assert.notMatch(yield* textOf(page, "main"), /were lost|did not arrive/)
+      yield* unfold(page, "network")
       assert.match(yield* textOf(page, "[role=status]"), /^2\d{4} messages$/)
 
       // To stay smooth, the diagram draws only some of the messages that overlap.

@@ -93,7 +93,7 @@ describe("the advice after a run that failed", () => {
       mistake: "whole bodies kept as numbers",
       challenge: "3a",
       program: broadcast("{}").replace("{ message }", "message"),
-      advice: /^The list has something that no client sent/
+      advice: /^What does the node add to the list besides the values of clients\?/
     },
     {
       mistake: "a misspelt field whose value is kept",
@@ -161,7 +161,7 @@ node.on("add", (src, { delta }) => {
   for (const to of node.ids) node.send(to, { type: "more", delta })
 })
 node.on("more", (src, { delta }) => { total += delta })`,
-      advice: /^An addition counts more than once\./
+      advice: /count twice\?$/
     },
     {
       mistake: "commits that a single node does not keep",
@@ -202,7 +202,7 @@ node.on("txn", (src, { txn }) => {
       program: 'let next = 0\nnode.on("generate", () => ({ id: `${node.id} ${next++}` }))',
       advice: /^A crashed node answers nobody/
     },
-    { challenge: "5a", program: log, advice: /^A node that crashes loses what it has in memory/ }
+    { challenge: "5a", program: log, advice: /^n0 crashes, and a crash empties a node’s memory/ }
   ])("is about a crash that the visitor has caused: challenge $challenge", ({ advice, challenge, program }) =>
     Effect.gen(function* () {
       const { code, run } = test(challenge, program, { interventions: "0.3 crash n0, 0.5 restart n0" })
@@ -210,7 +210,7 @@ node.on("txn", (src, { txn }) => {
     })
   )
 
-  it.effect("names the error of the handler that failed in the proof, even if the proof is too long for messages", () =>
+  it.effect("names the error of the handler that failed in the proof, whichever error was logged first", () =>
     Effect.gen(function* () {
       const program = `
 node.on("topology", () => ({}))
@@ -220,7 +220,6 @@ node.on("read", () => inRead)`
       const judged = yield* run
       const [first] = judged.data.summary.anomalies
       const own = first!.operations[0]!.f === "read" ? "inRead" : "inBroadcast"
-      assert.isEmpty(first!.messages)
       for (const errors of [judged.errors, judged.errors.toReversed()]) {
         assert.include(adviceOn("3a", { ...judged, errors }, code), own)
       }

@@ -51,9 +51,9 @@ const run = (page: Page) =>
     return (await page.locator("h2").innerText()).trim()
   })
 
-/** A headline about one node of five counts only the nodes of the smallest run, whose size the reason states. */
+/** A headline about one node of five counts only the nodes of the smallest run, whose size its title states. */
 const expected = Effect.fnUntraced(function* (page: Page, finding: string) {
-  const [, nodes = "5"] = /smallest failing run has (\d) nodes/.exec(yield* textOf(page, ".reason")) ?? []
+  const [, nodes = "5"] = /fails like this has (\d) nodes/.exec(yield* textOf(page, ".watch")) ?? []
   return finding.replace("Four don’t", ["One doesn’t", "Two don’t", "Three don’t", "Four don’t"][Number(nodes) - 2]!)
 })
 
@@ -274,10 +274,7 @@ async function later() {
           yield* goTo(page, "3c")
           assert.strictEqual(yield* run(page), yield* expected(page, findings["3c"]!))
           assert.strictEqual(yield* Effect.promise(() => page.locator(".traffic").count()), 0)
-          assert.match(
-            yield* textOf(page, ".strip .is-open"),
-            /sends tell \[\d+\] to n\d\. The message is lost.*seen = +\{\}/s
-          )
+          assert.match(yield* textOf(page, ".strip .is-open"), /LOST.*tell \[\d+\].*seen =\s\{\}/s)
           assert.include(yield* textOf(page, ".cm-sent"), "node.send(to,")
           for (const selector of ["#run", ".cm-sent", ".reason", ".strip .is-open", ".help"]) {
             const { height, y } = (yield* Effect.promise(() => page.locator(selector).boundingBox()))!
@@ -288,7 +285,7 @@ async function later() {
           assert.include(yield* textOf(page, ".cm-handled"), 'node.on("broadcast"')
           yield* Effect.promise(() => page.keyboard.press("ArrowDown"))
           // The focus moves once the row is drawn.
-          yield* Effect.promise(() => page.locator(".strip :focus", { hasText: "The message is lost" }).waitFor())
+          yield* Effect.promise(() => page.locator(".strip :focus", { hasText: "LOST" }).waitFor())
 
           // Hints about one failure take no room from the steps of the next.
           yield* showWay(page)
@@ -296,6 +293,34 @@ async function later() {
           yield* Effect.promise(() => page.locator(".hint").first().waitFor())
           yield* run(page)
           assert.strictEqual(yield* Effect.promise(() => page.locator(".hint").count()), 0)
+        }).pipe(Effect.scoped)
+      )
+
+      it.effect("draws the store before a run, colours the program, and cuts off no text of a step on a phone", () =>
+        Effect.gen(function* () {
+          const { page } = yield* openWorkshop("4")
+          assert.strictEqual(yield* Effect.promise(() => page.locator(".stage .store").textContent()), "seq-kv")
+          yield* Effect.promise(() => page.getByLabel("Cut the link between n1 and n2").waitFor())
+          const colours = yield* Effect.promise(() =>
+            page.evaluate<number>(
+              `new Set([...document.querySelectorAll(".cm-line span")].map((each) => getComputedStyle(each).color)).size`
+            )
+          )
+          assert.isAtLeast(colours, 4)
+
+          yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 760 }))
+          yield* goTo(page, "3c")
+          yield* run(page)
+          assert.match(yield* textOf(page, ".strip .is-wrong"), /read\s+⇒ \[\]/)
+          const cutOff = yield* Effect.promise(() =>
+            page.evaluate<
+              ReadonlyArray<string>
+            >(`[...document.querySelectorAll(".strip .beside > *")].flatMap((each) => {
+              const { left, right } = each.getBoundingClientRect()
+              return left < 0 || right > 390 || each.scrollWidth > each.clientWidth + 1 ? each.textContent : []
+            })`)
+          )
+          assert.deepStrictEqual(cutOff, [])
         }).pipe(Effect.scoped)
       )
 
@@ -338,7 +363,7 @@ async function later() {
           yield* write(page, readFileSync("workbench/pages/apps/workshop/nodes/flood.mjs", "utf8"))
           assert.strictEqual(yield* run(page), "All five know.")
           for (const [target, step] of [
-            [/^Cut the link between n1 and n2$/, /link between .* breaks/],
+            [/^Cut the link between n1 and n2$/, /is cut off from/],
             [/^Crash n1$/, /n1 crashes/]
           ] as const) {
             yield* click(target)
@@ -361,7 +386,7 @@ async function later() {
           yield* click(/^Cut the link between n1 and n2$/)
           yield* Effect.promise(() => page.getByRole("button", { name: "Stop" }).waitFor({ state: "hidden" }))
           yield* click(/^To the verdict$/)
-          yield* Effect.promise(() => page.locator(".strip", { hasText: /tell .* is lost/ }).waitFor())
+          yield* Effect.promise(() => page.locator(".strip", { hasText: /LOST.*tell/ }).waitFor())
 
           // A challenge begins with the program that has passed the one before, even if it was looked at earlier.
           yield* goTo(page, "3a")

@@ -120,8 +120,12 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
           const { complaints, page } = yield* openSite("workshop.html#challenge=3b&strategy=flood&nemesis=partition")
           for (const isOurs of [true, false]) {
             yield* verdict(page)
+            const steps = yield* Effect.promise(() => page.locator(".steps").elementHandle())
             yield* click(page, "Change the smallest run")
             yield* Effect.promise(() => page.waitForURL(/operations=/))
+            // The steps stay on the page, and the form shows what can be changed.
+            yield* Effect.promise(() => page.locator("textarea").waitFor())
+            assert.isTrue(yield* Effect.promise(() => steps!.evaluate((element) => element.isConnected)))
             const { flags } = fromCommand(yield* commandOf(page))!
             assert.strictEqual(JSON.parse(flags["operations"]!).length, 1)
             assert.strictEqual(flags["strategy"] === "flood", isOurs)
@@ -149,6 +153,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
           const opened = page.waitForEvent("popup")
           yield* click(page, "Its report")
           const report = yield* Effect.promise(() => opened)
+          yield* Effect.promise(() => report.getByText("Over time").click())
           yield* Effect.promise(() => report.locator(".uplot").first().waitFor())
           assert.deepStrictEqual(complaints, [])
         }).pipe(Effect.scoped)
