@@ -25,7 +25,7 @@ const runAction = Effect.fnUntraced(function* (
 ) {
   const fileSystem = yield* FileSystem.FileSystem
   const { inputs, runs } = yield* Schema.decodeUnknownEffect(Action)(
-    Yaml.parse(yield* fileSystem.readFileString("action.yml"))
+    yield* Effect.fromResult(Yaml.parse(yield* fileSystem.readFileString("action.yml")))
   )
   const values = new Map([
     ["github.action_path", folders.action],

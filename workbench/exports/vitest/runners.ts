@@ -3,6 +3,7 @@ import { Cause, Clock, Effect, Exit, type Layer, Option, type Scope } from "effe
 import { isStrike, printAll } from "../../world/faults/Intervention.ts"
 import type * as Application from "../effect-cluster/Application.ts"
 import { nameOf, parse, print, smallest } from "../effect-cluster/smallest.ts"
+import { reliable } from "../../world/network/Network.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import type { Future } from "../../world/time/Seeds.ts"
 import { explain } from "./cluster.ts"
@@ -69,7 +70,7 @@ export const run = Effect.fnUntraced(function* <A, E, Size extends number, A2, E
   const leftMillis = beganMillis + atMostMillis - (yield* Clock.currentTimeMillis)
   const point = yield* find(
     { name: String(nameOf(outcome)), about: [] },
-    { ...record, nodeCount: size, concurrency: size },
+    { ...record, nodeCount: size, concurrency: size, faults: reliable },
     (future) => failsAlike({ ...repeated, faults: faultsBefore(future.fromNanos) }, future),
     { concurrency: 1, onFound: () => Effect.void }
   ).pipe(Effect.timeoutOption(leftMillis), Effect.map(Option.getOrUndefined))
