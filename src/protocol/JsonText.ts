@@ -92,18 +92,15 @@ const maxOutlineLength = 100_000
  * value that contains itself is longer than any limit.
  */
 export const isLongerThan = (value: unknown, limit: number): boolean =>
-  roomAfter(value, limit, maxLengthOf) < 0 && roomAfter(value, limit, exactLengthOf) < 0
+  roomAfter(value, limit, "at most", 0) < 0 && roomAfter(value, limit, "exactly", 0) < 0
 
-/** An upper bound that needs no text: a character takes at most six as an escape, and a number at most 25. */
-const maxLengthOf = (primitive: unknown): number => (typeof primitive === "string" ? 6 * primitive.length + 2 : 25)
-
-const exactLengthOf = (primitive: unknown): number =>
-  typeof primitive === "string" ? JSON.stringify(primitive).length : String(primitive).length
+/** Nearly all values fit even if their length is overestimated, and that needs no text. */
+type Precision = "at most" | "exactly"
 
 /** The characters that are left of `room` after a value. Any negative number if the value does not fit. */
-const roomAfter = (value: unknown, room: number, lengthOf: (primitive: unknown) => number, depth = 0): number => {
+const roomAfter = (value: unknown, room: number, precision: Precision, depth: number): number => {
   if (typeof value !== "object" || value === null) {
-    return room - lengthOf(value)
+    return room - lengthOf(value, precision)
   }
   if (depth > endlessDepth) {
     return -1
@@ -112,14 +109,23 @@ const roomAfter = (value: unknown, room: number, lengthOf: (primitive: unknown) 
   let left = room - 1
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length && left >= 0; at++) {
-      left = roomAfter(value[at], left - 1, lengthOf, depth + 1)
+      left = roomAfter(value[at], left - 1, precision, depth + 1)
     }
   } else if (isPlain(value)) {
-    for (const key in value) {
-      left = left < 0 ? left : roomAfter(value[key], left - lengthOf(key) - 2, lengthOf, depth + 1)
+    // Not `for … in`: V8 discards the compiled function again and again for keys such as "3".
+    for (const key of Object.keys(value)) {
+      left = left < 0 ? left : roomAfter(value[key], left - lengthOf(key, precision) - 2, precision, depth + 1)
     }
   }
   return left === room - 1 ? left - 1 : left
+}
+
+/** A character takes at most six as an escape, and a number at most 25. */
+const lengthOf = (primitive: unknown, precision: Precision): number => {
+  if (typeof primitive === "string") {
+    return precision === "at most" ? 6 * primitive.length + 2 : JSON.stringify(primitive).length
+  }
+  return precision === "at most" ? 25 : String(primitive).length
 }
 
 /** Deeper than any JSON that a schema accepts, and still within the stack. */

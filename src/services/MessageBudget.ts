@@ -50,9 +50,14 @@ const lengthOf = (value: unknown): number => {
     return 8
   }
   let length = 2
-  for (const key in value) {
-    length +=
-      (Array.isArray(value) ? 1 : key.length + 4) + lengthOf((value as { readonly [key: string]: unknown })[key])
+  if (Array.isArray(value)) {
+    for (const item of value) {
+      length += 1 + lengthOf(item)
+    }
+  } else {
+    for (const [key, field] of Object.entries(value)) {
+      length += key.length + 4 + lengthOf(field)
+    }
   }
   return length
 }
