@@ -8,7 +8,7 @@ const hasWorkbench = existsSync(`${import.meta.dirname}/workbench`)
 const globalSetup = ["workbench/test/cli/buildProgram.ts"]
 
 /** Tests that are slow by nature: much simulated time, long lines, many processes, pages in a browser. */
-const slow = "workbench/test/**/*.slow.test.ts"
+const slow = "{test,workbench/test}/**/*.slow.test.ts"
 
 /**
  * Tests that start processes, compilers among them. The two tests that report which lists lack a new flag or challenge
