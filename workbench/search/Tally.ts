@@ -12,7 +12,7 @@ import { problemsOf, RunFailed, type TestReport, verdict } from "../plan/TestRep
 import * as Figures from "../run/Figures.ts"
 import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
 import { execute, reportOf } from "../plan/execute.ts"
-import { isJudged, isUnknown, isValid, type Outcome } from "../plan/Outcome.ts"
+import { isJudged, isUnknown, isValid, type RunOutcome } from "../plan/RunOutcome.ts"
 import type { Seeds } from "../plan/SeedSet.ts"
 
 /**
@@ -78,7 +78,7 @@ export const none: Tally = { runs: 0, valid: 0, unknown: 0, unjudged: 0, finding
 const maxSeeds = 10
 
 /** The tally of one run. */
-export const of = (outcome: Outcome): Tally => ({
+export const of = (outcome: RunOutcome): Tally => ({
   runs: 1,
   valid: isValid(outcome) ? 1 : 0,
   unknown: isUnknown(outcome) ? 1 : 0,
@@ -115,7 +115,7 @@ export const add = (left: Tally, right: Tally): Tally => ({
 })
 
 /** The problems of an invalid run, each with the faults that may have caused it. */
-const findings = (outcome: Outcome): ReadonlyArray<{ name: string; faults: ReadonlyArray<string> }> => {
+const findings = (outcome: RunOutcome): ReadonlyArray<{ name: string; faults: ReadonlyArray<string> }> => {
   if (!isJudged(outcome)) {
     return [{ name: "could not run", faults: ["none"] }]
   }
@@ -210,13 +210,13 @@ export const countSeeds = Effect.fn("countSeeds")(function* (plan: TestPlan, { f
   return { tally, failing, millis: (yield* Clock.currentTimeMillis) - beganMillis } satisfies Counted
 })
 
-const runSeed = (plan: TestPlan): Effect.Effect<Outcome, CannotRun> =>
+const runSeed = (plan: TestPlan): Effect.Effect<RunOutcome, CannotRun> =>
   execute(plan).pipe(
     Effect.map((record) => reportOf(plan, record)),
     Effect.catchTag("NodeFailed", (error) => Effect.succeed(RunFailed.because(plan, error)))
   )
 
-const inWords = (outcome: Outcome): string => {
+const inWords = (outcome: RunOutcome): string => {
   if (!isJudged(outcome)) {
     return [outcome.message, ...outcome.logLines].join("\n")
   }

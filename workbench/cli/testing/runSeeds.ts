@@ -15,7 +15,7 @@ import * as Guide from "../../search/Guide.ts"
 import { type Seeds, size } from "../../plan/SeedSet.ts"
 import { type Output, remark } from "../output/Output.ts"
 import * as RepeatCommand from "../output/RepeatCommand.ts"
-import { fromRun, isBlocked, isJudged, jsonLine, noVerdict, type Outcome } from "../../plan/Outcome.ts"
+import { fromRun, isBlocked, isJudged, jsonLine, noVerdict, type RunOutcome } from "../../plan/RunOutcome.ts"
 import * as ThreadPool from "../threads/ThreadPool.ts"
 import { cannotRun, Invalid } from "../../plan/CannotRun.ts"
 import * as Confidence from "../../search/Confidence.ts"
@@ -30,7 +30,7 @@ interface SoFar {
   readonly failure?: RunFailed | undefined
 }
 
-const add = ({ failure, invalid, tally }: SoFar, plan: TestPlan, outcome: Outcome): SoFar => {
+const add = ({ failure, invalid, tally }: SoFar, plan: TestPlan, outcome: RunOutcome): SoFar => {
   const isLowest = invalid === undefined || seedOf(plan) < seedOf(invalid)
   return {
     tally: Tally.add(tally, Tally.of(outcome)),
@@ -140,7 +140,7 @@ export const withSeeds = (
  * Describes a run in one line. If it is not valid, the reasons, the folder of the results and the command that repeats
  * it follow.
  */
-const describe = (outcome: Outcome, command: string): string => {
+const describe = (outcome: RunOutcome, command: string): string => {
   const again = `  again:     ${command}`
   if (!isJudged(outcome)) {
     return [FailureText.failure(outcome), again].join("\n")

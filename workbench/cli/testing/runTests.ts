@@ -11,7 +11,7 @@ import { type Output, prepareFolder, remark } from "../output/Output.ts"
 import * as ProgressLine from "../output/ProgressLine.ts"
 import * as RepeatCommand from "../output/RepeatCommand.ts"
 import { CannotRun, cannotRun, type Invalid } from "../../plan/CannotRun.ts"
-import * as Outcome from "../../plan/Outcome.ts"
+import * as RunOutcome from "../../plan/RunOutcome.ts"
 import * as TestRun from "./TestRun.ts"
 import * as ThreadPool from "../threads/ThreadPool.ts"
 import { runSeeds, withSeeds } from "./runSeeds.ts"
@@ -118,13 +118,13 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   const program = RepeatCommand.program(path, process.cwd())
   const latest = path.join(output.directory, RunFolder.latest)
   const isSingle = plans.length === 1
-  const outcomes: Array<Outcome.Outcome> = []
+  const outcomes: Array<RunOutcome.RunOutcome> = []
   /** Whether the only remark about a run is that a fault had no effect. These remarks are printed below the table. */
-  const isNoted = (outcome: Outcome.Outcome): outcome is TestReport =>
-    !isSingle && Outcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
+  const isNoted = (outcome: RunOutcome.RunOutcome): outcome is TestReport =>
+    !isSingle && RunOutcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
   /** The path of a single run is printed once, below the table. Commands refer to the run by its link. */
-  const linked = (outcome: Outcome.Outcome): Outcome.Outcome =>
-    isSingle && Outcome.isJudged(outcome) && outcome.stored !== undefined ? { ...outcome, stored: latest } : outcome
+  const linked = (outcome: RunOutcome.RunOutcome): RunOutcome.RunOutcome =>
+    isSingle && RunOutcome.isJudged(outcome) && outcome.stored !== undefined ? { ...outcome, stored: latest } : outcome
   for (const plan of plans) {
     // Only on a thread of its own can a program that never waits be stopped, and a heap run out without an abort.
     const run = plan.nodes.kind === "guest" || Heap.mayRunOutIn(plan) ? runOnThread : TestRun.run
@@ -134,20 +134,24 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     const noted = hasSeeds ? RepeatCommand.during(test, plan, { json }) : test
     const outcome = yield* isSingle
       ? Effect.catchTag(noted, "RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
-      : Outcome.fromRun(noted)
-    const text = json ? Outcome.jsonLine(outcome) : isNoted(outcome) ? "" : Outcome.details(linked(outcome), program)
+      : RunOutcome.fromRun(noted)
+    const text = json
+      ? RunOutcome.jsonLine(outcome)
+      : isNoted(outcome)
+        ? ""
+        : RunOutcome.details(linked(outcome), program)
     if (text !== "") {
       yield* Console.log(json ? text : `${text}\n`)
     }
     outcomes.push(outcome)
-    if ((untilInvalid && !Outcome.isValid(outcome)) || Outcome.isBlocked(outcome)) {
+    if ((untilInvalid && !RunOutcome.isValid(outcome)) || RunOutcome.isBlocked(outcome)) {
       break
     }
   }
   if (!json) {
     const [first] = plans
     const noted = outcomes.filter(isNoted)
-    const isSearchNext = suggestsSearch && isSingle && "bin" in first!.nodes && outcomes.every(Outcome.isValid)
+    const isSearchNext = suggestsSearch && isSingle && "bin" in first!.nodes && outcomes.every(RunOutcome.isValid)
     const paragraphs = [
       ReportTable.table(outcomes),
       FailureText.idleNote(noted),
@@ -160,17 +164,17 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     ]
     yield* Console.log(paragraphs.filter((text) => text !== "").join("\n\n"))
   }
-  return yield* Outcome.requireValid(outcomes)
+  return yield* RunOutcome.requireValid(outcomes)
 })
 
 /** The folder of the results, and the command that opens the first invalid run, or else the last run. */
 const whereStored = (
-  outcomes: ReadonlyArray<Outcome.Outcome>,
+  outcomes: ReadonlyArray<RunOutcome.RunOutcome>,
   directory: string,
   latest: string,
   program: ReadonlyArray<string>
 ): string => {
-  const stored = outcomes.filter(Outcome.isJudged).filter((report) => report.stored !== undefined)
+  const stored = outcomes.filter(RunOutcome.isJudged).filter((report) => report.stored !== undefined)
   const shown = stored.find((report) => !report.valid) ?? stored.at(-1)
   return shown?.stored === undefined
     ? ""
@@ -179,9 +183,9 @@ const whereStored = (
 }
 
 /** The last line after several runs: how they were run, and how many are valid. */
-const countLine = (outcomes: ReadonlyArray<Outcome.Outcome>, { nodes }: TestPlan): string =>
+const countLine = (outcomes: ReadonlyArray<RunOutcome.RunOutcome>, { nodes }: TestPlan): string =>
   `${isSimulated(nodes) ? "Simulated" : "Run in real time"} by glomers, without Maelstrom: ` +
-  `${outcomes.filter(Outcome.isValid).length} of ${outcomes.length} valid`
+  `${outcomes.filter(RunOutcome.isValid).length} of ${outcomes.length} valid`
 
 const runOnThread = (...test: Parameters<ThreadPool.ThreadPool["run"]>) =>
   Effect.scoped(Effect.flatMap(ThreadPool.make(1), (pool) => pool.run(...test)))

@@ -2,7 +2,7 @@
 import { Console, Effect, FileSystem, Option, Path } from "effect"
 import * as PageData from "../../../pages/data/PageData.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
-import * as Outcome from "../../../plan/Outcome.ts"
+import * as RunOutcome from "../../../plan/RunOutcome.ts"
 import { limitNames } from "../../../plan/ReportTable.ts"
 import { size } from "../../../plan/SeedSet.ts"
 import { type ProgramNodes, withSeed } from "../../../plan/TestPlan.ts"
@@ -51,19 +51,21 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
   const gradeOf = Effect.fnUntraced(function* (program: string, name: string) {
     const [plan] = yield* TestRequest.plans({ ...request, program: yield* nodesOf(program, [], input.simulated) })
     let tally = Tally.none
-    let failed: Outcome.Outcome | undefined
+    let failed: RunOutcome.RunOutcome | undefined
     for (let { first: seed } = input.seeds; seed <= input.seeds.last && !Tally.isHopeless(tally); seed++) {
       // One report is enough to learn from.
       const directory = failed === undefined ? `${input.out}/${name}` : others
-      const outcome = yield* Outcome.fromRun(run(withSeed(plan!, seed), { directory, keep: "invalid", shrink: false }))
+      const outcome = yield* RunOutcome.fromRun(
+        run(withSeed(plan!, seed), { directory, keep: "invalid", shrink: false })
+      )
       tally = Tally.add(tally, Tally.of(outcome))
-      failed ??= Outcome.isValid(outcome) ? undefined : outcome
-      if (Outcome.isBlocked(outcome)) {
+      failed ??= RunOutcome.isValid(outcome) ? undefined : outcome
+      if (RunOutcome.isBlocked(outcome)) {
         break
       }
     }
     const isTemplate = yield* isUntouched(program, challenge)
-    const stored = failed !== undefined && Outcome.isJudged(failed) ? failed.stored : undefined
+    const stored = failed !== undefined && RunOutcome.isJudged(failed) ? failed.stored : undefined
     return {
       valid: tally.valid,
       unknown: tally.unknown,
@@ -88,8 +90,8 @@ export const gradePrograms = Effect.fn("gradePrograms")(function* (input: Input<
 }, Effect.scoped)
 
 /** The names of a test's findings, or why there is no verdict. */
-const problemOf = (failed: Outcome.Outcome): string => {
-  if (!Outcome.isJudged(failed)) {
+const problemOf = (failed: RunOutcome.RunOutcome): string => {
+  if (!RunOutcome.isJudged(failed)) {
     // As Node, Ruby and Python name a place in a program.
     const [, file, line] = /([\w-]+\.(?:[cm]?[jt]s|rb|py))(?::|", line )(\d+)/.exec(failed.log.join("\n")) ?? []
     return file === undefined ? failed.problem : `${file}, line ${line}: ${failed.problem}`

@@ -5,34 +5,35 @@ import * as TestReport from "./TestReport.ts"
 import * as FailureText from "./FailureText.ts"
 import { RunFailed } from "./TestReport.ts"
 
-export type Outcome = TestReport.TestReport | RunFailed
+export type RunOutcome = TestReport.TestReport | RunFailed
 
 /** Whether the run has a verdict. */
-export const isJudged = (outcome: Outcome): outcome is TestReport.TestReport => !(outcome instanceof RunFailed)
+export const isJudged = (outcome: RunOutcome): outcome is TestReport.TestReport => !(outcome instanceof RunFailed)
 
-export const isValid = (outcome: Outcome): boolean => isJudged(outcome) && outcome.valid
+export const isValid = (outcome: RunOutcome): boolean => isJudged(outcome) && outcome.valid
 
-export const isUnknown = (outcome: Outcome): boolean => isJudged(outcome) && TestReport.verdict(outcome) === "unknown"
+export const isUnknown = (outcome: RunOutcome): boolean =>
+  isJudged(outcome) && TestReport.verdict(outcome) === "unknown"
 
 /** Runs a test. If a node fails, the failure becomes the outcome instead of an error, so other runs can continue. */
 export const fromRun = <R>(
   run: Effect.Effect<TestReport.TestReport, CannotRun | RunFailed, R>
-): Effect.Effect<Outcome, CannotRun, R> => Effect.catchTag(run, "RunFailed", Effect.succeed)
+): Effect.Effect<RunOutcome, CannotRun, R> => Effect.catchTag(run, "RunFailed", Effect.succeed)
 
 /** Describes why a run is not valid or could not run, and its warnings; empty if there are none. */
-export const details = (outcome: Outcome, program?: ReadonlyArray<string>): string =>
+export const details = (outcome: RunOutcome, program?: ReadonlyArray<string>): string =>
   isJudged(outcome) ? FailureText.details(outcome, program) : FailureText.failure(outcome)
 
-export const jsonLine = (outcome: Outcome): string => (isJudged(outcome) ? TestReport.encode(outcome) : outcome.line)
+export const jsonLine = (outcome: RunOutcome): string => (isJudged(outcome) ? TestReport.encode(outcome) : outcome.line)
 
 /** Whether a node blocked its thread. Another run would take as long to find that out. */
-export const isBlocked = (outcome: Outcome): boolean => !isJudged(outcome) && outcome.isBlocking === true
+export const isBlocked = (outcome: RunOutcome): boolean => !isJudged(outcome) && outcome.isBlocking === true
 
 /** The error of a command in whose runs nodes always failed. */
 export const noVerdict = (example: RunFailed): CannotRun => cannotRun(`no run came to a verdict: ${example.message}`)
 
 /** Fails with `Invalid` if any run is not valid, and with `CannotRun` if no run has a verdict. */
-export const requireValid = (outcomes: ReadonlyArray<Outcome>): Effect.Effect<void, Invalid | CannotRun> => {
+export const requireValid = (outcomes: ReadonlyArray<RunOutcome>): Effect.Effect<void, Invalid | CannotRun> => {
   const [first] = outcomes
   if (first instanceof RunFailed && !outcomes.some(isJudged)) {
     return Effect.fail(noVerdict(first))

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { RunFailed, type TestReport } from "../../plan/TestReport.ts"
-import * as Outcome from "../../plan/Outcome.ts"
+import * as RunOutcome from "../../plan/RunOutcome.ts"
 
 const failed = (problem: string, node = "n0") =>
   new RunFailed({ challenge: "1", workload: "echo", strategy: null, seed: 1, node, problem, log: [] })
@@ -33,7 +33,7 @@ const lost = (faults: number): TestReport => {
 describe("the outcome of a run", () => {
   it("refers to its smallest run with the command that was typed, in a folder of any name", () => {
     assert.include(
-      Outcome.details(lost(1), ["node", "dist/glomers.mjs"]),
+      RunOutcome.details(lost(1), ["node", "dist/glomers.mjs"]),
       "\n    node dist/glomers.mjs replay 'my runs/echo/smallest'\n"
     )
   })
@@ -44,7 +44,7 @@ describe("the outcome of a run", () => {
     const evidence = { ...whole.anomalies[0]!, count: 1, messagesLeftOut: 0, operations: [read] }
     const smallest = { ...whole.smallest!, isMinimal: false, evidence: { ...evidence, message: "0 is gone." } }
     const report = { ...whole, anomalies: [evidence], smallest, stored: "run" } as unknown as TestReport
-    assert.deepStrictEqual(Outcome.details(report, ["glomers"]).split("\n").slice(1, -2), [
+    assert.deepStrictEqual(RunOutcome.details(report, ["glomers"]).split("\n").slice(1, -2), [
       "  The smallest run so far with lost has 2 nodes, 1 operation and 1 fault (9 tried, then the search was cut off):",
       "    glomers replay run/smallest",
       "  lost: 0 is gone.",
@@ -55,14 +55,14 @@ describe("the outcome of a run", () => {
   })
 
   it("suggests finding the moment at which it went wrong, unless a single operation fails without faults", () => {
-    assert.include(Outcome.details(lost(1)), "When it went wrong: ")
-    assert.notInclude(Outcome.details(lost(0)), "When it went wrong: ")
+    assert.include(RunOutcome.details(lost(1)), "When it went wrong: ")
+    assert.notInclude(RunOutcome.details(lost(0)), "When it went wrong: ")
   })
 
   it("says how to get the lines of a race if a layer failed with random orders of fibers", () => {
     const report = lost(0)
     const details = (kind: string, fibers: string) =>
-      Outcome.details({ ...report, nodes: { kind }, options: { fibers } } as unknown as TestReport)
+      RunOutcome.details({ ...report, nodes: { kind }, options: { fibers } } as unknown as TestReport)
     assert.include(details("layer", "random"), 'it.simulate and fibers: "random"')
     assert.notInclude(details("layer", "fifo"), "it.simulate")
     assert.notInclude(details("guest", "random"), "it.simulate")
@@ -80,7 +80,7 @@ describe("the outcomes of several runs", () => {
       end: "CannotRun no run came to a verdict: n0 ended"
     }
   ])("determine the command's exit code: $what", ({ end, outcomes }) =>
-    Outcome.requireValid(outcomes).pipe(
+    RunOutcome.requireValid(outcomes).pipe(
       Effect.as(""),
       Effect.catchTags({
         Invalid: ({ _tag }) => Effect.succeed<string>(_tag),
