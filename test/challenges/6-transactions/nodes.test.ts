@@ -92,6 +92,19 @@ for (const [name, { layer }] of Object.entries(strategies)) {
       })
     )
 
+    it.effect("refuses a transaction whose reply would be too long, and applies none of its writes", () =>
+      Effect.gen(function* () {
+        const { ask, read, run } = yield* start(layer)
+        yield* run(["w", 1, "x".repeat(1_000_000)])
+        isError(
+          yield* ask([["w", 2, "lost"], ...Array.from({ length: 1_000 }, () => ["r", 1, null])]),
+          12,
+          /longer than/
+        )
+        assert.deepStrictEqual(yield* read(2), [null])
+      })
+    )
+
     it.effect("hides aborted writes, and never aborts a read-only transaction", () =>
       Effect.gen(function* () {
         const { ask, read } = yield* start(withAborts(layer, 0.5))

@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
-import { countsIn, itemsIn, none, start } from "./OneReplica.ts"
+import * as Topology from "../../../src/services/replication/Topology.ts"
+import { countsIn, itemsIn, none, start, tooDeep } from "./OneReplica.ts"
 
 describe("Replication, given bad input", () => {
   for (const [what, src, body] of [
@@ -243,6 +244,34 @@ describe("Replication, given bad input", () => {
       ])
       assert.deepStrictEqual(replication.version, [3, 0, 0])
       assert.include(warnings().join(), "two")
+    })
+  )
+
+  it.effect("skips an item that it cannot read, and relays a tombstone in its place", () =>
+    Effect.gen(function* () {
+      const { delivered, send, sentTo, warnings } = yield* start(Topology.ring)
+      yield* send("n0", { have: [3, 0, 0], runs: [[0, 0, [1, tooDeep, 3]]] })
+      assert.deepStrictEqual(
+        delivered.map(([, item]) => item),
+        [1, 3]
+      )
+      assert.match(warnings().join(), /Skipped an item of n0.*could not read it/)
+      assert.deepStrictEqual(itemsIn(sentTo("n2").at(-1)), [[0, 0, [1, "unreadable item 1 of log 0 1", 3]]])
+    })
+  )
+
+  it.effect("forwards a multicast message without a run that it cannot read", () =>
+    Effect.gen(function* () {
+      const { send, sentTo } = yield* start()
+      yield* send("n0", {
+        have: [1, 0, 1],
+        runs: [
+          [0, 0, [tooDeep]],
+          [2, 0, [5]]
+        ],
+        forward: [2]
+      })
+      assert.deepInclude(sentTo("n2")[0], { from: 0, have: [1, 0, 1], runs: [[2, 0, [5]]] })
     })
   )
 

@@ -1,6 +1,7 @@
 /** The node `n1` of three, alone with messages that a test sends it in the names of the others. */
 import { Context, Effect, Layer, Random, Schema } from "effect"
 import { TestClock } from "effect/testing"
+import { maxJsonDepth } from "../../../src/protocol/Limits.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { Storage } from "../../../src/services/Storage.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
@@ -13,6 +14,9 @@ import { settle } from "../settle.ts"
 
 /** The counts of a node that has no items of the three logs. */
 export const none = [0, 0, 0]
+
+/** JSON that no node accepts as an item. */
+export const tooDeep: unknown = JSON.parse("[".repeat(maxJsonDepth + 1) + "]".repeat(maxJsonDepth + 1))
 
 /** A node that replicates integers. */
 export const start = Effect.fnUntraced(function* (topology: Topology.Topology = Topology.direct) {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { none, start } from "./OneReplica.ts"
+import { none, start, tooDeep } from "./OneReplica.ts"
 
 const type = "snapshot of numbers"
 
@@ -53,6 +53,29 @@ describe("a snapshot", () => {
       assert.deepStrictEqual(replication.version, [2, 0, 0])
       yield* send("n0", { have: [3, 0, 0], runs: [[0, 0, [7, 8, 9]]] })
       assert.deepStrictEqual(delivered, [["n0", 9]])
+    })
+  )
+
+  it.effect("is dropped if its parts are from two incarnations, which number their snapshots alike", () =>
+    Effect.gen(function* () {
+      const replication = yield* needing()
+      const { logs, merged, reply, warnings } = replication
+      yield* reply(0, part(logs, { parts: 2, from: 1 }))
+      yield* reply(1, part(logs, { parts: 2, from: 2 }))
+      assert.deepStrictEqual(merged, [])
+      assert.deepStrictEqual(replication.version, none)
+      assert.include(warnings().join(), "restarted between two parts")
+    })
+  )
+
+  it.effect("is merged without an element that this node cannot read", () =>
+    Effect.gen(function* () {
+      const replication = yield* needing()
+      const { logs, merged, reply, warnings } = replication
+      yield* reply(0, part(logs, { elements: [1, tooDeep, 2] }))
+      assert.deepStrictEqual(merged, [1, 2])
+      assert.deepStrictEqual(replication.version, [2, 0, 0])
+      assert.lengthOf(warnings(), 1)
     })
   )
 

@@ -3,7 +3,6 @@ import { Clock, Effect } from "effect"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import * as Cluster from "./Cluster.ts"
-import * as Machines from "./Machines.ts"
 
 // Leaves send at multiples of 400 ms, the hub, n0, 65 ms later; a message takes 20 ms.
 const star = { size: 3, topology: Topology.star, flush: Flush.onGrid("400 millis", "50 millis") }
@@ -57,40 +56,4 @@ describe("EagerPush, through a hub on a grid", () => {
       })
     )
   )
-})
-
-/** Lets an item spread by pushes alone, and gives the messages that this took and the nodes that have it. */
-const spread = (size: number, isLost: (src: number, dest: number) => boolean) => {
-  const cluster = Machines.make({ size, topology: Machines.total(size) })
-  const { machines, network } = cluster
-  network.length = 0
-  cluster.append(0)
-  let messages = 0
-  const flush = () =>
-    machines.forEach(({ replica }, index) => replica.armed.has("flush") && cluster.fire(index, "flush"))
-  for (flush(); network.length > 0; flush()) {
-    messages += network.length
-    for (let left = network.length; left > 0; left--) {
-      const { from, to } = network[0]!
-      if (isLost(from, to)) {
-        network.shift()
-      } else {
-        cluster.deliver(0)
-      }
-    }
-  }
-  return { messages, reached: machines.filter(({ state }) => state.size > 0).length }
-}
-
-describe("EagerPush, in a full mesh", () => {
-  it("sends a bounded number of messages per node in a large cluster", () => {
-    const { messages, reached } = spread(60, () => false)
-    assert.strictEqual(reached, 60)
-    assert.isAtMost(messages, 59 + 59 * 4)
-  })
-
-  it("reaches the nodes that missed the first message through other nodes", () => {
-    const { reached } = spread(60, (src, dest) => src === 0 && dest % 2 === 1)
-    assert.isAtLeast(reached, 57)
-  })
 })

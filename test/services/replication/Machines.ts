@@ -5,13 +5,12 @@
  * of order is found at once.
  */
 import { assert } from "@effect/vitest"
-import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { LogName } from "../../../../src/services/replication/Gossip.ts"
-import * as ReplicaLogs from "../../../../src/services/replication/ReplicaLogs.ts"
-import * as Replica from "../../../../src/services/replication/Replica.ts"
-import { step } from "../../../../src/services/replication/Step.ts"
-import { neighbourhood, neighbours, type Topology } from "../../../../src/services/replication/Topology.ts"
-import { topologies } from "../../../world/network/Topologies.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { LogName } from "../../../src/services/replication/Gossip.ts"
+import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
+import * as Replica from "../../../src/services/replication/Replica.ts"
+import { step } from "../../../src/services/replication/Step.ts"
+import { neighbourhood, neighbours, type Topology } from "../../../src/services/replication/Topology.ts"
 
 type Item = readonly [log: string, seq: number]
 type State = Map<string, Array<Item>>
@@ -54,7 +53,7 @@ const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeI
 
 /** Each node has all others as neighbours, as in Maelstrom's topology `total`. */
 export const total = (size: number): Topology => {
-  const graph = topologies.total(nodes(size))
+  const graph = Object.fromEntries(nodes(size).map((self) => [self, nodes(size).filter((id) => id !== self)]))
   return (cluster) => neighbours(() => neighbourhood(graph, cluster.self))(cluster)
 }
 
@@ -259,8 +258,8 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       }
     },
 
-    /** Loses nothing from now on, and lets all timers fire and all messages arrive, for some rounds. */
-    settle: (rounds: number) => {
+    /** Lets all timers fire and all messages arrive, for some rounds. By default nothing is lost. */
+    settle: (rounds: number, isLost: (envelope: Envelope) => boolean = () => false) => {
       for (let round = 0; round < rounds; round++) {
         now += 1_000
         for (const [index, { replica }] of machines.entries()) {
@@ -271,7 +270,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
         }
         for (let turn = 0; network.length > 0; turn++) {
           assert.isBelow(turn, 20_000, "messages come to an end")
-          cluster.deliver(0)
+          cluster[isLost(network[0]!) ? "lose" : "deliver"](0)
         }
       }
     }

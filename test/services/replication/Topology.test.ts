@@ -1,8 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import * as Topology from "../../../../src/services/replication/Topology.ts"
-import { topologies } from "../../../world/network/Topologies.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Topology from "../../../src/services/replication/Topology.ts"
 
 const nodes = (size: number) => Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
 
@@ -36,9 +35,13 @@ const eccentricities = (topology: Topology.Topology, size: number) => {
 const Size = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 40 }))
 const Branches = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 6 }))
 
-/** The neighbours of each of four nodes that tell everyone whom it would tell. */
-const covering = (name: keyof typeof topologies) =>
-  nodes(4).map((self) => [...Topology.neighbourhood(topologies[name](nodes(4)), self).covering!].join(" "))
+/** For each of four nodes in a graph, the neighbours that are adjacent to all its other neighbours. */
+const covering = (...neighbours: ReadonlyArray<string>) => {
+  const graph = Object.fromEntries(
+    nodes(4).map((id, index) => [id, neighbours[index]!.split(" ").map((other) => NodeId.make(other))])
+  )
+  return nodes(4).map((self) => [...Topology.neighbourhood(graph, self).covering!].join(" "))
+}
 
 describe("Topology", () => {
   it.effect.prop(
@@ -119,8 +122,9 @@ describe("Topology", () => {
   })
 
   it("finds the origins whose items already reach all neighbours directly", () => {
-    assert.deepStrictEqual(covering("total"), ["n1 n2 n3", "n0 n2 n3", "n0 n1 n3", "n0 n1 n2"])
-    assert.deepStrictEqual(covering("line"), ["n1", "", "", "n2"])
-    assert.deepStrictEqual(covering("grid"), ["", "", "", ""])
+    const total = ["n1 n2 n3", "n0 n2 n3", "n0 n1 n3", "n0 n1 n2"]
+    assert.deepStrictEqual(covering(...total), total)
+    assert.deepStrictEqual(covering("n1", "n0 n2", "n1 n3", "n2"), ["n1", "", "", "n2"])
+    assert.deepStrictEqual(covering("n1 n2", "n0 n3", "n0 n3", "n1 n2"), ["", "", "", ""])
   })
 })

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Option } from "effect"
-import * as Flush from "../../../../src/services/replication/Flush.ts"
-import type { Origin } from "../../../../src/services/replication/Replication.ts"
-import * as Topology from "../../../../src/services/replication/Topology.ts"
+import * as Flush from "../../../src/services/replication/Flush.ts"
+import type { Origin } from "../../../src/services/replication/Replication.ts"
+import * as Topology from "../../../src/services/replication/Topology.ts"
 import * as Cluster from "./Cluster.ts"
 
 /** Milliseconds until an effect is done, or none after this many seconds. */

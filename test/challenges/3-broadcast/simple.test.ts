@@ -1,0 +1,58 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { layer } from "../../../src/challenges/3-broadcast/simple.ts"
+import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
+import { pass } from "../../services/settle.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
+import { read } from "./line.ts"
+
+const batches = ({ sent }: TestCluster.TestCluster) =>
+  sent.filter(({ body }) => body.type === "share").map(({ body, dest, src }) => [src, dest, body["values"]])
+
+describe("simple broadcast", () => {
+  it.effect("sends a value once, and not back to its sender", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { latency: "10 millis" })
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
+      yield* pass("2 seconds")
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(batches(cluster), [["n0", "n1", [7]]])
+    })
+  )
+
+  it.effect("relays a value around a cut link", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 3 })
+      yield* cluster.cut("n0", "n2")
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(yield* read(cluster, "n2"), [7])
+    })
+  )
+
+  it.effect("keeps a value that arrives while an earlier batch waits for its acknowledgement", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      yield* cluster.cut("n0", "n1")
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
+      yield* pass("1 second")
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 2 })
+      yield* cluster.heal
+      yield* pass("2 seconds")
+      assert.sameMembers(yield* read(cluster, "n1"), [1, 2])
+    })
+  )
+
+  it.effect("splits values that do not fit into one message", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      for (const letter of ["a", "b"]) {
+        yield* cluster.call("n0", Broadcast.broadcast, { message: letter.repeat(1_500_000) })
+      }
+      yield* pass("2 seconds")
+      assert.lengthOf(batches(cluster), 2)
+      assert.lengthOf(yield* read(cluster, "n1"), 2)
+    })
+  )
+})

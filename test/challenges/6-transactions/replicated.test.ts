@@ -1,0 +1,113 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Effect, Layer } from "effect"
+import { TestClock } from "effect/testing"
+import { layer } from "../../../src/challenges/6-transactions/replicated.ts"
+import { pass } from "../../services/settle.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
+import { read, write } from "./transact.ts"
+
+/** A wall clock that is an hour ahead. */
+const ahead = Layer.effect(
+  Clock.Clock,
+  Effect.map(Clock.Clock, (clock) => ({
+    ...clock,
+    currentTimeMillis: Effect.map(clock.currentTimeMillis, (millis) => millis + 3_600_000)
+  }))
+)
+
+describe("replicated transactions", () => {
+  it.effect("stay available in a partition, and converge on whole transactions after it and a restart", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 3, latency: "10 millis" })
+
+      // Both sides write x and y, and each sees only its own transaction.
+      yield* cluster.isolate("n0")
+      yield* write(cluster, "n1", { x: "first", y: "first", z: "first" })
+      yield* pass("1 second")
+      yield* write(cluster, "n0", { x: "second", y: "second" })
+      assert.deepStrictEqual(yield* read(cluster, "n0", "x", "y", "z"), ["second", "second", null])
+      assert.deepStrictEqual(yield* read(cluster, "n2", "x", "y", "z"), ["first", "first", "first"])
+
+      // n1 loses its memory. Once the network heals, the later transaction wins both keys at every node.
+      yield* cluster.restart("n1")
+      yield* cluster.heal
+      yield* pass("15 seconds")
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* read(cluster, id, "x", "y", "z"), ["second", "second", "first"])
+      }
+    })
+  )
+
+  it.effect("show no transaction before one that it depends on", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 3 })
+      yield* pass("10 seconds")
+      yield* cluster.cut("n0", "n2")
+      yield* write(cluster, "n0", { question: 1 })
+      yield* pass("50 millis")
+      yield* cluster.lose(({ body, src }) => src === "n2" && body["ask"] !== undefined)
+      yield* write(cluster, "n1", { answer: 2 })
+      yield* pass("50 millis")
+      assert.include(
+        JSON.stringify(cluster.sent.filter(({ dest, src }) => src === "n1" && dest === "n2")),
+        '"answer",2'
+      )
+      assert.deepStrictEqual(yield* read(cluster, "n2", "question", "answer"), [null, null])
+      yield* cluster.heal
+      yield* pass("5 seconds")
+      assert.deepStrictEqual(yield* read(cluster, "n2", "question", "answer"), [1, 2])
+    })
+  )
+
+  it.effect.each(["an item", "a snapshot"])("overwrite a value from a clock that is ahead, received in %s", (way) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start((id) => (id === "n0" ? Layer.provide(layer, ahead) : layer))
+      yield* write(cluster, "n0", { x: "old" })
+      yield* pass("1 minute")
+      yield* way === "a snapshot" ? Effect.andThen(cluster.restart("n1"), pass("1 second")) : Effect.void
+      assert.strictEqual(
+        cluster.sent.some(({ body }) => body.type.startsWith("snapshot")),
+        way === "a snapshot"
+      )
+      assert.deepStrictEqual(yield* read(cluster, "n1", "x"), ["old"])
+      yield* write(cluster, "n1", { x: "new" })
+      yield* pass("1 second")
+      assert.deepStrictEqual([yield* read(cluster, "n0", "x"), yield* read(cluster, "n1", "x")], [["new"], ["new"]])
+    })
+  )
+
+  it.effect.each([1970, 2024, 2026])("agree on two writes in the same millisecond of the year %i", (year) =>
+    Effect.gen(function* () {
+      yield* TestClock.setTime(Date.UTC(year, 5))
+      const cluster = yield* TestCluster.start(layer)
+      yield* cluster.restart("n0")
+      yield* write(cluster, "n0", { x: 0 })
+      yield* write(cluster, "n1", { x: 1 })
+      yield* pass("5 seconds")
+      assert.deepStrictEqual([yield* read(cluster, "n0", "x"), yield* read(cluster, "n1", "x")], [[1], [1]])
+    })
+  )
+
+  it.effect("find the key 1e16 at another node, and after a restart", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { durability: "synced" })
+      yield* cluster.ask("n0", '{"type":"txn","txn":[["w",1e16,5]]}')
+      yield* cluster.ask("n0", '{"type":"txn","txn":[["w",1,6]]}')
+      yield* pass("1 second")
+      yield* cluster.isolate("n0")
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* read(cluster, "n0", 1e16, 1), [5, 6])
+      assert.deepStrictEqual(yield* read(cluster, "n1", 1e16, 1), [5, 6])
+    })
+  )
+
+  it.effect("with `replicated`, neither acknowledge nor show a write until a second node has it", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { durability: "replicated" })
+      yield* cluster.isolate("n0")
+      assert.deepStrictEqual(yield* read(cluster, "n0", "x"), [null])
+      assert.strictEqual((yield* Effect.flip(write(cluster, "n0", { x: 1 })))._tag, "Timeout")
+      assert.strictEqual((yield* Effect.flip(read(cluster, "n0", "x")))._tag, "Timeout")
+    })
+  )
+})

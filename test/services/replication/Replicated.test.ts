@@ -1,0 +1,141 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Fiber, Layer, Option, Result, Schema } from "effect"
+import type { DurabilityLevel } from "../../../src/services/Durability.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as Flush from "../../../src/services/replication/Flush.ts"
+import * as Replicated from "../../../src/services/replication/Replicated.ts"
+import * as Topology from "../../../src/services/replication/Topology.ts"
+import { pass, withTime } from "../settle.ts"
+import * as TestCluster from "../TestCluster.ts"
+
+type Numbers = ReadonlyArray<number>
+type Fold = Replicated.Mergeable<Numbers, number, number>
+
+const insert = (numbers: Numbers, number: number) => [...new Set([...numbers, number])].toSorted((a, b) => a - b)
+
+/** A sorted set of integers. */
+const set: Fold = {
+  initial: [],
+  item: Schema.Int,
+  apply: insert,
+  element: Schema.Int,
+  snapshot: (numbers) => numbers,
+  merge: (numbers, others) => others.reduce(insert, numbers)
+}
+
+const start = Effect.fnUntraced(function* (
+  foldOf: (id: string) => Fold,
+  { durability = "memory", outputCommit = false }: { durability?: DurabilityLevel; outputCommit?: boolean } = {}
+) {
+  const states = new Map<string, Replicated.Shared<Numbers, number>>()
+  const layer = Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { id } = yield* Node
+      states.set(id, yield* Replicated.gossip("numbers", foldOf(id), { outputCommit }))
+    })
+  ).pipe(Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.after("50 millis"))]))
+  const cluster = yield* TestCluster.start(layer, { durability })
+  const at = (id: string) => states.get(id)!
+  const add = (id: string, number: number) => withTime(at(id).modify(() => [undefined, Option.some(number)]))
+  return { cluster, at, add }
+})
+
+describe("a replicated fold", () => {
+  it.effect("applies an item once at every node, and tells its own node apart", () =>
+    Effect.gen(function* () {
+      const { add, at } = yield* start(() => ({ ...set, apply: (all, n, { isOwn }) => [...all, isOwn ? n : -n] }))
+      yield* add("n0", 1)
+      assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], []])
+      yield* withTime(at("n1").changed)
+      yield* pass("5 seconds")
+      assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], [-1]])
+    })
+  )
+
+  it.effect("changes nothing if a decision refuses, throws, or has an item that does not match the schema", () =>
+    Effect.gen(function* () {
+      const { add, at } = yield* start(() => set)
+      assert.strictEqual(yield* Effect.flip(at("n0").modifyOrFail(() => Result.fail("refused"))), "refused")
+      assert.isTrue(Exit.hasDies(yield* Effect.exit(at("n0").modify(() => assert.fail("thrown")))))
+      assert.isTrue(Exit.hasDies(yield* Effect.exit(add("n0", 0.5))))
+      yield* add("n0", 1)
+      yield* pass("1 second")
+      assert.deepStrictEqual([yield* at("n0").get, yield* at("n1").get], [[1], [1]])
+    })
+  )
+
+  it.effect("stops a node whose `apply` throws, so it never reports items that its state lacks", () =>
+    Effect.gen(function* () {
+      const throwing: Fold = { ...set, apply: (all, n) => (n === 0 ? assert.fail("zero") : insert(all, n)) }
+      const { at, cluster } = yield* start((id) => (id === "n1" ? throwing : set), { durability: "replicated" })
+      yield* Effect.forEach([1, 0, 2, 3], (n) => at("n0").submit(() => [undefined, Option.some(n)]))
+      assert.strictEqual((yield* withTime(Effect.flip(at("n0").durable)))._tag, "Timeout")
+      assert.isTrue(Exit.hasDies(yield* withTime(Fiber.await(cluster.node("n1").program))))
+    })
+  )
+
+  it.effect("shows only durable items in `get`, and all items in `peek`", () =>
+    Effect.gen(function* () {
+      const { add, at, cluster } = yield* start(() => set, { durability: "replicated" })
+      yield* cluster.isolate("n0")
+      assert.strictEqual((yield* Effect.flip(add("n0", 1)))._tag, "Timeout")
+      assert.strictEqual((yield* withTime(Effect.flip(at("n0").get)))._tag, "Timeout")
+      assert.deepStrictEqual(yield* at("n0").peek, [1])
+      yield* cluster.heal
+      assert.deepStrictEqual(yield* withTime(at("n0").get), [1])
+    })
+  )
+
+  it.effect("appends the item that it wants at a flush, and applies it like any other", () =>
+    Effect.gen(function* () {
+      const atFlush = { isWanted: (all: Numbers) => all.includes(1) && !all.includes(2), make: () => 2 }
+      const { add, at } = yield* start((id) => (id === "n1" ? { ...set, atFlush } : set))
+      yield* pass("10 seconds")
+      yield* add("n0", 1)
+      yield* pass("1 second")
+      assert.deepStrictEqual(yield* at("n0").get, [1, 2])
+      assert.deepStrictEqual(yield* at("n1").get, [1, 2])
+    })
+  )
+
+  it.effect("retires the log of a restarted node, and settles on its new log", () =>
+    Effect.gen(function* () {
+      const { at, cluster } = yield* start(() => ({
+        ...set,
+        retire: (all, { incarnation }) => insert(all, -incarnation),
+        settle: (all, logs) => insert(all, logs[1]!.incarnation)
+      }))
+      yield* pass("20 seconds")
+      const before = (yield* at("n1").origin).incarnation
+      yield* cluster.restart("n1")
+      yield* pass("20 seconds")
+      assert.sameMembers([...(yield* at("n0").get)], [before, -before, (yield* at("n1").origin).incarnation])
+      assert.strictEqual(yield* at("n1").restarts, 1)
+    })
+  )
+
+  it.effect("lets a restarted node wait until it has the items that it had acknowledged", () =>
+    Effect.gen(function* () {
+      const { add, at, cluster } = yield* start(() => set, { durability: "replicated" })
+      yield* add("n0", 1)
+      yield* cluster.isolate("n0")
+      yield* cluster.restart("n0")
+      assert.strictEqual((yield* withTime(Effect.flip(at("n0").restored)))._tag, "Timeout")
+      yield* cluster.heal
+      yield* withTime(at("n0").restored)
+      assert.deepStrictEqual(yield* at("n0").peek, [1])
+    })
+  )
+
+  it.effect("with output commit, shows a peer no item that a crash could take from its own node", () =>
+    Effect.gen(function* () {
+      const { at, cluster } = yield* start(() => set, { durability: "synced", outputCommit: true })
+      yield* at("n0").submit(() => [undefined, Option.some(1)])
+      yield* withTime(Effect.repeat(Effect.delay(at("n1").peek, 10), { until: (all) => all.length > 0 }))
+      yield* cluster.isolate("n0")
+      yield* cluster.restart("n0")
+      yield* withTime(at("n0").caughtUp)
+      assert.deepStrictEqual(yield* at("n0").peek, [1])
+    })
+  )
+})
