@@ -2,13 +2,15 @@
  * The hold-back queue of causal delivery, as an immutable value: it holds each item until the item's causes have been
  * released. It only orders items. `CausalOrder` applies them to a state.
  */
-import { Chunk, HashMap, Option } from "effect"
+import { Array, Chunk, HashMap, Option } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import type { Incarnation } from "../Incarnation.ts"
 import type { Origin } from "./Replication.ts"
 
 export interface HoldBackQueue<A> {
-  /** How many items of each log were released: the vector clock of this node. */
+  /** How many items this node has appended to its present log. Undefined before the first. */
+  readonly own: Position | undefined
+  /** How many items of each other log were released. With `own`, this is the node's vector clock. */
   readonly released: HashMap.HashMap<LogKey, Position>
   /** The entries of `released` that have changed since this node's last item. They are the causes of its next item. */
   readonly changed: HashMap.HashMap<LogKey, Position>
@@ -26,6 +28,7 @@ interface Caused {
 }
 
 export const empty: HoldBackQueue<never> = {
+  own: undefined,
   released: HashMap.empty(),
   changed: HashMap.empty(),
   held: HashMap.empty(),
@@ -52,12 +55,23 @@ export const release = <A extends Caused>(
 }
 
 /** The causes of the item that this node appends to `log` next. */
-export const causes = <A>({ changed }: HoldBackQueue<A>, log: Origin): ReadonlyArray<Position> =>
-  HashMap.toValues(HashMap.remove(changed, keyOf(log)))
+export const causes = <A>(queue: HoldBackQueue<A>, log: Origin): ReadonlyArray<Position> => {
+  const { changed } = switchTo(queue, log)
+  return HashMap.isEmpty(changed) ? [] : HashMap.toValues(changed)
+}
 
-/** Counts an item that this node has appended, and that names the {@link causes}. */
-export const commit = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> =>
-  skipTo({ ...queue, changed: empty.changed }, log, countOf(queue, log) + 1)
+/** Counts an item that this node has appended to `log`, and that names the {@link causes}. */
+export const commit = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> => ({
+  ...switchTo(queue, log),
+  own: positionOf(log, countOf(queue, log) + 1),
+  changed: empty.changed
+})
+
+/** If this node has opened a new log, its earlier log becomes a cause like any other. */
+const switchTo = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> =>
+  queue.own === undefined || isIn(queue.own, log)
+    ? queue
+    : skipTo({ ...queue, own: undefined }, logOf(queue.own), queue.own[2])
 
 /** No further item of this log will arrive, so no item has to wait for one. */
 export const retire = <A>(queue: HoldBackQueue<A>, log: Origin): HoldBackQueue<A> =>
@@ -71,7 +85,7 @@ export type Element<A> =
 
 export const snapshot = <A>(queue: HoldBackQueue<A>): ReadonlyArray<Element<A>> => [
   ...HashMap.toEntries(queue.retired).map((retired) => ({ retired })),
-  ...HashMap.toValues(queue.released).map((applied) => ({ applied })),
+  ...[...HashMap.values(queue.released), ...Array.fromNullishOr(queue.own)].map((applied) => ({ applied })),
   ...HashMap.toValues(queue.held).flatMap(({ items, log }) =>
     Chunk.toArray(items).map((item, index) => ({ held: positionOf(log, countOf(queue, log) + index), item }))
   )
@@ -113,8 +127,8 @@ const skipTo = <A>(queue: HoldBackQueue<A>, log: Origin, count: number): HoldBac
       }
 }
 
-const countOf = <A>({ released }: HoldBackQueue<A>, log: Origin): number =>
-  Option.match(HashMap.get(released, keyOf(log)), { onNone: () => 0, onSome: ([, , count]) => count })
+const countOf = <A>({ own, released }: HoldBackQueue<A>, log: Origin): number =>
+  (own !== undefined && isIn(own, log) ? own : Option.getOrUndefined(HashMap.get(released, keyOf(log))))?.[2] ?? 0
 
 const heldOf = <A>({ held }: HoldBackQueue<A>, log: Origin): Chunk.Chunk<A> =>
   Option.match(HashMap.get(held, keyOf(log)), { onNone: Chunk.empty<A>, onSome: ({ items }) => items })
@@ -134,5 +148,8 @@ type LogKey = `${NodeId} ${Incarnation}`
 const keyOf = ({ incarnation, node }: Origin): LogKey => `${node} ${incarnation}`
 
 const logOf = ([node, incarnation]: readonly [NodeId, Incarnation, number?]): Origin => ({ node, incarnation })
+
+const isIn = ([node, incarnation]: Position, log: Origin): boolean =>
+  node === log.node && incarnation === log.incarnation
 
 const positionOf = ({ incarnation, node }: Origin, count: number): Position => [node, incarnation, count]

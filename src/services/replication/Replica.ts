@@ -2,6 +2,7 @@
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import type { Incarnation } from "../Incarnation.ts"
+import { invariant } from "../Machine.ts"
 import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "./hash.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
@@ -210,12 +211,6 @@ export const checkInvariants = (replica: Replica): void => {
   for (const { count, items, pushed, stable, start } of logs.all) {
     invariant(start <= count && count <= start + items.length, "every counted item is kept or was dropped")
     invariant(pushed <= count && stable <= count, "only counted items are pushed or stable")
-  }
-}
-
-const invariant = (holds: boolean, text: string): void => {
-  if (!holds) {
-    throw new Error(text)
   }
 }
 

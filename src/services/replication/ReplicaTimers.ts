@@ -20,12 +20,10 @@ export const make = Effect.fnUntraced(function* (
   repair: RepairPolicy.RepairPolicy,
   fire: (timer: Timer) => Effect.Effect<void>
 ): Effect.fn.Return<ReplicaTimers, never, Timers | Scope.Scope> {
+  const clock = yield* Clock.Clock
   const alarms = yield* makeAlarms<Timer>()
   const started = yield* Ref.make(HashMap.empty<Timer, NextDelay<unknown>>())
-  const flushes = {
-    leaf: yield* start(Schedule.concat(flush.leaf, Schedule.forever)),
-    hub: yield* start(Schedule.concat(flush.hub, Schedule.forever))
-  }
+  const flushes = { leaf: yield* start(flush.leaf), hub: yield* start(flush.hub) }
   const flushAt = yield* Ref.make(Number.POSITIVE_INFINITY)
   // A process that was paused runs its timers before it reads new messages, whose items should join the flush.
   const fireFlush = Effect.all([Effect.yieldNow, Ref.set(flushAt, Number.POSITIVE_INFINITY), fire("flush")])
@@ -37,11 +35,11 @@ export const make = Effect.fnUntraced(function* (
     arm: Effect.fnUntraced(function* ({ anew, timer }) {
       const running = HashMap.get(yield* Ref.get(started), timer)
       const next = anew || Option.isNone(running) ? yield* restart(timer) : running.value
-      yield* alarms.set(timer, yield* next(yield* Clock.currentTimeMillis, undefined), fire(timer))
+      yield* alarms.set(timer, yield* next(clock.currentTimeMillisUnsafe(), undefined), fire(timer))
     }),
 
     flush: Effect.fnUntraced(function* ({ as, news }) {
-      const now = yield* Clock.currentTimeMillis
+      const now = clock.currentTimeMillisUnsafe()
       const delay = yield* flushes[as](now, news)
       if (Duration.isZero(delay)) {
         return "now"
@@ -75,11 +73,12 @@ const scheduleOf = (timer: Timer, repair: RepairPolicy.RepairPolicy): Schedule.S
 const backOff = (from: Duration.Duration, atMost: Duration.Duration): Schedule.Schedule<unknown> =>
   Schedule.min([Schedule.exponential(from), Schedule.spaced(atMost)])
 
-/** A schedule that has been started, and never ends. */
+/** A schedule that has been started. Once it has ended, there is no delay. */
 type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
 
 const start = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
   Effect.map(
     Schedule.toStep(schedule),
-    (step) => (now, input) => Effect.orDie(Effect.map(step(now, input), ([, delay]) => delay))
+    (step) => (now, input) =>
+      Effect.matchEager(step(now, input), { onSuccess: ([, delay]) => delay, onFailure: () => Duration.zero })
   )

@@ -51,7 +51,7 @@ describe("simple broadcast", () => {
         yield* cluster.call("n0", Broadcast.broadcast, { message: letter.repeat(1_500_000) })
       }
       yield* pass("2 seconds")
-      assert.lengthOf(batches(cluster), 2)
+      assert.isTrue(batches(cluster).every(([, , values]) => (values as ReadonlyArray<unknown>).length === 1))
       assert.lengthOf(yield* read(cluster, "n1"), 2)
     })
   )

@@ -73,7 +73,8 @@ describe("Registers", () => {
     const registers = Registers.write(Registers.empty, [[1, "x".repeat(1 << 20)]])
     const reads = Array.from({ length: 63 }, () => ["r", 1, null] as const)
     const padded = (length: number) => [...reads, ["w", 2, "y".repeat(length)] as const]
-    const room = Registers.maxReplyLength - JSON.stringify(execute(registers, ...padded(0)).completed).length
+    const withEmptyValues = JSON.stringify(padded(0).map(([f, key]) => [f, key, ""]))
+    const room = Registers.maxReplyLength - withEmptyValues.length - reads.length * (1 << 20)
     assert.isTrue(Result.isSuccess(Registers.execute(registers, padded(room))))
     assert.match(Result.getOrThrow(Result.flip(Registers.execute(registers, padded(room + 1)))).text, /longer than/)
   })
