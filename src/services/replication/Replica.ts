@@ -266,9 +266,9 @@ export const peersOf = ({ peers }: Replica): ReadonlyArray<Peer> => [...peers.va
 /** Whether all nodes are in this replica's view, so no further item of a closed log can arrive. */
 export const isSettled = ({ logs, settled }: Replica): boolean => settled === ReplicaLogs.currentView(logs).id
 
-/** Whether the view has changed since the last flush, and other nodes may not know it. */
+/** Whether the view has changed since the last flush. Even if it is settled here, a peer may not know that yet. */
 export const hasNewView = (replica: Replica): boolean =>
-  !isSettled(replica) && replica.flushedView !== ReplicaLogs.currentView(replica.logs).id
+  replica.peers.size > 0 && replica.flushedView !== ReplicaLogs.currentView(replica.logs).id
 
 /**
  * The first node, which collects the reports of all others to find out which items are stable. Undefined at that node.
