@@ -4,8 +4,8 @@
  *
  * Replication delivers every item of every log to every node once the network heals, and a set does not depend on the
  * order of its values. So all nodes have the same values in the end, whatever the topology and the flush policy. These
- * two only decide how many messages a value costs and how soon it arrives. `challenge.ts` makes the strategies of 3d and
- * 3e by providing other ones.
+ * two only decide how many messages a value costs and how soon it arrives. `challenge.ts` makes the strategies of 3d
+ * and 3e by providing other ones.
  *
  * A read may lack values that other nodes have acknowledged. With `Durability` `memory`, the default, a value is lost
  * if its node crashes before it has sent it. A restarted node gets all other values back from its peers.

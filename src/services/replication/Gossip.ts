@@ -15,7 +15,7 @@ export type LogName = typeof LogName.Type
  */
 export const Unchecked = Schema.Array(Schema.Any) as unknown as Schema.Codec<ReadonlyArray<Schema.Json>>
 
-/** Whether this node could store a value and send it on. On Node 20, for example, it cannot read a very long integer. */
+/** Whether this node could store a value and send it on. Node 20, for example, cannot read a very long integer. */
 export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 
 /** Consecutive items of a log: the index of its count in `have`, the number of the first item, the items. */

@@ -6,7 +6,7 @@
  * same view, and it changes only after a restart. It has two uses:
  *
  * - Messages contain the id of the view and the counts of the present logs. Otherwise each message would have to name
- *   all logs, and would become longer with every restart.
+ *   all logs, and would become longer with every restart. Even without restarts, that doubles the traffic of 3d.
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
 import type { Schema } from "effect"

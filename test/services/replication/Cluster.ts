@@ -1,4 +1,4 @@
-/** Nodes that replicate numbers, 20 ms apart. The clock advances while a program waits, so it can use `Effect.sleep`. */
+/** Nodes that replicate numbers, 20 ms apart. The clock advances while a program waits, so it can sleep. */
 import { Effect, Random, type Scope } from "effect"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import { withTime } from "../settle.ts"

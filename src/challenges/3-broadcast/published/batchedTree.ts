@@ -1,6 +1,6 @@
 /**
- * Batched tree: the tree of {@link joinTree}, but a node collects the values of its clients for a second and sends them as
- * one message, which the other nodes relay at once.
+ * Batched tree: the tree of {@link joinTree}, but a node collects the values of its clients for a second and sends them
+ * as one message, which the other nodes relay at once.
  *
  * After emilioziniades/gossip-gloomers, 3e. A batch costs 2(n − 1) messages, however many values it contains. The price
  * is latency: a value waits half a second on average before its first hop.

@@ -1,12 +1,12 @@
 /**
- * Worker pool: a node queues each new value once for every neighbour in Maelstrom's topology, except its sender. A fixed
- * number of workers take these messages from the queue and send them. If no reply arrives within 100 ms, the message is
- * queued again after a jittered delay, and the worker takes the next one.
+ * Worker pool: a node queues each new value once for every neighbour in Maelstrom's topology, except its sender. A
+ * fixed number of workers take these messages from the queue and send them. If no reply arrives within 100 ms, the
+ * message is queued again after a jittered delay, and the worker takes the next one.
  *
- * After a published solution of 3c, of which only the description is known. The size of the pool and the delay are ours.
- * A message leaves the queue for good only when it is acknowledged, so nothing is lost in partitions. But a value costs
- * twice the messages of flooding, and is repeated on its own as long as a neighbour is cut off. If a round trip takes
- * longer than 100 ms, values still arrive, but are repeated forever.
+ * After a published solution of 3c, of which only the description is known. The size of the pool and the delay are
+ * ours. A message leaves the queue for good only when it is acknowledged, so nothing is lost in partitions. But a value
+ * costs twice the messages of flooding, and is repeated on its own as long as a neighbour is cut off. If a round trip
+ * takes longer than 100 ms, values still arrive, but are repeated forever.
  */
 import { Effect, type Layer, Queue, Schedule } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"
