@@ -36,7 +36,7 @@ export const get = Effect.fnUntraced(function* (
   root: Name,
   keys: ReadonlyArray<Schema.Json>
 ): Effect.fn.Return<ReadonlyArray<Entry>, RpcError> {
-  const found = yield* getBelow(nodes, root, [...keys, ...keys.map(canonical)], 0)
+  const found = yield* getBelow(nodes, root, [...new Set([...keys, ...keys.map(canonical)])], 0)
   const written = found.filter(([key]) => JSON.stringify(key) === JSON.stringify(canonical(key)))
   return [...new Map([...found, ...written].map((entry) => [keyOf(entry[0]), entry])).values()]
 })
@@ -92,7 +92,8 @@ const setBelow = Effect.fnUntraced(function* (
 
 const slotOf = (key: Schema.Json, depth: number): string => String((fnv1a(JSON.stringify(key)) >>> (4 * depth)) & 15)
 
-const canonical = (key: Schema.Json): Schema.Json => parseJson(canonicalText(key)) as Schema.Json
+const canonical = (key: Schema.Json): Schema.Json =>
+  typeof key === "object" ? (parseJson(canonicalText(key)) as Schema.Json) : key
 
 /** A leaf with more lists is split, unless the hashes of their keys have no more bits. */
 const maxListsInLeaf = 8
