@@ -1,4 +1,4 @@
-/** The clients that wait for a server, by the numbers of their requests. Their number is bounded, and so is each wait. */
+/** The clients that wait for a server, by the numbers of their requests. The set is bounded, and every wait ends. */
 import { Deferred, type Duration, Effect, Exit, HashMap, Option, Ref, Semaphore } from "effect"
 import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
