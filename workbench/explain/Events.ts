@@ -58,7 +58,10 @@ export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): Read
     reaction
   }))
   const restarts = trace.restarts.map(({ message: { dest }, position, sent }): Event => {
-    const fault = { kind: "restart", nodes: [dest], links: [], text: `${dest} starts again`, periods: [] } as const
+    const periods = run.periods
+      .filter((each) => isOutage(each) && each.nodes.includes(dest) && each.from <= sent)
+      .slice(-1)
+    const fault = { kind: "restart", nodes: [dest], links: [], text: `${dest} starts again`, periods } as const
     return { order: position, time: sent, node: dest, fault, reaction: reactions.at.get(position) }
   })
   const lossTimes = new Set([...messages].flatMap(({ received, sent }) => (received === undefined ? sent : [])))

@@ -72,10 +72,7 @@ const table = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
   const rows = steps.map((step, at) => {
     const time = seconds(step.time) === seconds(steps[at - 1]?.time ?? Number.NaN) ? "" : seconds(step.time)
     const what = step.event ? `── ${step.text}` : `${routeOf(step).padEnd(routeWidth)}  ${step.text}`
-    const notes = step.changes.map(changeText).concat(
-      step.logged.map(({ node, text }) => `${node} logs: ${text}`),
-      step.notes
-    )
+    const notes = notesOf(step)
     return { line: `  ${step.isWrong ? "✗" : " "} ${String(at + 1).padStart(2)} ${time.padStart(9)}  ${what}`, notes }
   })
   const column = rows.reduce(
@@ -83,10 +80,18 @@ const table = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
     44
   )
   return rows.flatMap(({ line, notes }) => {
-    const [first = "", ...others] = line.length + 2 <= column ? notes : ["", ...notes]
-    return [`${line.padEnd(column)}${first}`.trimEnd(), ...others.map((note) => `${" ".repeat(column)}${note}`)]
+    const beside = line.length + 2 <= column ? notes : [""].concat(notes)
+    return (beside.length === 0 ? [""] : beside).map((note, at) =>
+      `${(at === 0 ? line : "").padEnd(column)}${note}`.trimEnd()
+    )
   })
 }
+
+const notesOf = ({ changes, logged, notes }: Step): ReadonlyArray<string> => [
+  ...changes.map(changeText),
+  ...logged.map(({ node, text }) => `${node} logs: ${text}`),
+  ...notes
+]
 
 const routeOf = ({ message, node }: Step): string => (message ? `${message.src} → ${message.dest}` : node)
 

@@ -22,11 +22,14 @@ export interface Proof {
   readonly writes: ReadonlyArray<Traced>
   /** 1 for the requests of T1. */
   readonly transactions: ReadonlyMap<Traced, number>
+  /** The requests of an operation that got a malformed reply or none, which may be why no answer shows a value. */
+  readonly unusable: ReadonlyArray<Traced>
+  /** False for an example from a valid run, in which no reply is wrong. */
+  readonly isProblem: boolean
   /** Whether the run has so few operations that all of them are worth reading. */
   readonly isSmall: boolean
 }
 
-/** `isProblem` is false for an example from a valid run, in which no reply is wrong. */
 export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
   const { replyTo } = run.trace
   const { blames, calls: types } = Finding.description(anomaly)
@@ -59,14 +62,14 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
     last !== undefined && replyTo(request) !== last && (request.receivedAt ?? Infinity) < last.position
   const writes = candidates.map((some) => some.flatMap(requestsOf).filter(isEarlier)).find(({ length }) => length > 0)
 
-  // An operation without a usable reply may be why no answer shows a value.
-  const failed =
-    isProblem && (isSmall || blamed.length === 0) ? run.calls.find((call) => isUnusable(run, call)) : undefined
+  const isSuspect = isProblem && (isSmall || (blamed.length === 0 && run.periods.length === 0))
+  const failed = isSuspect ? run.calls.find((call) => isUnusable(run, call)) : undefined
+  const unusable = failed === undefined ? [] : requestsOf(failed)
   return {
     calls,
     changing,
     blamed,
-    requests: inOrder([...new Set([...calls, ...(failed ? [failed] : [])].flatMap(requestsOf))]),
+    requests: inOrder([...new Set([...calls.flatMap(requestsOf), ...unusable])]),
     wrong,
     answer,
     writes: inOrder(writes ?? []),
@@ -76,6 +79,8 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
         return call === undefined ? [] : requestsOf(call).map((request) => [request, at + 1] as const)
       })
     ),
+    unusable,
+    isProblem,
     isSmall
   }
 }

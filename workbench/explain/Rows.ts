@@ -34,57 +34,68 @@ export interface Subject {
 
 /** The rows, and the number of messages and faults up to the last row that they leave out. */
 export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArray<Row>; readonly leftOut: number } => {
-  const { answer, isSmall, wrong } = subject.proof
-  const { messages, replyTo } = run.trace
+  const { answer, isProblem, isSmall, requests, wrong } = subject.proof
+  const { messages, replyTo, requestOf } = run.trace
   const pinned = pinnedOf(run, subject)
   // Without a wrong message, the absence of one may be the anomaly, up to the end of the run.
-  const isOpenEnded = pinned.size === 0 || (isSmall && wrong.length === 0)
+  const isOpenEnded = pinned.size === 0 || (isProblem && wrong.length === 0 && (isSmall || requests.length > 0))
   const end = isOpenEnded ? run.journal.length - 1 : maxOf(Array.from(pinned, shownAt))
   const first = messages.find((each) => pinned.has(each))
-  const [since, sinceTime] = isSmall ? [-Infinity, -Infinity] : [first?.position ?? Infinity, first?.sent ?? Infinity]
+  const isWhole = isSmall || isUntraceable(subject)
+  const [since, sinceTime] = isWhole ? [-Infinity, -Infinity] : [first?.position ?? Infinity, first?.sent ?? Infinity]
   const before = messages.filter((each) => each.position <= end && !run.isSetup(each))
   const candidates = isSmall ? withoutNoise(run, before, pinned, end, answer !== undefined) : before
 
   const rankOf = ranking(run, subject, pinned)
   const wanted = candidates.filter((each) => each.position >= since && rankOf({ traced: each }) < far)
-  const all = upTo(run, end, new Set([...wanted, ...wanted.flatMap((each) => replyTo(each) ?? [])]))
+  const all = upTo(run, end, new Set([...wanted, ...wanted.flatMap((each) => replyTo(each) ?? requestOf(each) ?? [])]))
   const isInForce = ({ fault }: Event) => fault?.periods.some(({ to = Infinity }) => to >= sinceTime)
   const events = all.filter((event) => event.order >= since || isInForce(event))
 
   const rank = ({ answer, event }: Row) => Math.min(rankOf(event), answer ? rankOf(answer) : far)
   const room = isSmall ? 30 : 15
-  const fits = (some: ReadonlyArray<Row>) => withoutIdleCuts(run, some, isSmall).length <= room
-  let rows = fold(run, join(run, events), true, (row) => rank(row) > 0 && changesIn(run, row).length === 0)
+  const concerned = new Set<string>(requests.map(({ message }) => message.dest))
+  /** Faults that are shown even if they lost no message that is shown. */
+  const matters = ({ event }: Row) =>
+    isSmall || (!isOfLinks(event) && (isWhole || event.fault!.nodes.some((node) => concerned.has(node))))
+  const withoutIdle = (some: ReadonlyArray<Row>) => withoutIdleFaults(run, some, matters)
+  const fits = (some: ReadonlyArray<Row>) => withoutIdle(some).length <= room
+  const isRepeatable = (row: Row) => (rank(row) > 0 || requests.length === 0) && changesIn(run, row).length === 0
+  let rows = fold(run, join(run, events), true, isRepeatable)
   if (!isSmall || !fits(rows)) {
     rows = rows.filter((row) => rank(row) < far)
     const isIdle = (row: Row) => rank(row) > 2 && changesIn(run, row).length === 0
     for (const mayFold of [isIdle, (row: Row) => rank(row) > 2, (row: Row) => rank(row) > 0]) {
       rows = fits(rows) ? rows : fold(run, rows, false, mayFold)
     }
-    // Faults must leave room for messages. The first and the last of them are the most likely to matter.
-    const faults = rows.filter(({ event }) => event.fault !== undefined && !isOfLinks(event))
-    const ranked = withoutIdleCuts(run, rows, isSmall)
-      .filter((row) => isSmall || !faults.slice(4, -2).includes(row))
-      .toSorted((left, right) => rank(left) - rank(right))
+    const ranked = withoutIdle(rows).toSorted((left, right) => rank(left) - rank(right))
     const kept = new Set(ranked.filter((row, at) => rank(row) === 0 || at < room))
     rows = rows.filter((row) => kept.has(row))
   }
-  rows = withoutIdleCuts(run, rows, isSmall)
+  rows = withoutIdle(rows)
 
   const shown = new Set(rows.flatMap(eventsIn).map((event) => event.traced ?? event))
   const hidden = [...candidates, ...all.filter(({ fault }) => fault !== undefined)].filter((each) => !shown.has(each))
   return { rows, leftOut: hidden.length }
 }
 
-/** The messages that are always shown. If no write can be followed, they include the last news before the answer. */
+/** Whether a final read is wrong and the proof names no write, so that anything in the run may be the reason. */
+const isUntraceable = ({ cited, proof: { answer, calls }, reaches }: Subject): boolean =>
+  answer !== undefined && reaches.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
+
+/**
+ * The messages that are always shown. If a large run has no write to follow, they include the first message to the
+ * answering node that was lost, and the last messages that reached it.
+ */
 const pinnedOf = ({ trace }: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
   const { answer, isSmall, requests } = proof
   const isNews = (each: Traced) =>
-    each.message.dest === answer!.message.src &&
-    isBetweenServers(each) &&
-    (each.receivedAt ?? Infinity) < answer!.position
+    each.message.dest === answer!.message.src && each.position < answer!.position && isBetweenServers(each)
   const news = answer === undefined || isSmall || reaches.length + cited.length > 0 ? [] : trace.messages.filter(isNews)
-  return new Set([...requests, ...requests.flatMap((each) => trace.replyTo(each) ?? []), ...cited, ...news.slice(-3)])
+  const lost = news.find((each) => trace.fateOf(each).kind === "lost")
+  const arrived = news.filter(({ receivedAt = Infinity }) => receivedAt < answer!.position).slice(-3)
+  const replies = requests.flatMap((each) => trace.replyTo(each) ?? [])
+  return new Set([...requests, ...replies, ...cited, ...arrived, ...(lost ? [lost] : [])])
 }
 
 const shownAt = (each: Traced): number =>
@@ -104,7 +115,7 @@ export const changesIn = (run: Run, row: Row) =>
 /** Whether a message has no field besides its type and ids. */
 export const isBare = ({ message }: Traced): boolean => fieldsOf(message.body).length === 0
 
-const isOfLinks = ({ fault }: Partial<Event>): boolean => fault?.kind === "cut" || fault?.kind === "heal"
+const isOfLinks = ({ fault }: Event): boolean => fault?.kind === "cut" || fault?.kind === "heal"
 
 /**
  * The request of a client from which each message follows, by the id of the message. A message is taken to follow from
@@ -179,9 +190,7 @@ const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Trac
   return (event: Partial<Event>): number => {
     const { fault, node = "", reaction, traced } = event
     if (traced === undefined) {
-      const nodes = fault?.nodes ?? [node]
-      const isNear = isSmall || isOfLinks(event) || nodes.length === 0 || nodes.some((each) => concerned.has(each))
-      return !isNear ? far : fault ? 1 : 3
+      return fault ? 1 : isSmall || concerned.has(node) ? 3 : far
     }
     const { dest, id, src } = traced.message
     const origin = originsOf(run)[id]
@@ -299,11 +308,22 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
     ])
   )
 
-/** A large run shows a cut only if it lost a message that is shown. */
-const withoutIdleCuts = ({ trace }: Run, rows: ReadonlyArray<Row>, isSmall: boolean): ReadonlyArray<Row> => {
+/**
+ * Keeps the faults that lost a message which is shown, and the faults that matter anyway. These must leave room for
+ * messages, and the first and the last of them are the most likely to be the reason.
+ */
+const withoutIdleFaults = (
+  { trace }: Run,
+  rows: ReadonlyArray<Row>,
+  matters: (row: Row) => boolean
+): ReadonlyArray<Row> => {
   const fates = rows.flatMap(ownEvents).flatMap(({ traced }) => (traced ? trace.fateOf(traced) : []))
   const culprits = new Set(fates.map((fate) => fate.kind === "lost" && fate.fault?.from))
+  const faults = rows.filter((row) => row.event.fault !== undefined && matters(row))
+  const kept = new Set(faults.length > maxFaults ? [...faults.slice(0, maxFaults - 2), ...faults.slice(-2)] : faults)
   return rows.filter(
-    ({ event }) => isSmall || !isOfLinks(event) || event.fault!.periods.some(({ from }) => culprits.has(from))
+    (row) => kept.has(row) || (row.event.fault?.periods.some(({ from }) => culprits.has(from)) ?? true)
   )
 }
+
+const maxFaults = 8

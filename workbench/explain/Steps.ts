@@ -23,8 +23,12 @@ export const make = (
   rows.map((row): Step => {
     const { fault, node, time, traced } = row.event
     const events = ownEvents(row)
-    const message = traced && sentOf(run, traced)
-    const answer = row.answer && sentOf(run, row.answer.traced!, message!.type)
+    // The name of a field may be what is wrong with a reply, unless the checker says what is.
+    const isOdd = (reply: Traced) =>
+      isClient(reply.message.dest) &&
+      ((proof.wrong.includes(reply) && remark === undefined) || proof.unusable.includes(run.trace.requestOf(reply)!))
+    const message = traced && sentOf(run, traced, isOdd(traced))
+    const answer = row.answer && sentOf(run, row.answer.traced!, isOdd(row.answer.traced!), message!.type)
     const number = traced && proof.transactions.get(run.trace.requestOf(traced) ?? traced)
     const changes = changesIn(run, row)
     const shown = changes.length > maxChanges ? changes.slice(0, maxChanges - 1) : changes
@@ -86,9 +90,9 @@ export const start = ({ originNanos, watch }: Run, rows: ReadonlyArray<Row>): Re
 export const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash | undefined =>
   disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - time) < 1e3)
 
-const sentOf = ({ trace }: Run, traced: Traced, asked?: string): Sent => {
+const sentOf = ({ trace }: Run, traced: Traced, isNamed: boolean, asked?: string): Sent => {
   const { body, dest, id, src } = traced.message
-  const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, asked)
+  const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, asked, isNamed)
   return { id, src, dest, type: String(body.type), text, fate: trace.fateOf(traced).kind }
 }
 

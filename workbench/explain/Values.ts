@@ -17,14 +17,16 @@ export const textOf = (value: unknown, room: number = Infinity): string => {
   return Predicate.isString(value) || isExactNumber(value) ? JSON.stringify(value) : String(value)
 }
 
-/** A body without its ids. A single field needs no name, and the usual reply to a request of type `asked` no type. */
-export const bodyText = (body: Body, length: number, asked?: string): string =>
+/** A body without its ids. The usual reply to a request of type `asked` needs no type, and a single field no name. */
+export const bodyText = (body: Body, length: number, asked?: string, isNamed = false): string =>
   fitted(length, (room) => {
     if (body.type === "error") {
       return `error ${textOf(body["code"])} ${textOf(body["text"] ?? "")}`
     }
     const fields = fieldsOf(body)
-    const texts = fields.map(([name, field]) => `${fields.length > 1 ? `${name}=` : ""}${textOf(field, room)}`)
+    const texts = fields.map(
+      ([name, field]) => `${isNamed || fields.length > 1 ? `${name}=` : ""}${textOf(field, room)}`
+    )
     return body.type === `${asked}_ok` ? texts.join(" ") || "ok" : [body.type, ...texts].join(" ")
   })
 

@@ -62,10 +62,9 @@ const lostCommit = {
   headline: "A commit is forgotten.",
   remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
   questions: [
-    "A client commits how far it has read. Does the node that is asked later know that offset, even if another client has committed a lower one?",
-    "Let one node keep the commits of a log, or a store that always returns the latest value, such as lin-kv. Keep the greatest offset."
+    "Does the node that is asked later know the offset that a client committed, even if a lower one was committed since?",
+    "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
   ],
-  isOfCluster: true,
   calls: ofCommits
 }
 

@@ -26,31 +26,24 @@ const judged = (valid: boolean): TestReport => ({
 const lost = (faults: number): TestReport => {
   const smallest = { name: "lost", nodes: 2, operations: 1, faults, tried: 9, isMinimal: true, steps: [] }
   const anomalies = [{ name: "lost", message: "The value 1 is gone.", operations: [], messages: [], faults: [] }]
-  const nodes = { kind: "guest" }
+  const nodes = { kind: "guest", bin: "node.mjs" }
   return { ...judged(false), anomalies, nodes, smallest, stored: "my runs/echo" } as unknown as TestReport
 }
 
 describe("the outcome of a run", () => {
-  it("refers to its smallest run with the command that was typed, in a folder of any name", () => {
-    assert.include(
-      RunOutcome.details(lost(1), ["node", "dist/glomers.mjs"]),
-      "\n    node dist/glomers.mjs replay 'my runs/echo/smallest'\n"
-    )
-  })
-
-  it("tells the smallest run first, and the findings of the whole run in a line each", () => {
+  it("tells the steps of the smallest run first, and the findings of the whole run in a line each", () => {
     const whole = lost(1)
-    const read = { index: 4, time: 0, process: 0, type: "ok", f: "read", value: [] } as const
-    const evidence = { ...whole.anomalies[0]!, count: 1, messagesLeftOut: 0, operations: [read] }
-    const smallest = { ...whole.smallest!, isMinimal: false, evidence: { ...evidence, message: "0 is gone." } }
-    const report = { ...whole, anomalies: [evidence], smallest, stored: "run" } as unknown as TestReport
-    assert.deepStrictEqual(RunOutcome.details(report, ["glomers"]).split("\n").slice(1, -2), [
-      "  The smallest run so far with lost has 2 nodes, 1 operation and 1 fault (9 tried, then the search was cut off):",
-      "    glomers replay run/smallest",
+    const evidence = { ...whole.anomalies[0]!, count: 1, messagesLeftOut: 0 }
+    const explanation = { title: "The smallest run", start: [], steps: [], facts: ["It needs no fault."], hints: [] }
+    const smallest = { ...whole.smallest!, evidence: { ...evidence, message: "0 is gone.", explanation } }
+    const report = { ...whole, anomalies: [evidence], smallest } as unknown as TestReport
+    assert.deepStrictEqual(RunOutcome.details(report, ["node", "glomers.mjs"]).split("\n").slice(1, -1).filter(Boolean), [
       "  lost: 0 is gone.",
-      "    [4]   0.000 s    0 ok     read []",
-      "  In the whole run (for its proofs: glomers replay run):",
-      "  lost: The value 1 is gone."
+      "  The smallest run:",
+      "  - It needs no fault.",
+      "  To run these steps again: node glomers.mjs replay 'my runs/echo/smallest'",
+      "  In the whole run:",
+      "    lost: The value 1 is gone."
     ])
   })
 
@@ -62,7 +55,7 @@ describe("the outcome of a run", () => {
   it("says how to get the lines of a race if a layer failed with random orders of fibers", () => {
     const report = lost(0)
     const details = (kind: string, fibers: string) =>
-      RunOutcome.details({ ...report, nodes: { kind }, options: { fibers } } as unknown as TestReport)
+      RunOutcome.details({ ...report, nodes: { kind, bin: "node.mjs" }, options: { fibers } } as unknown as TestReport)
     assert.include(details("layer", "random"), 'it.simulate and fibers: "random"')
     assert.notInclude(details("layer", "fifo"), "it.simulate")
     assert.notInclude(details("guest", "random"), "it.simulate")

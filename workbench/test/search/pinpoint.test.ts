@@ -159,27 +159,24 @@ describe("a run that went wrong with a request", () => {
   })
 })
 
-describe("a run that went wrong when a value arrived at a node", () => {
-  it("names the message that carried the value, and no message without it", () => {
+describe("a run that went wrong while messages between nodes arrived", () => {
+  it("lists them, and does not guess which of them carried the value", () => {
     const low = { atNanos: 4e6, fails: 0, of: 16 }
     const high = { atNanos: 6e6, fails: 16, of: 16 }
-    const [other, carrier] = [8, 7].map((value, id) => message(id, `n${id + 1}`, { type: "share", values: [value] }))
-    const arrivingAt = (millis: number) => {
-      const sent = [entry(1, "send", other!), entry(2, "send", carrier!)]
-      const journal = [...sent, entry(5, "recv", other!), entry(millis, "recv", carrier!)]
-      return TurningPoint.make(
-        { name: "lost", about: ["7"] },
-        { verdict: "stretch", low, high, shares: [low, high] },
-        { ...TestOptions.make({}), history: [], journal, originNanos: 0 }
-      )
-    }
-    assert.strictEqual(arrivingAt(5).text[1], "Then the value arrived in the share message from n2 to n0.")
-    assert.deepStrictEqual(arrivingAt(9).causes, [])
+    const shares = [8, 7].map((value, id) => message(id, `n${id + 1}`, { type: "share", values: [value] }))
+    const journal = [...shares.map((each) => entry(1, "send", each)), ...shares.map((each) => entry(5, "recv", each))]
+    const { causes, events } = TurningPoint.make(
+      { name: "lost", about: ["7"] },
+      { verdict: "stretch", low, high, shares: [low, high] },
+      { ...TestOptions.make({}), history: [], journal, originNanos: 0 }
+    )
+    assert.deepStrictEqual(causes, [])
+    assert.lengthOf(events, 2)
   })
 })
 
 describe("a run that was bound to lose a value before the value was written", () => {
-  it.effect("went wrong with the write, and blames the lost message that carried the value", () =>
+  it.effect("went wrong with the write, and does not call a message lost that is still in flight", () =>
     Effect.gen(function* () {
       const write = message(0, "c1", { type: "broadcast", message: 7 })
       const toPeer = (id: number, body: Body) => ({ ...message(id, "n0", body), dest: NodeId.make("n1") })
@@ -199,9 +196,9 @@ describe("a run that was bound to lose a value before the value was written", ()
       assert.strictEqual(from, 600e6)
       assert.deepStrictEqual(
         causes!.map(({ kind }) => kind),
-        ["lost", "asked"]
+        ["asked"]
       )
-      assert.strictEqual(text[1], "The share message from n0 to n1 at 0.800 s was lost.")
+      assert.strictEqual(text[1], "n0 was asked to broadcast 7.")
     })
   )
 })

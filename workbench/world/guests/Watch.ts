@@ -6,6 +6,7 @@
  */
 import { truncate } from "../../data/DisplayText.ts"
 import type { Journal } from "../../record/Journal.ts"
+import { withoutColours } from "../hosts/NodeHost.ts"
 import { type Program, splitLines, type Watcher } from "./Guest.ts"
 
 export interface Watch {
@@ -51,7 +52,7 @@ export const around = (program: Program, watch: Watch, now: () => Now): Program 
     const getters: Record<string, () => unknown> = {}
     let turn: Turn | undefined
     let depth = 0
-    const log = splitLines((line) => turn?.logged.push(line))
+    const log = splitLines((line) => turn?.logged.push(withoutColours(line)))
     return program({
       ...machine,
       watcher: { instrument, globals: { __watch: (more) => void Object.assign(getters, more) } },
