@@ -60,7 +60,7 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
     isSmall || (!isOfLinks(event) && (isWhole || event.fault!.nodes.some((node) => concerned.has(node))))
   const withoutIdle = (some: ReadonlyArray<Row>) => withoutIdleFaults(run, some, matters)
   const fits = (some: ReadonlyArray<Row>) => withoutIdle(some).length <= room
-  const isRepeatable = (row: Row) => (rank(row) > 0 || requests.length === 0) && changesIn(run, row).length === 0
+  const isRepeatable = (row: Row) => (rank(row) > 0 || (wrong.length === 0 && isBetweenServers(row.event.traced!))) && changesIn(run, row).length === 0
   let rows = fold(run, join(run, events), true, isRepeatable)
   if (!isSmall || !fits(rows)) {
     rows = rows.filter((row) => rank(row) < far)
@@ -292,7 +292,7 @@ const fold = (
   })
 }
 
-/** Rows are alike if their messages have the same ends, types and fates, and the same if all else is equal too. */
+/** Rows are alike if their messages have the same ends, types and fates, and the same if their content and origin are too. */
 const signature = (run: Run, row: Row, isExact: boolean): string =>
   JSON.stringify(
     ownEvents(row).map(({ delay, isArrival, node, order, reaction, traced }) => [
@@ -301,6 +301,7 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
       isExact && [changesIn(run, row).map(({ text }) => text), reaction?.logged],
       traced && [
         [traced.message.src, traced.message.dest].map((end) => (isClient(end) ? "client" : end)),
+        isExact && originsOf(run)[traced.message.id]?.position,
         isExact ? contentOf(traced) : traced.message.body.type,
         isArrival ? order === traced.receivedAt : run.trace.fateOf(traced).kind,
         Stores.newerThan(run, traced) !== undefined

@@ -120,7 +120,7 @@ const whyNotThere = ({ trace }: Run, traced: Traced): string => {
   if (fate.kind !== "lost") {
     return traced.received === undefined
       ? "has not arrived when the test ends"
-      : `arrives only at ${seconds(traced.received)}`
+      : "arrives after the last step"
   }
   return {
     cut: `LOST: the link is cut${(fate.fault?.from ?? 0) > traced.sent ? " before it arrives" : ""}`,

@@ -13,18 +13,20 @@ import type { Proof } from "./Proof.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
- * A write that replaced a write of the proof unseen. If the proof names no write, as that of a counter does, any such
- * write that can have had an effect on it. Otherwise an old value that a node read during a wrong operation.
+ * An old value that a node read during a wrong operation. Otherwise a write that replaced a write of the proof unseen,
+ * or, if the proof names no write, as that of a counter does, any such write that can have had an effect on it.
  */
 export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   const { calls, changing } = proof
+  const stale = staleReadIn(run, proof)
+  if (stale !== undefined) {
+    return staleRead(stale)
+  }
   const begin = calls.every(({ invocation }) => invocation.final) ? -Infinity : calls[0]!.invocation.time
   const end = maxOf(calls.map(endOf))
   const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
   const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
-  const overwrite = related.find(({ newer }) => !same(newer.value, newer.last!.value)) ?? related[0]
-  const stale = staleReadIn(run, proof)
-  return overwrite?.reason ?? (stale && staleRead(stale))
+  return (related.find(({ newer }) => !same(newer.value, newer.last!.value)) ?? related[0])?.reason
 }
 
 /** Whether a store gave an old value to a node during a wrong operation. */
