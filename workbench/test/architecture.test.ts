@@ -146,7 +146,8 @@ describe("the sources", () => {
 
   it("name a workload only in its own files, the map of workloads, and the challenge definitions", () => {
     const shared = /^workloads\/(Workload|Completions|Generators|Transactions|CustomWorkload|ObjectWorkload)\.ts$/
-    const own = /^(workloads|checkers\/(findings|kafka)|challenges|protocol|cli\/commands\/init\/templates)\//
+    const own =
+      /^((workloads|checkers\/(findings|kafka)|challenges|protocol|cli\/commands\/init\/templates)\/|plan\/Challenges\.ts$)/
     // `lin-kv` is also the name of a service.
     const services = /^(services\/Kv|world\/stores\/Services|nats\/NatsStores|pages\/apps\/workshop\/tasks)\.ts$/
     const others = files.filter(({ file }) => (shared.test(file) || !own.test(file)) && !services.test(file))

@@ -220,12 +220,12 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const { code, stderr, stdout } = yield* invoke(["test", "all", "--bin", bin, "--out", out])
         assert.strictEqual(code, 2)
         assert.match(stderr, /^glomers: no run came to a verdict: n0 exited with code 3.*\n$/)
-        for (const challenge of ["1", "3b", "6c"]) {
+        for (const [challenge, seed] of Object.entries({ "1": 0, "3b": 0, "6c": 3 })) {
           assert.match(
             stdout,
-            new RegExp(`^challenge ${challenge}, seed 0, could not run: n\\d+ exited with code 3`, "m")
+            new RegExp(`^challenge ${challenge}, seed ${seed}, could not run: n\\d+ exited with code 3`, "m")
           )
-          assert.match(stdout, new RegExp(`^${challenge} +- +could not run +- .* 0$`, "m"))
+          assert.match(stdout, new RegExp(`^${challenge} +- +could not run +- .* ${seed}$`, "m"))
         }
       })
     )
