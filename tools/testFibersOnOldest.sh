@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers depends
-# on details of Effect's runtime and of Vitest's runner. The sources are copied, so the checkout's packages stay as they are.
+# Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers
+# depends on details of Effect's runtime and of Vitest's runner. It works on a copy, so the checkout keeps its packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/node_modules/.bin:$PATH"

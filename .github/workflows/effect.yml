@@ -1,5 +1,5 @@
 # Runs the tests that depend on details of Effect and Vitest, which may change in any release: the order of fibers, and
-# applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them, and say what to do.
+# applications of Effect's cluster. The tests of Effect's own faults fail once Effect has fixed them.
 name: newest effect
 
 on:

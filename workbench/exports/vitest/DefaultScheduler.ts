@@ -1,4 +1,4 @@
-/** Applies an order of fibers to Effect's default scheduler, which `it.effect`, `it.live` and `Effect.runPromise` use. */
+/** Applies an order of fibers to Effect's default scheduler, which `it.effect` and `Effect.runPromise` use. */
 import { Clock, Context, Effect, type Fiber, Predicate, Scheduler } from "effect"
 import type { TestClock } from "effect/testing"
 import type { FiberOrder } from "../../world/time/FiberOrder.ts"

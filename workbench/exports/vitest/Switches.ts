@@ -63,8 +63,8 @@ const aboutFirstTurn = [
 
 /**
  * Single switches that may replace several. A switch can change the numbers of later turns, and may be needed only for
- * that. So this tries the same operations in the preceding turns: all in a short test, and the last in a long test whose
- * switches are too many to explain.
+ * that. So this tries the same operations in the preceding turns: all in a short test, and the last in a long test
+ * whose switches are too many to explain.
  */
 const singlesFor = (switches: ReadonlyArray<Switch>): ReadonlyArray<ReadonlyArray<Switch>> => {
   const [last = 0] = switches.at(-1) ?? []

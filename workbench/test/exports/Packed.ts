@@ -5,7 +5,7 @@ import { dirname, join } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { commitSources, run } from "../Sources.ts"
 
-/** Fills a folder once. Files of tests run in several processes, and the process that creates the folder does the work. */
+/** Fills a folder once. Tests run in several processes, and the process that creates the folder does the work. */
 const once = Effect.fnUntraced(function* <E, R>(name: string, fill: (folder: string) => Effect.Effect<unknown, E, R>) {
   const fileSystem = yield* FileSystem.FileSystem
   // The folder of the built program lasts as long as the run.

@@ -1,6 +1,6 @@
 /**
- * The package as its users get it. Packing and installing are slow, so there is one installation of each kind: a project
- * with the newest peers, a project with the oldest, a project that installs from git, and a global command.
+ * The package as its users get it. Packing and installing are slow, so there is one installation of each kind: a
+ * project with the newest peers, a project with the oldest, a project that installs from git, and a global command.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
@@ -233,8 +233,8 @@ describe("the package", () => {
 })
 
 /**
- * Installs the package in a new project with Node 20, and uses it with Node 20 and 24. Returns the project's folder, and
- * the source of the package in the project that `glomers init` has written there.
+ * Installs the package in a new project with Node 20, and uses it with Node 20 and 24. Returns the project's folder,
+ * and the source of the package in the project that `glomers init` has written there.
  */
 const installedFrom = Effect.fnUntraced(function* (origin: string, peers: ReadonlyArray<string>) {
   const fileSystem = yield* FileSystem.FileSystem

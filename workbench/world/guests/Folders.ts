@@ -14,8 +14,8 @@ export interface OpenFile {
 }
 
 /**
- * The `roots` always exist. So does the folder `spare`, unless the program creates an entry of that name while the folder
- * is empty.
+ * The `roots` always exist. So does the folder `spare`, unless the program creates an entry of that name while the
+ * folder is empty.
  */
 export const make = (disk: Volume, roots: ReadonlyArray<string>, now: () => bigint, spare?: string) => {
   const always = new Map(roots.map((root) => [root, new SimulatedFile()]))

@@ -1,6 +1,6 @@
 /**
- * What a scheduler can learn about Effect's fibers beyond its documented interface: where a turn begins, and how a fiber
- * was started. Both differ between versions of Effect, so they are observed on small programs instead of assumed.
+ * What a scheduler can learn about Effect's fibers beyond its documented interface: where a turn begins, and how a
+ * fiber was started. Both differ between versions of Effect, so they are observed on small programs, not assumed.
  */
 import { Effect, Function, type Scheduler, Scope } from "effect"
 
