@@ -1,0 +1,64 @@
+import { Effect, Fiber, Schema } from "effect"
+import { TestClock } from "effect/testing"
+import { LinKv, Node, NodeId, Rpc, Rpcs, TestNode } from "glomers"
+import { assert, it } from "glomers/vitest"
+import { answerPings, append, impatient, ping, Ping, watchPeers } from "./services.ts"
+
+const Probe = Rpcs.make(
+  Rpc.make("probe"),
+  Rpc.make("probe_once"),
+  Rpc.make("alive", { reply: { peers: Schema.Array(Schema.String) } })
+)
+
+const n2 = NodeId.make("n2")
+
+const layerWith = (alive: typeof watchPeers) =>
+  Probe.toLayer(
+    Effect.gen(function* () {
+      yield* answerPings
+      const peers = yield* alive
+      return {
+        probe: () => Effect.as(ping(n2), {}),
+        probe_once: () => Node.use((node) => Effect.as(node.call(Ping, n2, {}), {})),
+        alive: () => Effect.map(peers, (peers) => ({ peers }))
+      }
+    })
+  )
+
+const layer = layerWith(Effect.succeed(Effect.succeed([])))
+
+it.effect("a call to a silent peer times out when its schedule ends", () =>
+  Effect.gen(function* () {
+    const node = yield* TestNode.start(layer, { nodeIds: ["n1", "n2"] })
+    const call = yield* Effect.forkChild(Effect.flip(node.call(Probe.probe, {})))
+    yield* TestClock.adjust("699 millis")
+    assert.isUndefined(call.pollUnsafe())
+    yield* TestClock.adjust("1 millis")
+    assert.strictEqual((yield* Fiber.join(call))._tag, "Timeout")
+  })
+)
+
+it.effect("a layer changes the timeout of calls that have no schedule", () =>
+  Effect.gen(function* () {
+    const node = yield* TestNode.start(layer, { nodeIds: ["n1", "n2"], settings: impatient })
+    const call = yield* Effect.forkChild(Effect.flip(node.call(Probe.probe_once, {})))
+    yield* TestClock.adjust("200 millis")
+    assert.strictEqual((yield* Fiber.join(call))._tag, "Timeout")
+  })
+)
+
+it.cluster("a timer finds the peers that answer", layerWith(watchPeers), { size: 3 }, ({ nodes, partition }) =>
+  Effect.gen(function* () {
+    const [one, two, three] = nodes
+    yield* partition([one, two], [three])
+    yield* Effect.sleep("3 seconds")
+    assert.deepStrictEqual(yield* one.call(Probe.alive, {}), { peers: [two.id] })
+  })
+)
+
+it.effect("an update creates a list, and then extends it", () =>
+  Effect.gen(function* () {
+    yield* append("k", 1)
+    assert.deepStrictEqual(yield* append("k", 2), [1, 2])
+  }).pipe(Effect.provide(LinKv.layerMemory))
+)
