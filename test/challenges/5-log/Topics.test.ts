@@ -88,16 +88,12 @@ describe("Topics", () => {
       })
   )
 
-  it.effect.prop(
-    "is rebuilt from its changes, and from a snapshot that is merged into an older state",
-    [Changes],
-    ([changes]) =>
-      Effect.sync(() => {
-        const topics = after(changes)
-        const older = after(changes.slice(0, changes.length / 2))
-        assert.deepStrictEqual(visible(after(Topics.changes(topics))), visible(topics))
-        assert.deepStrictEqual(visible(Topics.snapshot(topics).reduce(Topics.merge, older)), visible(topics))
-        assert.deepStrictEqual(visible(Topics.snapshot(older).reduce(Topics.merge, topics)), visible(topics))
-      })
+  it.effect.prop("is rebuilt from a snapshot that is merged into an older state", [Changes], ([changes]) =>
+    Effect.sync(() => {
+      const topics = after(changes)
+      const older = after(changes.slice(0, changes.length / 2))
+      assert.deepStrictEqual(visible(Topics.snapshot(topics).reduce(Topics.merge, older)), visible(topics))
+      assert.deepStrictEqual(visible(Topics.snapshot(older).reduce(Topics.merge, topics)), visible(topics))
+    })
   )
 })

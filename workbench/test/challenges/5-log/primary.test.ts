@@ -7,7 +7,7 @@ import { crashes, run } from "../runs.ts"
 
 const test = (commitStore: typeof LinKv | typeof SeqKv, settings: Settings) =>
   Effect.map(
-    run(layer(commitStore), "kafka", {
+    run(layer<LinKv | SeqKv>(commitStore), "kafka", {
       nodeCount: 2,
       concurrency: 4,
       rate: 100,
