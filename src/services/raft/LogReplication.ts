@@ -6,7 +6,6 @@
  * Nothing here has a timer for retries: the response to the next heartbeat shows what a follower lacks.
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
-import { invariant } from "../Machine.ts"
 import * as MessageBudget from "../MessageBudget.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
@@ -70,7 +69,6 @@ export const onAppended = (server: Server, from: NodeId, response: RaftMessage.O
     return
   }
   if (!isRefused) {
-    invariant(index <= RaftLog.lastIndex(server.log), "a follower acknowledges only entries that the leader has")
     Progress.replicateAfter(progress, index)
   } else if (progress.flow._tag === "Replicate" || previous === progress.next - 1) {
     // Other messages in flight are refused for the same reason, so only the refusal of the last probe counts.

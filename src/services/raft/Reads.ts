@@ -44,7 +44,8 @@ export const askLeader = (server: Server): void => {
  * leaders. A node that is far behind keeps a limited number of answers, and asks again for the others.
  */
 export const onAnswer = ({ incarnation, reads, settings }: Server, answer: ReadAnswer): void => {
-  if (answer.reads.incarnation === incarnation && reads.answers.length < settings.maxItems) {
+  const isOwn = answer.reads.incarnation === incarnation && answer.reads.upTo <= reads.last
+  if (isOwn && reads.answers.length < settings.maxItems) {
     reads.answers = [...reads.answers, answer]
   }
 }

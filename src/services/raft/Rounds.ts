@@ -3,7 +3,6 @@
  * response repeats that number. Once a majority has answered a round, no other leader existed when the round began.
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
-import { invariant } from "../Machine.ts"
 import * as Progress from "./Progress.ts"
 import { becomeFollower, emit, type Leader, observeTerm, type Server, startTimer } from "./ServerState.ts"
 
@@ -31,7 +30,6 @@ export const onResponse = (
 /** Records the last round that a majority has answered. */
 export const confirm = (leader: Leader): void => {
   const answered = Progress.reachedByMajority(leader.round, leader.progress, "answeredRound")
-  invariant(answered <= leader.round, "peers answer only rounds that have begun")
   for (const [round, beganAt] of leader.roundsAt) {
     if (round <= answered) {
       leader.confirmed = round

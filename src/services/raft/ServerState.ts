@@ -199,8 +199,6 @@ export const followLeader = (server: Server, leader: NodeId, term: number): bool
     return false
   }
   if (term > server.term || server.leader !== leader) {
-    const isOnlyLeader = term > server.term || server.leader === undefined
-    invariant(isOnlyLeader, "a term has one leader, unless a node has lost its vote in a crash")
     becomeFollower(server, term, leader)
   }
   server.leaderSeenAt = server.now

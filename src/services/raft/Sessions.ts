@@ -40,8 +40,13 @@ export const record = (sessions: Sessions, { floor, incarnation, node, number }:
   const session = known?.incarnation === incarnation ? known : { incarnation, floor, applied: new Set<number>() }
   sessions.set(node, session)
   session.applied.add(number)
-  for (; session.floor < floor; session.floor++) {
-    session.applied.delete(session.floor)
+  session.floor = Math.max(session.floor, floor)
+  // Requests are applied almost in order. One that came late is forgotten together with those that overtook it.
+  for (const oldest of session.applied) {
+    if (oldest >= session.floor) {
+      break
+    }
+    session.applied.delete(oldest)
   }
 }
 

@@ -200,10 +200,23 @@ describe("a follower", () => {
     assert.deepStrictEqual(server.log.entries, [entry(1, 1)])
   })
 
-  it("stops if a term has two leaders", () => {
+  it("ignores a second leader of its term, with a warning", () => {
     const server = follower()
     receive(server, n1, append())
-    assert.throws(() => receive(server, n2, append()), "a term has one leader")
+    assert.deepStrictEqual(receive(server, n2, append({ entries: [entry(1, 1)] })), [
+      { _tag: "Log", level: "Warn", text: "Dropped a message from n2: n1 leads in term 1" }
+    ])
+  })
+
+  it("forgets the requests that their node has finished, and still skips their copies", () => {
+    const server = follower()
+    const entries = [1, 2, 3, 1].map((number) => ({
+      term: 1,
+      command: number,
+      request: { node: 1, incarnation: 1, number, floor: number }
+    }))
+    const applied = only("Apply", receive(server, n1, append({ entries, commit: 4 }))).map(({ command }) => command)
+    assert.deepStrictEqual([applied, [...server.sessions.get(1)!.applied]], [[1, 2, 3], [3]])
   })
 
   it("drops the messages of a node that is not in its cluster", () => {
@@ -230,6 +243,14 @@ describe("a leader", () => {
     assert.strictEqual(server.commit, 0)
     acknowledge(server, 1)
     assert.strictEqual(server.commit, 2)
+  })
+
+  it.each([{ round: 2 }, { index: 2 }, { previous: 2, isRefused: true }])("drops an answer to nothing: %j", (wrong) => {
+    const answer = { _tag: "Appended", term: 1, index: 1, previous: 0, isRefused: false, round: 1, ...wrong } as const
+    assert.deepStrictEqual(
+      receive(leader(), n1, answer).map(({ _tag }) => _tag),
+      ["Log"]
+    )
   })
 
   it("repeats a sync that the disk has not answered", () => {
