@@ -60,7 +60,8 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
     isSmall || (!isOfLinks(event) && (isWhole || event.fault!.nodes.some((node) => concerned.has(node))))
   const withoutIdle = (some: ReadonlyArray<Row>) => withoutIdleFaults(run, some, matters)
   const fits = (some: ReadonlyArray<Row>) => withoutIdle(some).length <= room
-  const isRepeatable = (row: Row) => (rank(row) > 0 || (wrong.length === 0 && isBetweenServers(row.event.traced!))) && changesIn(run, row).length === 0
+  const isRepeatable = (row: Row) =>
+    (rank(row) > 0 || (wrong.length === 0 && isBetweenServers(row.event.traced!))) && changesIn(run, row).length === 0
   let rows = fold(run, join(run, events), true, isRepeatable)
   if (!isSmall || !fits(rows)) {
     rows = rows.filter((row) => rank(row) < far)
@@ -139,7 +140,7 @@ const originsOf = Function.memoize(({ journal, trace }: Run): ReadonlyArray<Trac
   return origins
 })
 
-/** Leaves out the final reads that the proof does not name, and late copies of messages that have arrived. */
+/** Leaves out the final reads that the proof does not name, and requests and copies that arrive too late to matter. */
 const withoutNoise = (
   run: Run,
   messages: ReadonlyArray<Traced>,
@@ -161,10 +162,9 @@ const withoutNoise = (
   const hasArrived = ({ receivedAt = Infinity }: Traced) => receivedAt <= end
   const delivered = new Set(messages.filter(hasArrived).map(keyOf))
   const isSpare = (traced: Traced) =>
-    isBetweenServers(traced) &&
     !hasArrived(traced) &&
     run.trace.fateOf(traced).kind !== "lost" &&
-    delivered.has(keyOf(traced))
+    (isBetweenServers(traced) ? delivered.has(keyOf(traced)) : isClient(traced.message.src))
   return messages.filter((each) => pinned.has(each) || !(isOtherFinal(each) || isSpare(each)))
 }
 

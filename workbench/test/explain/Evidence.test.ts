@@ -1,290 +1,188 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
+import { readFileSync } from "node:fs"
+import * as Finding from "../../checkers/findings/Finding.ts"
 import * as Evidence from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
-import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { Operation } from "../../record/History.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import type { JournalEntry } from "../../record/Journal.ts"
+import { script } from "./script.ts"
 
-const operation = (index: number, time: number, type: Operation["type"], process: number, f: string): Operation => ({
-  index,
-  time,
-  type,
-  process,
-  f,
-  value: index
-})
+const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
+const news = { type: "news", value: 7 }
+const three = { nodeCount: 3, concurrency: 3 }
 
-let lastId = 0
-
-/** A message that takes a nanosecond, or is lost. */
-const message = (
-  src: string,
-  dest: string,
-  type: string,
-  sent: number,
-  arrives = true,
-  more: { readonly [key: string]: number } = {}
-): ReadonlyArray<JournalEntry> => {
-  const numbered = { id: lastId++, src: NodeId.make(src), dest: NodeId.make(dest), body: { type, ...more } }
-  const send = { timeNanos: sent, event: "send", message: numbered, size: 9 } as const
-  return arrives ? [send, { ...send, timeNanos: sent + 1, event: "recv" }] : [send]
+/** n0 is sent 7, and later `reader` lacks it. With `more` other operations before, the run is not small. */
+const lose = (
+  between: (run: ReturnType<typeof script>) => unknown,
+  { more = 0, reader = 1, ...setting } = {} as Lose
+) => {
+  const run = script("broadcast")
+  Array.from({ length: more }, () => run.call(0, { type: "read" }, null, { messages: [] }, []))
+  const sent = run.call(0, { type: "broadcast", message: 7 }, 7, {})
+  between(run)
+  const read = run.call(reader, { type: "read" }, null, { messages: [] }, [], { final: true })
+  const facts = { node: `n${reader}`, value: 7, known: sent.index, began: read.index, alike: undefined }
+  return run.explain({ kind: "lost", wasAcknowledged: true, ...facts }, [sent, read], setting)
 }
+type Lose = Partial<Evidence.Setting> & { readonly more?: number; readonly reader?: number }
 
-// The history begins at 10, after both nodes have received `init`.
-const journal = [
-  ...message("c0", "n0", "init", 0),
-  ...message("n0", "c0", "init_ok", 5),
-  ...message("c1", "n1", "init", 0),
-  ...message("n1", "c1", "init_ok", 9),
-  ...message("c2", "n0", "broadcast", 10),
-  ...message("n0", "n1", "gossip", 12, false, { value: 0 }),
-  ...message("n1", "n2", "gossip", 13),
-  ...message("n0", "c2", "broadcast_ok", 14),
-  ...message("c4", "n2", "read", 15),
-  ...message("n0", "n1", "gossip", 20, true, { value: 0 }),
-  ...message("c3", "n1", "read", 30),
-  ...message("n1", "c3", "read_ok", 32),
-  ...message("n0", "n1", "gossip", 40, true, { value: 7 })
-]
+/** The steps between the write with its reply and the read with its reply. */
+const middle = ({ explanation }: Evidence.Evidence) =>
+  explanation!.steps.slice(2, -2).map(({ notes, text }) => [text, ...notes].join(" | "))
 
-const broadcast = operation(0, 0, "invoke", 0, "broadcast")
-const broadcastOk = operation(1, 5, "ok", 0, "broadcast")
-const read = operation(2, 20, "invoke", 1, "read")
-const readOk = operation(3, 23, "ok", 1, "read")
-
-const history = [broadcast, broadcastOk, read, readOk]
-const workload = workloads.broadcast
-const setting = { workload, history, journal, originNanos: 10, concurrency: 3, nodeCount: 3 }
-
-const lost = { name: "lost", message: "A value is lost.", operations: [broadcastOk, read, readOk] }
-
-const nemesis = (index: number, time: number, f: string, value: unknown): Operation => ({
-  index,
-  time,
-  type: "info",
-  process: "nemesis",
-  f,
-  value
+describe("the facts about a write", () => {
+  it.each([
+    {
+      what: "sent nothing",
+      between: () => {},
+      fact: "n1 cannot have known of step 1 when it answered. n0 had sent nothing to another node or a store since."
+    },
+    {
+      what: "sent a message that was lost",
+      between: ({ fault, send }) => fault("partition", cut, () => send("n0", "n1", news, false)),
+      fact: "n1 cannot have known of step 1 when it answered. Of the messages that n0 had sent since, 1 was lost (step 4)."
+    },
+    {
+      what: "sent a message that is still in flight",
+      between: ({ send }) => send("n0", "n1", news, false),
+      fact: "n1 cannot have known of step 1 when it answered. Of the messages that n0 had sent since, 1 had not arrived yet (step 3)."
+    },
+    {
+      what: "told a node that had spoken to the reader only before",
+      between: ({ send }) => [send("n2", "n1", news), send("n0", "n2", news)],
+      fact: "n1 cannot have known of step 1 when it answered. Messages led from there only to n2."
+    },
+    {
+      what: "told a node that then sent anything to the reader",
+      between: ({ send }) => [send("n0", "n2", { type: "hello" }), send("n2", "n1", { type: "hello" })],
+      fact: "Between step 1 and the answer of n1, n0 sent nothing to n1 itself. News could only come through n2 (step 4)."
+    },
+    {
+      what: "told the reader, which then restarted",
+      between: ({ fault, send }) => {
+        send("c8", "n1", { type: "init" })
+        send("n0", "n1", news)
+        fault("crash", ["crashed", ["n1"]], () => send("c9", "n1", { type: "init" }))
+      },
+      fact: "n1 can have known of step 1 only from a disk: a restart erased the memory of n1 (step 5)."
+    }
+  ] satisfies ReadonlyArray<{ what: string; between: Parameters<typeof lose>[0]; fact: string }>)(
+    "say what the reader could know if the writer $what",
+    ({ between, fact }) => assert.deepStrictEqual(lose(between, three).explanation!.facts, [fact])
+  )
 })
-const fault = (name: string, from: number, to: number, value: unknown) => [
-  nemesis(9, from, `start-${name}`, "one"),
-  nemesis(9, from, `start-${name}`, value),
-  nemesis(9, to, `stop-${name}`, null),
-  nemesis(9, to, `stop-${name}`, "healed")
-]
 
-/** A message about a value. */
-const forward = (sent: number, value: number, arrives: boolean) =>
-  message("n0", "n2", "forward", sent, arrives, { value })
-
-describe("the evidence of an anomaly", () => {
-  it("is stored with messages of any form", () => {
-    const odd = { ...journal[0]!.message, body: { in_reply_to: "1", ratio: JSON.rawJSON("1.0") } as never }
-    const [evidence] = Evidence.select([lost], {
-      ...setting,
-      journal: journal.map((entry) => ({ ...entry, message: { ...entry.message, body: odd.body } }))
+describe("the steps of a small run", () => {
+  it("fold repetitions, and mark a duplicate", () => {
+    const evidence = lose(({ send }) => {
+      Array.from({ length: 50 }, (_, msg_id) => send("n0", "n1", { ...news, msg_id }))
+      send("n1", "n0", { type: "hello" })()
     })
-    const stored = Schema.encodeSync(Evidence.Evidence)(evidence!)
-    assert.isAbove(stored.messages.length, 0)
-    assert.include(JSON.stringify(stored), '"body":{"in_reply_to":"1","ratio":1.0}')
-  })
-
-  it("is the smallest proof of each kind, with a count of that kind, smallest first", () => {
-    const other = { name: "stale", message: "A value is stale.", operations: [readOk] }
-    const larger = { ...lost, operations: [broadcastOk, broadcastOk, read, readOk] }
-    const selected = Evidence.select([larger, other, lost], { ...setting, history: [] })
-    assert.deepStrictEqual(
-      selected.map(({ count, name, operations }) => [name, count, operations.length]),
-      [
-        ["stale", 1, 1],
-        ["lost", 2, 3]
-      ]
-    )
-  })
-
-  it("includes the requests and replies of its operations, and every message that carried the value", () => {
-    const [anomalies] = Evidence.select([lost], setting)
-    assert.deepStrictEqual(
-      anomalies?.messages.map(({ message: { body, dest, src }, received, sent }) => [
-        src,
-        dest,
-        body.type,
-        sent,
-        received
-      ]),
-      [
-        ["c2", "n0", "broadcast", 0, 1],
-        ["n0", "n1", "gossip", 2, undefined],
-        ["n0", "c2", "broadcast_ok", 4, 5],
-        ["n0", "n1", "gossip", 10, 11],
-        ["c3", "n1", "read", 20, 21],
-        ["n1", "c3", "read_ok", 22, 23]
-      ]
-    )
-  })
-
-  it("includes the same messages if the journal is not sorted by time, as Maelstrom's may not be", () => {
-    const entries = [...journal, ...[11, 12, 100].flatMap((sent) => message("n0", "lin-kv", "read", sent))]
-    const byMessage = [...Map.groupBy(entries, ({ message }) => message.id).values()]
-    const [expected] = Evidence.select([lost], { ...setting, journal: entries })
-    const [found] = Evidence.select([lost], { ...setting, journal: byMessage.toReversed().flat() })
-    assert.deepStrictEqual(found?.messages, expected?.messages)
-  })
-
-  it("omits the middle of a long list of messages, and says so", () => {
-    const many = Array.from({ length: 100 }, (_, i) =>
-      message("n0", "n1", "gossip", 15 + i / 100, true, { value: 0 })
-    ).flat()
-    const [anomalies] = Evidence.select([lost], { ...setting, journal: [...journal, ...many] })
-    assert.strictEqual(anomalies?.messages.length, 30)
-    assert.strictEqual(anomalies?.messagesLeftOut, 106 - 30)
-    const text = EvidenceText.lines(anomalies!)
-    assert.isTrue(text.some((line) => line.includes("76 more messages")))
-    assert.isBelow(text.length, 40)
-  })
-
-  it("keeps the operations' own requests and replies, and messages about their value, if there are many messages", () => {
-    const many = Array.from({ length: 100 }, (_, i) => [
-      ...message("n0", "n1", "gossip", 15 + i / 100),
-      ...forward(15 + i / 100, 7, true)
-    ]).flat()
-    const entries = [...journal, ...many, ...forward(20, 0, false), ...forward(21, 0, true)]
-    const [evidence] = Evidence.select([lost], { ...setting, journal: entries })
-    const shown = evidence!.messages.map(({ message: { body, dest, src }, received }) =>
-      [src, dest, body.type, body["value"], received === undefined].join(" ")
-    )
-    assert.includeMembers(shown, [
-      "c2 n0 broadcast  false",
-      "n0 c2 broadcast_ok  false",
-      "c3 n1 read  false",
-      "n1 c3 read_ok  false",
-      "n0 n2 forward 0 true",
-      "n0 n2 forward 0 false"
+    assert.deepStrictEqual(middle(evidence), [
+      "news 7 | ↻ the same 49 more times, until 61.000 s",
+      "hello",
+      "hello | DUPLICATE: arrives once more | sent at 62.000 s"
     ])
-    assert.notInclude(shown, "n0 n2 forward 7 false")
+    assert.strictEqual(evidence.explanation!.leftOut, 0)
   })
 
-  it("shows every request and reply of its operations, however many calls to a store they took", () => {
-    const calls = Array.from({ length: 100 }, (_, i) => message("n1", "lin-kv", "read", 31 + i / 200)).flat()
-    const asked = [...message("c9", "n2", "read", 41), ...message("n2", "c9", "read_ok", 42)]
-    const later = Array.from({ length: 20 }, () => message("n2", "lin-kv", "read", 43)).flat()
-    const other = { ...read, index: 4, time: 30, process: 2 }
-    const operations = [broadcastOk, readOk, other]
-    const [evidence] = Evidence.select([{ ...lost, operations }], {
-      ...setting,
-      history: [...history, other, { ...other, index: 5, time: 40, type: "ok" }],
-      journal: [...journal, ...calls, ...asked, ...later]
+  it("name each fault, and the fault that lost a message", () => {
+    const evidence = lose(({ fault, send }) => {
+      fault("clock", ["skewed", { n1: { aheadMillis: -500, driftPpm: 0 } }], () => send("n1", "n0", { type: "hello" }))
+      fault("partition", cut, () => send("n0", "n1", news, false))
     })
-    const shown = evidence!.messages.map(({ message: { body, dest, src } }) => `${src} ${dest} ${body.type}`)
-    assert.includeMembers(shown, ["c3 n1 read", "n1 c3 read_ok", "c9 n2 read", "n2 c9 read_ok"])
-    assert.strictEqual(shown.length, 30)
+    assert.deepStrictEqual(middle(evidence), [
+      "the clock of n1 is 500 ms behind",
+      "hello",
+      "n1 has the right time again",
+      "n0 is cut off from n1",
+      "news 7 | LOST during a fault",
+      "the network heals"
+    ])
+    assert.strictEqual(evidence.explanation!.steps[evidence.explanation!.decisive]!.text, "news 7")
+    assert.deepStrictEqual(
+      evidence.messages.flatMap(({ lostTo }) => lostTo ?? []),
+      ["n0 was cut off from n1"]
+    )
   })
 
-  it("includes the node's unanswered requests to other nodes", () => {
-    const unanswered = { name: "unavailable", message: "An operation failed.", operations: [read] }
-    const requests = [
-      ...message("n1", "n0", "ticket", 31, false, { msg_id: 1 }),
-      ...message("n1", "n2", "ticket", 31, true, { msg_id: 1 }),
-      ...message("n2", "n1", "ticket_ok", 33, false, { in_reply_to: 1 }),
-      ...message("n1", "n2", "ticket", 34, true, { msg_id: 2 }),
-      ...message("n2", "n1", "ticket_ok", 36, true, { in_reply_to: 2 }),
-      ...message("n1", "n0", "ticket", 70, false, { msg_id: 3 })
+  it("show what a crash did to the disk", () => {
+    const crash = {
+      timeNanos: 22e9,
+      files: [{ file: "log", lost: "unsynced" }],
+      left: [{ file: "log", size: 0 }]
+    } as const
+    const evidence = lose(({ fault }) => fault("crash", ["crashed", ["n0"]]), { reader: 0, disks: { n0: [crash] } })
+    assert.deepStrictEqual(middle(evidence), [
+      "n0 crashes | n0 loses unsynced data of log | left on the disk of n0: log: empty"
+    ])
+  })
+})
+
+describe("the steps of a large run", () => {
+  const evidence = lose(
+    ({ fault, send }) => {
+      fault("partition", ["isolated", { n2: ["n3"] }], () => send("n3", "n2", news, false))
+      fault("crash", ["crashed", ["n3"]])
+      fault("partition", cut, () => send("n0", "n1", news, false))
+      Array.from({ length: 200 }, (_, value) => [send("n0", "n1", { type: "news", value }), send("n2", "n3", news)])
+    },
+    { more: 20, nodeCount: 4, concurrency: 4 }
+  )
+  const { leftOut, steps, title } = evidence.explanation!
+
+  it("are few, and account for every message and fault", () => {
+    assert.isAtMost(steps.length, 15)
+    const shown = steps.reduce((sum, { answer, repeats }) => sum + (1 + repeats) * (answer ? 2 : 1), 0)
+    assert.strictEqual(shown + leftOut, 2 * 22 + 402 + 5)
+    assert.strictEqual(title, `The steps that lead to it. ${leftOut} other steps are left out`)
+  })
+
+  it("include only the faults that lost a shown message or struck a node of the proof", () => {
+    assert.deepStrictEqual(
+      steps.flatMap(({ event, text }) => (event ? text : [])),
+      ["n0 is cut off from n1", "the network heals"]
+    )
+    assert.match(EvidenceText.background(evidence), /^ Meanwhile n0 was cut off from n1 \(\S+ s to \S+ s\)\.$/)
+  })
+})
+
+const operation = (index: number, type: Operation["type"]): Operation => ({
+  index,
+  time: index,
+  type,
+  process: 0,
+  f: "read",
+  value: null
+})
+
+describe("the evidence of anomalies", () => {
+  const history = [operation(0, "invoke"), operation(1, "ok")]
+  const setting = { workload: workloads.broadcast, history, concurrency: 1, nodeCount: 1 }
+  const lost = { name: "lost", message: "A value is lost.", operations: history }
+
+  it("is the smallest proof of each kind with a count, smallest first, and last if it has no operations", () => {
+    const others = [
+      { ...lost, name: "never-read", operations: [] },
+      { ...lost, operations: [...history, ...history] }
     ]
-    const shownOf = (last: Operation) => {
-      const [evidence] = Evidence.select([unanswered], {
-        ...setting,
-        history: [broadcast, broadcastOk, read, last],
-        journal: [...journal.slice(0, -4), ...requests]
-      })
-      return evidence!.messages.map(({ message: { body, dest, src }, received }) =>
-        [src, dest, body.type, received === undefined ? "lost" : "arrived"].join(" ")
-      )
-    }
-    assert.deepStrictEqual(shownOf({ ...readOk, time: 40, type: "info" }), [
-      "c3 n1 read arrived",
-      "n1 n0 ticket lost",
-      "n1 n2 ticket arrived",
-      "n2 n1 ticket_ok lost"
-    ])
-    assert.deepStrictEqual(shownOf({ ...readOk, time: 40 }), ["c3 n1 read arrived"])
-  })
-
-  it("includes the request of an operation whose client sent a second request in the same instant", () => {
-    const calls = ["assign", "poll"].flatMap((f, at) => [
-      operation(2 * at, 20, "invoke", 1, f),
-      operation(2 * at + 1, 20, "ok", 1, f)
-    ])
-    const requests = ["poll", "commit_offsets"].flatMap((type, msg_id) =>
-      message("c3", "n1", type, 30, true, { msg_id })
+    const selected = Evidence.select(
+      [...others, lost, { ...lost, name: "stale", operations: history.slice(1) }],
+      setting
     )
-    const skip = { name: "skip", message: "A poll skipped a record.", operations: calls.slice(-1) }
-    const [evidence] = Evidence.select([skip], { ...setting, history: calls, journal: requests })
-    assert.strictEqual(evidence!.messages.find(({ role }) => role === "request")?.message.body.type, "poll")
-  })
-
-  it("is listed last if it has no operations", () => {
-    const untested = { name: "never-read", message: "Nothing was tested.", operations: [] }
     assert.deepStrictEqual(
-      Evidence.select([untested, lost], setting).map(({ name }) => name),
-      ["lost", "never-read"]
+      selected.map(({ count, name, operations }) => `${name} ${count} ${operations.length}`),
+      ["stale 1 1", "lost 2 2", "never-read 1 0"]
     )
   })
 
-  it("does not claim that a node never received a value that it lost in a crash", () => {
-    const lastWords = (...carriers: ReadonlyArray<JournalEntry>) => {
-      const [evidence] = Evidence.select([lost], {
-        ...setting,
-        history: [...history, ...fault("crash", 12, 13, ["crashed", ["n1"]])],
-        journal: [...journal.slice(0, 10), ...message("n0", "c2", "broadcast_ok", 14), ...carriers]
-      })
-      return EvidenceText.lines(evidence!).at(-1)?.trim()
-    }
-    const early = message("n0", "n1", "gossip", 15, true, { value: 0 })
-    assert.strictEqual(lastWords(...early), "n2 never received 0, and n1 had it only before a crash.")
-    assert.strictEqual(lastWords(...early, ...forward(16, 0, true)), "n1 had 0 only before a crash.")
-    assert.strictEqual(
-      lastWords(...early, ...message("n0", "n1", "gossip", 30, false, { value: 0 })),
-      "Lost messages were not resent often enough: n2 never had 0, and n1 had it only before a crash."
-    )
-  })
-
-  it("names the store that a node called if it sent the value to no other node", () => {
-    const reply = message("n0", "c2", "broadcast_ok", 14)
-    const write = message("n0", "seq-kv", "write", 13, true, { sum: 5 })
-    const lastWords = [reply, [...write, ...reply]].map((calls) => {
-      const [evidence] = Evidence.select([lost], { ...setting, journal: [...journal.slice(0, 10), ...calls] })
-      return EvidenceText.lines(evidence!).at(-1)?.trim()
-    })
-    assert.deepStrictEqual(lastWords, [
-      "n0 never sent 0 to another node.",
-      "n0 never sent 0 to another node, but called seq-kv."
+  it("lists the operations of a history without messages", () => {
+    assert.deepStrictEqual(EvidenceText.lines(Evidence.select([lost], setting)[0]!), [
+      "  lost: A value is lost.",
+      "    [0]   0.000 s    0 invoke read null",
+      "    [1]   0.000 s    0 ok     read null"
     ])
-  })
-
-  it("does not mistake the length of a list for a value", () => {
-    const broadcasts = [0, 1, 2, 3, 4].flatMap((value) =>
-      message("c2", "n0", "broadcast", 10, true, { message: value })
-    )
-    const lengths = [1, 2, 3, 4].flatMap((length) => {
-      const asked = message("n1", "n0", "follow", 10 + 4 * length, true, { length })
-      return asked.concat(message("n0", "n1", "follow", 12 + 4 * length, true, { length }))
-    })
-    const about = { ...lost, about: 4 }
-    const calls = Array.from({ length: 5 }, (_, value) => ({ ...broadcast, value }))
-    const entries = [...journal.slice(0, 8), ...broadcasts, ...message("n0", "c2", "broadcast_ok", 14), ...lengths]
-    const [evidence] = Evidence.select([about], {
-      ...setting,
-      history: [...calls, { ...broadcastOk, value: 4 }, read, readOk],
-      journal: entries
-    })
-    assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 never sent 4 to another node.")
-  })
-
-  it("does not mention every node if there is only one node", () => {
-    const [evidence] = Evidence.select([lost], { ...setting, nodeCount: 1 })
-    assert.strictEqual(EvidenceText.lines(evidence!).at(-1)?.trim(), "n0 received 0 at 0.000 s.")
   })
 
   it("is a sentence of readable length, whatever values it quotes", () => {
@@ -292,56 +190,66 @@ describe("the evidence of an anomaly", () => {
     assert.isBelow(EvidenceText.lines(evidence!)[0]!.length, 1020)
   })
 
-  it("includes the active faults, starting with those that hit an affected node", () => {
-    const others = Array.from({ length: 6 }, (_, i) => fault("pause", 1 + i, 2 + i, ["paused", ["n7"]])).flat()
-    const faulty = [
-      ...others,
-      ...fault("crash", 12, 13, ["crashed", ["n1"]]),
-      ...fault("crash", 50, 60, ["crashed", ["n0"]])
-    ]
-    const [evidence] = Evidence.select([lost], { ...setting, history: [...history, ...faulty] })
-    assert.deepStrictEqual(
-      evidence?.faults?.map(({ description, from, to }) => [description, from, to]),
-      [...[1, 2, 3, 4, 5].map((from) => ["n7 was paused", from, from + 1]), ["n1 had crashed", 12, 13]]
+  it("is stored with messages of any form", () => {
+    const evidence = lose(({ send }) => send("n0", "n1", { in_reply_to: "1", ratio: JSON.rawJSON("1.0") }))
+    const stored = JSON.stringify(Schema.encodeSync(Evidence.Evidence)(evidence))
+    assert.include(stored, '"body":{"in_reply_to":"1","ratio":1.0}')
+  })
+
+  it("keeps the cause with which an earlier release stored it", () => {
+    const stored = JSON.parse(
+      readFileSync(`${import.meta.dirname}/../fixtures/released/evidence/e12a08c5.json`, "utf8")
     )
-    assert.strictEqual(evidence?.faultsLeftOut, 1)
-    assert.include(EvidenceText.lines(evidence!).join("\n"), "    0.000 s to   0.000 s  n1 had crashed")
+    const evidence = Schema.decodeSync(Evidence.Evidence)(stored)
+    assert.deepStrictEqual(Schema.encodeSync(Evidence.Evidence)(evidence), stored)
+    assert.strictEqual(evidence.cause?.kind === "lost-messages" && evidence.cause.amount, 3)
+    assert.match(Finding.lead(evidence), /^The final read .* expected 6\. The missing 3 was in a message to n0 that/)
+  })
+})
+
+describe("the cause of a missed limit", () => {
+  it("is the fastest chain of messages to the last node, whatever the messages say", () => {
+    const { call, explain, send } = script("broadcast")
+    call(0, { type: "broadcast", message: 7 }, 7, {})
+    send("n0", "n1", { type: "news" }, false)()
+    send("n1", "n2", { type: "news" })
+    assert.match(
+      Finding.explanation(explain({ kind: "too-slow" }, [], three))!,
+      /^For example, after n0 had got 7, the fastest chain of messages to n2 took 3.000 s and 2 hops, and waited at nodes for 2.000 s/
+    )
+    assert.isUndefined(explain({ kind: "too-slow" }, [], { nodeCount: 4, concurrency: 4 }).cause)
+  })
+
+  it("is the share of replies and of repetitions", () => {
+    const { ask, explain } = script("broadcast")
+    Array.from({ length: 50 }, () => ask("n0", "n1", news, { type: "news_ok" }))
     assert.strictEqual(
-      EvidenceText.background({ ...evidence!, faults: evidence!.faults!.slice(-1) }),
-      // n0 crashed only after the read.
-      " Lost messages were not resent often enough: n2 never had 0, and n1 had it only before a crash. Meanwhile n1 had crashed (0.000 s to 0.000 s), and 1 more fault."
+      Finding.explanation(explain({ kind: "too-many-messages", measured: 100, limit: 30 })),
+      '50 % are of the type news, such as {"type":"news","value":7} from n0 to n1. 50 % are replies. 49 % repeat a message that had already arrived.'
     )
-    const [undisturbed] = Evidence.select([lost], setting)
-    assert.notProperty(undisturbed, "faults")
-    assert.strictEqual(EvidenceText.background(undisturbed!), " n2 never received 0.")
   })
+})
 
-  it("omits partitions that dropped only unrelated messages", () => {
-    const cut = fault("partition", 1, 22, ["isolated", { n0: ["n1", "n2"], n1: ["n0"], n2: ["n0"] }])
-    const backgrounds = [0, 7].map((value) => {
-      const sent = [...journal.slice(0, 10), ...message("n0", "n2", "gossip", 15, false, { value })]
-      const [evidence] = Evidence.select([lost], { ...setting, history: [...history, ...cut], journal: sent })
-      return EvidenceText.background(evidence!)
-    })
-    assert.deepStrictEqual(backgrounds, [
-      " Lost messages were never resent: n1 and n2 never had 0. Meanwhile n0 was cut off from n1 (0.000 s to 0.000 s).",
-      " n0 never sent 0 to another node."
+const total = (during: (store: ReturnType<typeof script>["store"]) => unknown) => {
+  const { call, explain, store } = script("g-counter")
+  call(0, { type: "add", delta: 1 }, 1, {}, 1, {}, () => during(store))
+  const read = call(0, { type: "read" }, null, { value: 1 }, 1, { final: true })
+  return explain({ kind: "final-read-unacceptable", node: "n0", returned: 1, expected: [] }, [read]).cause?.kind
+}
+
+describe("the cause of a wrong total", () => {
+  it("is the second write of two nodes that both read the key first", () => {
+    const twice = total(({ read, write }) => [
+      read("n0", "k", 0),
+      read("n1", "k", 0),
+      write("n0", "k", 1),
+      write("n1", "k", 1)
     ])
+    assert.strictEqual(twice, "blind-write")
   })
 
-  it("includes all earlier faults if all operations belong to the final phase", () => {
-    const operations = lost.operations.map((operation) => ({ ...operation, final: true as const }))
-    const [begin] = operations
-    const faulty = fault("crash", -9, -8, ["crashed", ["n1"]])
-    const [evidence] = Evidence.select([{ ...lost, operations }], { ...setting, history: [...history, ...faulty] })
-    assert.isAbove(begin!.time, -8)
-    assert.deepStrictEqual(
-      evidence?.faults?.map(({ description }) => description),
-      ["n1 had crashed"]
-    )
-    assert.include(EvidenceText.lines(evidence!).join("\n"), "    Faults in force before:\n")
-    assert.include(EvidenceText.background(evidence!), " Before that n1 had crashed (")
-    const [inMainPhase] = Evidence.select([lost], { ...setting, history: [...history, ...faulty] })
-    assert.notProperty(inMainPhase, "faults")
+  it("is no write that followed a read of the last value, nor a write to a key that no node reads", () => {
+    assert.isUndefined(total(({ read, write }) => [write("n0", "k", 1), read("n1", "k", 1), write("n1", "k", 2)]))
+    assert.isUndefined(total(({ write }) => [write("n0", "k", 1), write("n1", "k", 2)]))
   })
 })

@@ -108,7 +108,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         // The size depends on how many runs this computer tries in 20 seconds.
         assert.match(
           shrunk.printed,
-          /The smallest run (so far )?with lost has [23] nodes, \d+ operations? and (no|\d+) faults?/
+          /The smallest run (so far )?that fails like this has [23] nodes, \d+ operations? and (no|\d+) faults?/
         )
         const replayed = glomers("replay", "shrunk/latest/smallest")
         assert.match(replayed.printed, /^ {2}lost/m)

@@ -59,7 +59,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it)
       ])
       assert.strictEqual(code, 1)
       assert.match(stdout, /^2 nodes, 3 operations, --waits 0: \d+ orders? in /)
-      assert.match(stdout, /has 2 nodes, 1 operation and 1 fault.*\n.*(lose n\d n\d 1|is asked)/)
+      assert.match(stdout, /has 2 nodes, 1 operation and 1 fault:\n(.+\n)*.* n\d → n\d .*LOST/)
       const [, smallest] = / replay (\S+)/.exec(stdout)!
       const again = yield* invoke(["replay", smallest!, "--json", "--out", out])
       assert.deepInclude(JSON.parse(again.stdout), { challenge: "3b", strategy: "flood", valid: false })

@@ -38,7 +38,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const args = ["test", "3b", "--strategy", "flood", "--nemesis", "partition", "--time-limit", "5", "--out", out]
         const { code, stdout } = yield* invokeSearch(args)
         assert.strictEqual(code, 1)
-        assert.match(stdout, /The smallest run with lost has \d nodes, 1 operation and 1 fault \(\d+ tried\):/)
+        assert.match(stdout, /The smallest run that fails like this has \d nodes, 1 operation and 1 fault/)
         const [, smallest] = /^ +\S.* replay (\S+\/smallest)$/m.exec(stdout)!
         const again = JSON.parse((yield* invoke(["replay", smallest!, "--json", "--out", out])).stdout)
         assert.strictEqual(again.anomalies[0].name, "lost")

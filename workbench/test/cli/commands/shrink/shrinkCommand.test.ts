@@ -17,7 +17,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
       const flags = ["--strategy", "flood", "--loss", "0.1", "--time-limit", "5", "--seeds", "1..100"]
       const { code, stdout } = yield* invokeSearch(["shrink", "3b", ...flags, "--out", out])
       assert.strictEqual(code, 1)
-      assert.match(stdout, /The smallest run with \S+ has [23] nodes, 1 operation and 1 fault/)
+      assert.match(stdout, /The smallest run that fails like this has [23] nodes, 1 operation and 1 fault/)
       assert.match(stdout, /\d of 100 tests were run, the last of which is not valid/)
     })
   )
@@ -57,7 +57,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
       const { stdout } = yield* invoke(["test", "2", "--bin", bin, "--time-limit", "1", "--rate", "20", "--out", out])
-      assert.match(stdout, / {2}To find the smallest run that fails so: .* shrink (\S+)\n {2}Files of this run: \1\n/)
+      assert.match(stdout, / {2}To find the smallest run that fails so: .* shrink \S+\n/)
     })
   )
 

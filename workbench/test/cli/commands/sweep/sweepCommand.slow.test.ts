@@ -26,7 +26,7 @@ describe("glomers sweep", () => {
       const { code, stderr, stdout } = yield* run(["sweep", ...flood, "--seeds", "1..40", "--out", out])
       assert.deepStrictEqual([code, stderr], [1, ""])
       assert.match(stdout, /^challenge 3b, flood, seed \d+: invalid$/m)
-      assert.match(stdout, /^ {2}The smallest run with lost has /m)
+      assert.match(stdout, /^ {2}The smallest run that fails like this has /m)
       assert.match(stdout, /^ {2}Again: .* test 3b --strategy flood .*--seed \d+$/m)
       assert.match(stdout, /^challenge 3b, flood: \d+ of 40 valid, /m)
       assert.match(stdout, /^lost +\d+ +[\d.]+ % +partition /m)

@@ -1,0 +1,179 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { invokeSearch } from "../cli/Invocation.ts"
+import { temporaryDirectory } from "../cli/Printed.ts"
+
+const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
+
+/** The output of `glomers test` with single spaces, for a challenge, a program and flags. */
+const test = Effect.fnUntraced(function* (command: string, folder = fixtures) {
+  const [challenge, program, ...flags] = command.split(" ").map((word) => (word === '""' ? "" : word))
+  const own = ["--bin", `${folder}/${program}.mjs`, "--simulated", "--out", yield* temporaryDirectory]
+  const { stdout } = yield* invokeSearch(["test", challenge!, ...own, ...flags])
+  assert.notMatch(stdout, /:\n(\n|$| {2}\S.*:\n)/, "a heading is empty")
+  return stdout.replaceAll(/ +/g, " ")
+})
+
+const crashes = "--nemesis crash --nemesis-interval 3 --nemesis-targets all"
+const cuts = "--node-count 2 --nemesis partition --nemesis-targets one --nemesis-interval 3 --seed 1"
+
+layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) => {
+  it.effect.each([
+    {
+      what: "totals that arrive and change nothing, and no loss in a run without faults",
+      command: "4 counter-max --strict --time-limit 2",
+      shows: [
+        /n1 → n0 total \d+ no change is seen in the variables of n0\n ↻ the same \d\d more times/,
+        /It needs no fault/
+      ],
+      omits: /lost|did not arrive|acknowledg/i
+    },
+    {
+      what: "gossip that is ignored in one step",
+      command: "3b ignores-gossip --time-limit 3",
+      shows: [/n0 → n1 all \[0\] no change .*\n ↻ the same 17 more times/, /from n0 to n1, 18 arrived \(step 2\)/],
+      omits: /Every node had/
+    },
+    {
+      what: "a message that holds the value as text",
+      command: "3b joined-text --time-limit 3",
+      shows: [/n0 → n1 \w+ "0"/],
+      omits: /never sent|cannot have known/
+    },
+    {
+      what: "the acknowledgement that empties an outbox, and no advice to resend",
+      command: "3c ack-clears-all",
+      shows: [
+        /n0 → n4 tell 0 LOST: the link is cut/,
+        /n4 → n0 got 38 n0.outbox.n4: \[0, 38\] → \[\]/,
+        /The fault is needed/
+      ],
+      omits: /resen[dt]|acknowledgement|again until/
+    },
+    {
+      what: "both messages that append a record",
+      command: "5b log-echo --time-limit 1 --rate 100",
+      shows: [/copy key="9" msg=1 n1.logs\[9\] = \[1\]\n.* send_ok 0 n1.logs\[9\]: \[1\] → \[1, 1\]/],
+      omits: /different orders/
+    },
+    {
+      what: "two requests that overlap on one node, and no hint about other nodes",
+      command: "6a one-node-snapshot --strict --time-limit 1",
+      shows: [/n0.state\[8\] is gone \(14\)/, /Two requests overlap on n0: step 2 arrives before step 1 is answered/],
+      omits: /Hint: .*nodes/
+    },
+    {
+      what: "the request at which a node hangs, and not that nothing was tested",
+      command: "6a never-unlocks",
+      shows: [/NEVER ANSWERED/, /n0 never answered the txn of step 2/],
+      omits: /nothing was tested|would help/
+    },
+    {
+      what: "the restart that loses a key, and what the crash left on the disk",
+      command: `lin-kv kv-forgets --strict ${crashes} --time-limit 8`,
+      shows: [
+        /n\d crashes left on the disk of n\d: date.json/,
+        /starts again n\d.data\[\d\] is gone/,
+        /only from a disk/
+      ],
+      omits: /LOST/
+    },
+    {
+      what: "a stale read of a counter that uses compare-and-set",
+      command: "4 counter-cas --time-limit 2",
+      shows: [/OUT OF DATE: the store has/, /That store may return old values/],
+      omits: /over the/
+    },
+    {
+      what: "no loss for a field whose number happens to be the missing amount",
+      command: '4 counter-tagged --nemesis "" --time-limit 10 --rate 20 --seed 2',
+      shows: [/has 1 node, 5 operations and no faults/],
+      omits: /lost|did not arrive|The missing/i
+    },
+    {
+      what: "the lost message that held a value as text, and the cut",
+      command: `3b encoded ${cuts} -- sends-once text`,
+      shows: [/── n0 is cut off from n1/, /tell "10" LOST: the link is cut/, /n1 cannot have known of step 2/],
+      omits: /never sent/
+    },
+    {
+      what: "the commit that is never answered",
+      command: "5a commit-hangs --time-limit 2 --rate 50",
+      shows: [
+        /commit_offsets .* NEVER ANSWERED/,
+        /never answered the commit_offsets of step 4, so the poll .* did not succeed/
+      ],
+      omits: /no poll returned it/
+    },
+    {
+      what: "the answers of a store that a node ignores",
+      command: "4 counter --time-limit 2 -- cache",
+      shows: [/n0 → seq-kv read "sum" ⇒ 1/, /n0 read ⇒ 0 WRONG: Expected 1/],
+      omits: /cannot have known/
+    },
+    {
+      what: "the fault and the lost message of a counter without a timer",
+      command: "4 counter --time-limit 2 -- no-timer",
+      shows: [/── n0 is deaf to n1/, /n1 → n0 sums \{n1: 1\} LOST/],
+      omits: /It needs no fault/
+    },
+    {
+      what: "that an id is above 2^53",
+      command: "2 rounded-ids --time-limit 1 --rate 20",
+      shows: [/Hint: The id is above 2\^53\. Was it rounded/],
+      omits: /name of the node/
+    },
+    {
+      what: "the last message before a node fell silent",
+      command: "3b hangs",
+      shows: [
+        /has answered nothing since .* It had sent nothing since it received \{"type":"pass","message":0\} from n\d/
+      ],
+      omits: /invalid/
+    },
+    {
+      what: "a few steps of a run that was not shrunk, and how many it leaves out",
+      command: "3c ack-clears-all --no-shrink",
+      shows: [
+        /The steps that lead to it\. \d{3,} other steps are left out:/,
+        /n0 → n4 tell 0 LOST/,
+        /✗ 1\d .* WRONG: 0 is missing/
+      ],
+      omits: /smallest/
+    }
+  ])("shows $what", ({ command, omits, shows }) =>
+    Effect.gen(function* () {
+      const output = yield* test(command)
+      shows.forEach((pattern) => assert.match(output, pattern))
+      assert.notMatch(output, omits)
+    })
+  )
+
+  it.effect("blames only a write that replaced another value", () =>
+    Effect.gen(function* () {
+      let blamed = 0
+      for (const seed of [1, 2, 3, 4]) {
+        const output = yield* test(`4 same-write --time-limit 2 --no-shrink --seed ${seed}`)
+        for (const [, written, replaced] of output.matchAll(/wrote "n\d" = (\d+) to seq-kv over the (\d+)/g)) {
+          assert.notStrictEqual(written, replaced)
+          blamed++
+        }
+      }
+      assert.isAbove(blamed, 1)
+    })
+  )
+
+  it.effect.each([2, 3, 10])("keeps the lost update of the workshop's counter when it shrinks %d seconds", (seconds) =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* temporaryDirectory
+      const workbench = `${import.meta.dirname}/../..`
+      yield* fileSystem.copyFile(`${workbench}/pages/apps/workshop/nodes/shared-total.mjs`, `${folder}/node.mjs`)
+      yield* fileSystem.copyFile(`${workbench}/cli/commands/init/templates/js/maelstrom.mjs`, `${folder}/maelstrom.mjs`)
+      const [smallest = ""] = (yield* test(`4 node --time-limit ${seconds}`, folder)).split("In the whole run")
+      assert.match(smallest, /wrote "total" = \d+ to seq-kv over the [1-9]\d* that/)
+      assert.notMatch(smallest, /OUT OF DATE.*\n.*✗/)
+    })
+  )
+})
