@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import type { AnyRpc } from "../../../src/protocol/Rpc.ts"
 import { RpcServer } from "../../../src/protocol/Rpcs.ts"
+import { ClientKeyValue } from "../../../src/protocol/Services.ts"
 import { defaultStrategy } from "../../../src/challenges/Challenge.ts"
 import { official } from "../../../src/challenges/Official.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
@@ -58,7 +59,7 @@ describe("registry", () => {
             peers: { "lin-kv": TestStore.make().peer, "seq-kv": TestStore.make().peer }
           })
           assert.strictEqual((yield* node.init).type, "init_ok")
-          assert.includeMembers(handled, [...workloads[workload].rpcs.calls])
+          assert.includeMembers(handled, [...(workload === "lin-kv" ? ClientKeyValue : workloads[workload].rpcs).calls])
         })
       )
     }

@@ -12,8 +12,8 @@
  * records are lost, and their offsets must not be used again. Consumers see a gap, which Kafka allows. Its new records
  * depend on its earlier records (`CausalOrder`), so other nodes show them in that order.
  *
- * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes before
- * its next batch, which is at most 50 ms later.
+ * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
+ * before its next batch, which is at most 50 ms later.
  */
 import { Effect, HashMap, HashSet, Layer, Option, Result, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
