@@ -14,6 +14,9 @@ import * as Process from "../../../cli/Process.ts"
 const folder = join(import.meta.dirname, "../../../fixtures/workshop")
 const library = join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs")
 
+const lost = /Until when does the sender keep trying\?$/
+const reached = /^Does one of the messages that arrived contain what is missing\?/
+
 /** Programs as beginners write them, whose names begin with their challenge, and the page's verdict on each. */
 const programs: { readonly [name: string]: RegExp | "valid" } = {
   "1-return": "valid",
@@ -21,30 +24,30 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "2-time": /those that the same node gave out before\?$/,
   "3a-array": "valid",
   "3b-everyone": "valid",
-  "3b-neighbours": /^Some nodes never received the value\./,
-  "3c-1b": /^The network may lose any message\./,
-  "3c-twice": /^The network may lose any message\./,
+  "3b-neighbours": reached,
+  "3c-1b": lost,
+  "3c-twice": reached,
   "3c-until-answered": "valid",
   "3d-rows": "valid",
   "3d-star": "valid",
   "3e-batch": "valid",
   "4-1": /^Requests fail with “current value \d+ is not \d+”/,
   "4-3": "valid",
-  "4-own-key": /^The store answered with an old value\./,
-  "4-plus": /^The network may lose any message\./,
-  "4-plus-again": /^An addition counts more than once\./,
+  "4-own-key": /^What makes sure that the store answers with its latest value\?/,
+  "4-plus": /Can one be left out there/,
+  "4-plus-again": /count twice\?$/,
   "5a-highest": "valid",
   "5b-1": /^Where does a node look for the records of a log/,
   "5b-3": /even if another client has committed a lower one\?$/,
-  "5b-even-odd": /^Clients continue after the last offset that they got\./,
+  "5b-even-odd": /did it get that record only after a later one\?$/,
   // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c-store": /^A message between the nodes can carry many requests\./,
   "6a-switch": "valid",
-  "6b-1": /^The network may lose any message\./,
-  "6b-2": /^The network may lose any message\./,
-  "6b-3": /^Two updates have the same version\./,
-  "6b-4": /^The updates arrived, and still the nodes return different values\./,
-  "6b-clock": /^The network may lose any message\./,
+  "6b-1": lost,
+  "6b-2": lost,
+  "6b-3": /Can two updates have the same version\?$/,
+  "6b-4": /^Do all nodes keep the same one of two updates/,
+  "6b-clock": lost,
   "6c-5": /^A transaction wrote a key twice, and a client read the first value\./,
   "6c-everything": "valid"
 }
@@ -66,7 +69,7 @@ const failureOf = Effect.fnUntraced(function* (name: string, tests: number) {
 })
 
 describe("the verdict of the workshop", () => {
-  it.effect.each(Object.entries(programs))("on %s is the official one, with its cause", ([name, said]) =>
+  it.effect.each(Object.entries(programs))("on %s is the official one, with a question that fits", ([name, said]) =>
     Effect.gen(function* () {
       const found = yield* failureOf(name, said === "valid" ? 0 : officialTests)
       if (said === "valid") {
