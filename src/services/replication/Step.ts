@@ -1,7 +1,7 @@
 /**
  * The protocol that brings the items of every node to all nodes, as a state machine: `step(replica, event, now)`
- * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own.
- * `ReplicaShell` is the shell around it.
+ * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own: `ReplicaShell`
+ * provides them.
  *
  * Every node appends its items to a log of its own, and pushes new items along the topology once. Every message also
  * reports how many items of each log its sender has. These counts reveal which items were lost, which have arrived,
@@ -34,10 +34,10 @@
  * From now on n0 ignores delayed messages of n1's earlier incarnation. New items are not stable, as n2 has not reported
  * them, so n0 and n1 keep them.
  *
- * **Views** (`ReplicaLogs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its view to
- * each peer once. Later messages only have the id of the view, and `have` counts only the present log of each node.
- * This keeps messages short, however often nodes restart. n0 has sent its new view while n2 was cut off. So when n2 can
- * be reached again, it receives an id that it does not know, and asks:
+ * **Views** (`ReplicaLogs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its
+ * view to each peer once. Later messages only have the id of the view, and `have` counts only the present log of each
+ * node. This keeps messages short, however often nodes restart. n0 has sent its new view while n2 was cut off. So when
+ * n2 can be reached again, it receives an id that it does not know, and asks:
  *
  *     n0 → n2  logs 4711, have [3, 0, 0], runs [[0, 2, ["d"]]]
  *     n2 → n0  logs [n2, n0, n1], have [0, 2, 1], ask "difference"
