@@ -1,5 +1,6 @@
 /** State that the parts of a page share: the messages and the period that the reader looks at, and the colours. */
 import { signal } from "@preact/signals"
+import { maxOf } from "../../data/Extremes.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import { type Colours, font, roles } from "../data/Series.ts"
 
@@ -32,7 +33,7 @@ export const lookAt = ({ messages }: Evidence, end: number): void => {
 const around = (times: ReadonlyArray<number>, end: number) => {
   const sorted = times.toSorted((left, right) => left - right)
   const gaps = sorted.slice(1).map((time, index) => time - sorted[index]!)
-  const widest = gaps.indexOf(Math.max(...gaps, 0))
+  const widest = gaps.indexOf(maxOf(gaps))
   const whole = sorted.at(-1)! - sorted[0]!
   const last = gaps[widest]! > whole / 2 && whole > 1_000_000 ? sorted[widest]! : sorted.at(-1)!
   const room = Math.max((last - sorted[0]!) * 0.15, 5_000)

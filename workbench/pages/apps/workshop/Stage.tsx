@@ -74,7 +74,7 @@ export const nodesOf = (place: Saved.Place): ReadonlyArray<string> =>
   place.flags["nodes"]?.split(",") ??
   Array.from({ length: Number(Saved.flagOf(place, "node-count") ?? 5) }, (_, index) => `n${index}`)
 
-/** The cluster before a run: the grid if the nodes are told their neighbours, or else all links and the task's store. */
+/** The cluster before a run: the grid if nodes are told their neighbours, or else all links and the store. */
 const wiringOf = (place: Saved.Place): Wiring.Wiring => {
   const [nodes, store] = [nodesOf(place), tasks[place.id]?.store]
   return place.id.startsWith("3") ? Wiring.grid(nodes) : Wiring.complete(nodes, store === undefined ? [] : [store])

@@ -128,7 +128,7 @@ describe("glomers serve", () => {
 
         yield* act(() => page.getByRole("link", { name: "3b flood" }).click())
         const report = page.frameLocator("iframe")
-        assert.include(yield* textOf(report, ".last-word"), "never had")
+        assert.include(yield* textOf(report, ".proof .lead"), "was acknowledged, but the last read does not contain it")
 
         // The way back leads to the list as it was filtered.
         yield* act(() => page.getByText("All runs").click())

@@ -36,7 +36,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       assert.match(yield* textOf(page, ".proof .lead"), /^The value 0 was acknowledged/)
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
       assert.strictEqual(yield* lanes, 5)
-      assert.match(yield* textOf(page, ".proof .is-open"), /n0 → n3\s+LOST: the link is cut\s+tell \[0\]/)
+      assert.match(yield* textOf(page, ".proof .is-bad"), /n0 → n3\s+LOST: the link is cut\s+tell \[0\]/)
       assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
 
       // The lower part is folded, and a proof unfolds the diagram.

@@ -167,7 +167,7 @@ node.on("more", (src, { delta }) => { total += delta })`,
       mistake: "commits that a single node does not keep",
       challenge: "5a",
       program: log.replace("Object.assign(commits, offsets)", ""),
-      advice: /^A client commits how far it has read\. Does the node that is asked later know/
+      advice: /^Does the node that is asked later know the offset that a client committed/
     },
     {
       mistake: "one list for all logs",
