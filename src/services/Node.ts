@@ -1,5 +1,5 @@
 /** The service {@link Node}: the identity of the current node, its peers, and messages between them. */
-import { Array, Context, Effect, Layer, Order, Result, Schema } from "effect"
+import { Array, Context, Effect, Function, Layer, Order, Result, Schema } from "effect"
 import type { Body, Init, MessageId } from "../protocol/Message.ts"
 import type { NodeId } from "../protocol/NodeId.ts"
 import type { AnyOneWay, Payload, Receiver } from "../protocol/OneWay.ts"
@@ -101,11 +101,16 @@ export const make = (
   { node_id, node_ids }: Request<typeof Init>,
   { calls, handlers, transport }: Parts
 ): Node["Service"] => {
-  const nodeIds = sorted(node_ids)
+  const isSorted = node_ids.every((id, index) => index === 0 || byLength(node_ids[index - 1]!, id) < 0)
+  const nodeIds = isSorted ? node_ids : Array.sort(node_ids, byLength)
+  // Made on first use: in a large cluster the lists of names take most of a node's memory.
+  const peersIn = Function.memoize((ids: ReadonlyArray<NodeId>) => ids.filter((id) => id !== node_id))
   return Node.of({
     id: node_id,
     nodeIds,
-    peers: nodeIds.filter((id) => id !== node_id),
+    get peers() {
+      return peersIn(nodeIds)
+    },
 
     send: (oneWay, dest, payload) =>
       Effect.suspend(() =>
@@ -145,10 +150,7 @@ export const replyOf = <R extends AnyRpc>(rpc: R, src: string, body: Body): Effe
     : Effect.fail(new Crash({ text: `malformed ${body.type} from ${src}: ${explain(reply.failure)}` }))
 }
 
-/** Sorts shorter names first, so `n10` follows `n9`. A sorted list is not copied, so many nodes can share it. */
-const sorted = (ids: Array.NonEmptyReadonlyArray<NodeId>): Array.NonEmptyReadonlyArray<NodeId> =>
-  ids.every((id, index) => index === 0 || byLength(ids[index - 1]!, id) < 0) ? ids : Array.sort(ids, byLength)
-
+/** Sorts shorter names first, so `n10` follows `n9`. */
 const byLength = Order.make<NodeId>((a, b) => (a.length < b.length || (a.length === b.length && a < b) ? -1 : 1))
 
 const spanOfCall =
