@@ -238,7 +238,7 @@ export const checkExceptions = (history: History, options: CheckOptions): Verdic
 }
 
 /** The problem with a reply. Maelstrom's description takes many lines and is left out. */
-export const problemIn = ({ error }: ClientOperation): string | undefined =>
+const problemIn = ({ error }: ClientOperation): string | undefined =>
   Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
 
 /** Whether the client rejected the reply to an operation. */

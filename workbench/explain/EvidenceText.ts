@@ -50,7 +50,7 @@ export const background = (evidence: Evidence): string => {
 }
 
 /** The steps as a table, and below them the facts and the first hint. */
-export const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
+const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
   const below = [...facts, ...hints.slice(0, 1).map((hint) => `Hint: ${hint}`)]
   return [
     `  ${title}:`,

@@ -48,7 +48,7 @@ export const reach = (
   return { request, informed, remembering, carriers }
 }
 
-/** The chain of messages that first led to a server. Empty if there is none, or if the server got the request itself. */
+/** The chain of messages that first led to a server. Empty if there is none, or if the server got the request. */
 export const chainTo = ({ informed, request }: Reach, server: string): ReadonlyArray<Traced> => {
   const chain: Array<Traced> = []
   for (let hop = informed.get(server); hop !== undefined && hop !== request; hop = informed.get(hop.message.src)) {

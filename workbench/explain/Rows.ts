@@ -292,7 +292,7 @@ const fold = (
   })
 }
 
-/** Rows are alike if their messages have the same ends, types and fates, and the same if their content and origin are too. */
+/** Rows are alike if their messages agree in ends, types and fates, and the same if also in content and origin. */
 const signature = (run: Run, row: Row, isExact: boolean): string =>
   JSON.stringify(
     ownEvents(row).map(({ delay, isArrival, node, order, reaction, traced }) => [

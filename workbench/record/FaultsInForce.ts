@@ -39,8 +39,6 @@ export interface Span {
   readonly from: number
   readonly to: number
   readonly nodes: ReadonlySet<string>
-  /** Selects faults, given their effect on nodes, such as `isolated` or `paused`. */
-  readonly mayMatter?: (fault: FaultInForce, effect: unknown) => boolean
 }
 
 /**
@@ -49,11 +47,7 @@ export interface Span {
  */
 export const make = (history: History, constant?: Constant): ((span: Span) => ReadonlyArray<FaultInForce>) => {
   const all = periods(history, constant)
-  return ({ from, mayMatter = () => true, nodes, to }) =>
-    during(all, from, to).flatMap((period) => {
-      const fault = inWords(period, nodes)
-      return mayMatter(fault, period.effect) ? fault : []
-    })
+  return ({ from, nodes, to }) => during(all, from, to).map((period) => inWords(period, nodes))
 }
 
 /**

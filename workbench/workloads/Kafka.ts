@@ -99,8 +99,7 @@ export const workload: Workload<KafkaInvocation, KafkaGenerator, Results> = {
 
   check,
   results: Results,
-  written: ({ f, value }) =>
-    f === "send" ? (value as Send["value"]).map(([, key, value]) => ({ key, value, hasOffset: true })) : [],
+  written: ({ f, value }) => (f === "send" ? (value as Send["value"]).map(([, key, value]) => ({ key, value })) : []),
 
   generator: (options, random) => makeGenerator(options, random),
 

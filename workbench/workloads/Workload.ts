@@ -22,16 +22,11 @@ export interface Invocation {
   readonly [key: string]: unknown
 }
 
-/**
- * A value that a client sends to a node. Evidence uses it to find the messages that carry the write.
- *
- * - `key`: the key that it is written to, if the workload has keys.
- * - `hasOffset`: whether nodes send the value as a pair `[offset, value]`. The offset must not be mistaken for the
- *   value.
- */
+/** A value that a client sends to a node, and its key if the workload has keys. Explanations follow such writes. */
 export interface Written {
   readonly key?: unknown
   readonly value: unknown
+  /** @deprecated It has no effect, because explanations do not read the messages of nodes. */
   readonly hasOffset?: true
 }
 

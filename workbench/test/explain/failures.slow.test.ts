@@ -1,8 +1,9 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
-import { invokeSearch } from "../cli/Invocation.ts"
+import { Bundle } from "../cli/Bundle.ts"
 import { temporaryDirectory } from "../cli/Printed.ts"
+import { run } from "../cli/Process.ts"
 
 const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
 
@@ -10,7 +11,8 @@ const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
 const test = Effect.fnUntraced(function* (command: string, folder = fixtures) {
   const [challenge, program, ...flags] = command.split(" ").map((word) => (word === '""' ? "" : word))
   const own = ["--bin", `${folder}/${program}.mjs`, "--simulated", "--out", yield* temporaryDirectory]
-  const { stdout } = yield* invokeSearch(["test", challenge!, ...own, ...flags])
+  const { code, stderr, stdout } = yield* Effect.provide(run(["test", challenge!, ...own, ...flags]), Bundle.layer)
+  assert.oneOf(code, [0, 1], stderr)
   assert.notMatch(stdout, /:\n(\n|$| {2}\S.*:\n)/, "a heading is empty")
   return stdout.replaceAll(/ +/g, " ")
 })
@@ -24,7 +26,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       what: "totals that arrive and change nothing, and no loss in a run without faults",
       command: "4 counter-max --strict --time-limit 2",
       shows: [
-        /n1 → n0 total \d+ no change is seen in the variables of n0\n ↻ the same \d\d more times/,
+        /n\d → n0 total \d+ no change is seen in the variables of n0\n ↻ the same \d\d more times/,
         /It needs no fault/
       ],
       omits: /lost|did not arrive|acknowledg/i
