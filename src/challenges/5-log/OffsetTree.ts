@@ -2,8 +2,7 @@
  * The records of one log, sorted by their offsets, as an immutable B+ tree. Offsets may have gaps, and records may be
  * inserted in any order.
  *
- * An insertion copies one short array on each level. Effect has no sorted collection, and a log in a `Chunk` took twice
- * the CPU time of an array.
+ * An insertion copies one short array on each level. Effect has no sorted collection that could take its place.
  */
 import type { Schema } from "effect"
 
