@@ -122,9 +122,8 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   /** Whether the only remark about a run is that a fault had no effect. These remarks are printed below the table. */
   const isNoted = (outcome: RunOutcome.RunOutcome): outcome is TestReport =>
     !isSingle && RunOutcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
-  /** The path of a single run is printed once, below the table. Commands refer to the run by its link. */
-  const linked = (outcome: RunOutcome.RunOutcome): RunOutcome.RunOutcome =>
-    isSingle && RunOutcome.isJudged(outcome) && outcome.stored !== undefined ? { ...outcome, stored: latest } : outcome
+  /** Whether the details of a run have named its folder. */
+  let isNamed = false
   for (const plan of plans) {
     // Only on a thread of its own can a program that never waits be stopped, and a heap run out without an abort.
     const run = plan.nodes.kind === "guest" || Heap.mayRunOutIn(plan) ? runOnThread : TestRun.run
@@ -135,13 +134,11 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     const outcome = yield* isSingle
       ? Effect.catchTag(noted, "RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
       : RunOutcome.fromRun(noted)
-    const text = json
-      ? RunOutcome.jsonLine(outcome)
-      : isNoted(outcome)
-        ? ""
-        : RunOutcome.details(linked(outcome), program)
+    const text = json ? RunOutcome.jsonLine(outcome) : isNoted(outcome) ? "" : RunOutcome.details(outcome, program)
+    const folder = RunOutcome.isJudged(outcome) ? outcome.stored : undefined
+    isNamed ||= folder !== undefined && text.includes(folder)
     if (text !== "") {
-      yield* Console.log(json ? text : `${text}\n`)
+      yield* Console.log(json ? text : `${isSingle && folder !== undefined ? namedOnce(text, folder, latest) : text}\n`)
     }
     outcomes.push(outcome)
     if ((untilInvalid && !RunOutcome.isValid(outcome)) || RunOutcome.isBlocked(outcome)) {
@@ -158,7 +155,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
       outcomes.length < plans.length
         ? `${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`
         : "",
-      whereStored(outcomes, output.directory, latest, program),
+      whereStored(outcomes, { directory: output.directory, latest, isNamed }, program),
       isSingle ? "" : countLine(outcomes, first!),
       isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : ""
     ]
@@ -167,19 +164,31 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   return yield* RunOutcome.requireValid(outcomes)
 })
 
+/**
+ * Keeps the first mention of a run's folder, and refers to the run by its link from then on. The first command is the
+ * one that is typed again after a fix, when the link leads to another run.
+ */
+const namedOnce = (text: string, folder: string, latest: string): string => {
+  const [before, ...after] = text.split(folder)
+  return after.length === 0 ? text : `${before}${folder}${after.join(latest)}`
+}
+
 /** The folder of the results, and the command that opens the first invalid run, or else the last run. */
 const whereStored = (
   outcomes: ReadonlyArray<RunOutcome.RunOutcome>,
-  directory: string,
-  latest: string,
+  { directory, isNamed, latest }: { readonly directory: string; readonly isNamed: boolean; readonly latest: string },
   program: ReadonlyArray<string>
 ): string => {
   const stored = outcomes.filter(RunOutcome.isJudged).filter((report) => report.stored !== undefined)
   const shown = stored.find((report) => !report.valid) ?? stored.at(-1)
-  return shown?.stored === undefined
-    ? ""
-    : `The results are in ${stored.length === 1 ? shown.stored : directory}.\n` +
-        `To look at a run in a browser: ${quoted([...program, "open", shown === stored.at(-1) ? latest : shown.stored])}`
+  if (shown?.stored === undefined) {
+    return ""
+  }
+  const isOnly = stored.length === 1
+  return [
+    ...(isOnly && isNamed ? [] : [`The results are in ${isOnly ? shown.stored : directory}.`]),
+    `To look at a run in a browser: ${quoted([...program, "open", shown === stored.at(-1) ? latest : shown.stored])}`
+  ].join("\n")
 }
 
 /** The last line after several runs: how they were run, and how many are valid. */

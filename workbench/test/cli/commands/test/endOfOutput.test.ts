@@ -46,11 +46,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("the output of glomers 
     Effect.map(glomers("test", "1", "--time-limit", "1"), ({ stdout }) => assert.notInclude(stdout, "--seeds"))
   )
 
-  it.effect("names the folder of an invalid run once", () =>
+  it.effect("names the folder of an invalid run once, in a command that can be repeated", () =>
     Effect.gen(function* () {
-      const { code, stdout } = yield* glomers("test", ...racy, "--strict")
+      const { code, out, stdout } = yield* glomers("test", ...racy, "--strict")
       assert.deepStrictEqual([code, stdout.match(/Z-seed-0/g)?.length], [1, 1])
       assert.notInclude(stdout, "--seeds")
+      const [, smallest] = / replay (\S+)/.exec(stdout)!
+      const replay = withoutThreads(out)(invoke(["replay", smallest!, "--out", out]))
+      assert.deepStrictEqual([(yield* replay).code, (yield* replay).code], [1, 1])
     })
   )
 
