@@ -1,6 +1,7 @@
 /** The summary of a run: its verdict in a few words, the reason, and the cluster's final state. */
 import { list } from "../../data/list.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
+import * as Ending from "./Ending.ts"
 import * as KeyFigures from "./KeyFigures.ts"
 import { lost, type PageData } from "./PageData.ts"
 import * as Moment from "./Moment.ts"
@@ -17,7 +18,7 @@ export const make = (data: PageData): Conclusion => {
   const { error = "Its error is in results.json.", figures, isValid, traffic, verdict } = data.summary
   const problem = Finding.first(data.summary)
   if (problem !== undefined) {
-    const { had = [], lacked = [] } = KeyFigures.ending(data.finalReads, problem.about) ?? {}
+    const { had = [], lacked = [] } = Ending.of(data.finalReads, problem.about) ?? {}
     const nodes = [...had, ...lacked]
     return {
       isValid,

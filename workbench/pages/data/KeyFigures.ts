@@ -44,22 +44,6 @@ export const spread = ({ finalReads }: PageData) => {
   return { all: all.size, missing: new Set(nodes.flatMap(({ lacks }) => lacks)).size, nodes }
 }
 
-/** A value, and the nodes whose final read had or lacked it. */
-export interface Ending {
-  readonly value: string
-  readonly had: ReadonlyArray<string>
-  readonly lacked: ReadonlyArray<string>
-}
-
-/** Undefined without a value or without final reads. */
-export const ending = (finalReads: PageData["finalReads"], value: unknown): Ending | undefined => {
-  const readers = (has: boolean) =>
-    finalReads.filter(({ values }) => values.some((each) => each === value) === has).map(({ node }) => node)
-  return value === undefined || finalReads.length === 0
-    ? undefined
-    : { value: JSON.stringify(value), had: readers(true), lacked: readers(false) }
-}
-
 const meanings: { readonly [name: string]: string } = {
   "msgs/op": "messages between nodes for each request",
   "median ms": "until half of the values were in every answer",

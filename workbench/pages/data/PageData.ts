@@ -3,7 +3,8 @@ import type { Evidence } from "../../explain/Evidence.ts"
 import type { Figure } from "../../plan/ReportTable.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
 import type { FaultInForce } from "../../record/FaultsInForce.ts"
-import type { Conclusion } from "./Conclusion.ts"
+import type { FinalRead } from "./Ending.ts"
+import type { Said } from "./Moment.ts"
 import type { Strip } from "./Strip.ts"
 
 /** The name of the page in a run's folder. */
@@ -36,14 +37,14 @@ export interface PageData {
   }>
   /** The number of values in each read of a whole set, and the values in each node's final read. */
   readonly reads: ReadonlyArray<{ readonly at: number; readonly size: number }>
-  readonly finalReads: ReadonlyArray<{ readonly node: string; readonly values: ReadonlyArray<string | number> }>
+  readonly finalReads: ReadonlyArray<FinalRead>
   readonly logs: ReadonlyArray<{ readonly node: string; readonly at: number; readonly text: string }>
   readonly faults: ReadonlyArray<FaultInForce>
   readonly cuts: ReadonlyArray<Cut>
   /** The steps that show the first problem, or else the example. */
   readonly strip?: Strip
   /** The smallest run, which the page shows first. */
-  readonly shrunk?: Pick<Conclusion, "headline" | "lead"> & { readonly strip: Strip }
+  readonly shrunk?: { readonly headline: ReadonlyArray<Said>; readonly lead: string; readonly strip: Strip }
 }
 
 export const lost = -1

@@ -11,8 +11,7 @@ import { textOf } from "../../explain/Values.ts"
 import { isClient } from "../../record/isClient.ts"
 import type { TurningPoint } from "../../search/TurningPoint.ts"
 import type { Watch } from "../../world/guests/Watch.ts"
-import * as KeyFigures from "./KeyFigures.ts"
-import type { PageData } from "./PageData.ts"
+import * as Ending from "./Ending.ts"
 
 export interface Strip extends Omit<Explanation, "steps" | "hints"> {
   readonly rows: ReadonlyArray<Row>
@@ -20,7 +19,7 @@ export interface Strip extends Omit<Explanation, "steps" | "hints"> {
   readonly lanes: ReadonlyArray<string>
   /** All nodes of the run. A node may have no lane if it takes no part in the steps. */
   readonly nodes: ReadonlyArray<string>
-  readonly ending?: KeyFigures.Ending
+  readonly ending?: Ending.Ending
 }
 
 export interface Row extends Step {
@@ -45,7 +44,8 @@ export interface Mark {
 }
 
 /** The facts of a run that its evidence lacks. */
-interface Context extends Partial<Pick<PageData, "finalReads">> {
+interface Context {
+  readonly finalReads?: ReadonlyArray<Ending.FinalRead>
   readonly nodes: ReadonlyArray<string>
   readonly watch?: Watch | undefined
   /** The strip opens within this stretch if it has a step there. */
@@ -61,7 +61,7 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
   const { hints: _hints, steps, ...words } = explanation
   // An example follows the value that its first operation wrote.
   const value = evidence.name === "example" ? life?.value : about
-  const ending = KeyFigures.ending(finalReads, value)
+  const ending = Ending.of(finalReads, value)
   // A headline that counts nodes needs all of them in the picture.
   const lanes = lanesOf(steps, nodes, ending !== undefined && nodes.length <= maxLanes)
   let cut: Row["cut"] = []

@@ -333,19 +333,18 @@ const idIn = (text: string, key: string) => new RegExp(`"${key}":(\\d+)`).exec(t
 /** The indexes of a message and of its request or replies, in the order in which they were sent. */
 const exchange = ({ messages: { body, dest, sent, src, took } }: PageData, index: number): ReadonlyArray<number> => {
   const ends = new Set([src[index], dest[index]])
-  const onLink = [...body.keys()]
-    .filter((at) => ends.has(src[at]) && ends.has(dest[at]))
-    .map((at) => ({
-      at,
-      message: {
-        src: String(src[at]),
-        dest: String(dest[at]),
-        // A body may be cut off, so it is not parsed.
-        body: { msg_id: idIn(body[at]!, "msg_id"), in_reply_to: idIn(body[at]!, "in_reply_to") }
-      },
-      sent: sent[at]! * 1000,
-      ...(took[at]! >= 0 && { received: (sent[at]! + took[at]!) * 1000 })
-    }))
+  const timed = (at: number) => ({
+    at,
+    message: {
+      src: String(src[at]),
+      dest: String(dest[at]),
+      // A body may be cut off, so it is not parsed.
+      body: { msg_id: idIn(body[at]!, "msg_id"), in_reply_to: idIn(body[at]!, "in_reply_to") }
+    },
+    sent: sent[at]! * 1000,
+    ...(took[at]! >= 0 && { received: (sent[at]! + took[at]!) * 1000 })
+  })
+  const onLink = [...body.keys()].filter((at) => ends.has(src[at]) && ends.has(dest[at])).map(timed)
   const { repliesTo, requestOf } = Replies.pair(onLink)
   const own = onLink.find(({ at }) => at === index)!
   const request = requestOf(own) ?? own

@@ -94,12 +94,12 @@ export const share = async (): Promise<void> => {
   }
 }
 
-type Ending = Pick<Conclusion, "headline" | "moment">
+type SharedResult = Pick<Conclusion, "headline" | "moment">
 
 /** How the program that came with the link ended for its author. */
-export const ending = signal<Ending | undefined>(undefined)
+export const ending = signal<SharedResult | undefined>(undefined)
 
-const endingOf = (text: string): Ending | undefined => {
+const endingOf = (text: string): SharedResult | undefined => {
   const now = view.peek()
   const isOfText = last?.program !== undefined && "files" in last.program && tested === text
   return isOfText && "run" in now
@@ -115,7 +115,7 @@ export const showProgram = async (): Promise<void> => {
   const seen =
     now.seen &&
     (await Saved.unpack(now.seen)
-      .then<Ending>(JSON.parse)
+      .then<SharedResult>(JSON.parse)
       .catch(() => {}))
   if (place.peek() === now) {
     isWay.value = false

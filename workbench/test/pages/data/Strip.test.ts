@@ -25,12 +25,14 @@ const smallest = Effect.fnUntraced(function* (challenge: string, code: string, f
 const whole = (command: string) =>
   Effect.map(NodeRun.run(fromCommand(`npx glomers test ${command}`)!), ({ data }) => data.strip)
 
+type Operations = ReadonlyArray<readonly [client: number, f: string, value: unknown]>
+
 /** Operations a millisecond apart, each by its own client. */
-const script = (...all: ReadonlyArray<readonly [client: number, f: string, value: unknown]>): string =>
+const script = (...all: Operations): string =>
   JSON.stringify(all.map(([client, f, value], index) => ({ time: index * 1e6, client, f, value })))
 
 /** Operations that all begin at once, each by its own client. */
-const atOnce = (...all: Parameters<typeof script>): string => script(...all).replaceAll(/"time":\d+/g, '"time":0')
+const atOnce = (...all: Operations): string => script(...all).replaceAll(/"time":\d+/g, '"time":0')
 
 const decisiveOf = ({ decisive, rows }: Strip): Row => rows[decisive]!
 const heldIn = ({ variables }: Row) => variables.map(({ name, node, text }) => `${node}.${name} = ${text}`)
