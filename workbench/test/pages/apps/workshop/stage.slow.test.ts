@@ -73,7 +73,7 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         Effect.gen(function* () {
           const { complaints, page } = yield* openSite(`workshop.html#${flood}`)
           assert.strictEqual(yield* verdict(page), "All five know.")
-          assert.include(yield* textOf(page, ".reason"), "Now break it: click a link.")
+          assert.include(yield* textOf(page, ".reason"), "Now break it: click a link or a node.")
 
           // The visitor goes from message to message, and cuts the only link of n2.
           yield* click(page, "The whole run")
