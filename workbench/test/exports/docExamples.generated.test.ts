@@ -1,4 +1,4 @@
-import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
+import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
 
 it.live("src/protocol/OneWay.ts", () =>
   inNodes((node) => Effect.gen(function* () {
@@ -29,6 +29,12 @@ const layer = Counter.toLayer(
   })
 )
 return { layer }
+  }))
+)
+
+it.live("src/services/Durability.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Layer.succeed(Durability, "synced")
   }))
 )
 
@@ -98,12 +104,6 @@ return { log, recovered }
   }))
 )
 
-it.live("src/services/Storage.ts, 2", () =>
-  inNodes(() => Effect.gen(function* () {
-Layer.succeed(Durability, "synced")
-  }))
-)
-
 it.effect("returns a value that was broadcast", () =>
   Effect.gen(function* () {
     const node = yield* TestNode.start(layer)
@@ -126,21 +126,25 @@ Effect.provide(NodeProgram.run(layer), Layer.provide(Transport.layerStdio, NodeS
   }))
 )
 
-it.live("src/services/Transport.ts, 2", () =>
+it.live("src/services/raft/Raft.ts", () =>
   inNodes(() => Effect.gen(function* () {
-const program = Effect.gen(function* () {
-  const test = yield* TestTransport
-  yield* Effect.forkScoped(NodeProgram.run(layer))
-  yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
-  yield* test.request("c1", "n0", { type: "broadcast", message: 7 })
-  assert.deepStrictEqual((yield* test.request("c1", "n0", { type: "read" })).messages, [7])
+const counter = yield* Raft.replicate({
+  name: "counter",
+  initial: 0,
+  command: Schema.Int,
+  apply: (sum, delta) => [sum + delta, sum + delta],
+  element: Schema.Int,
+  snapshot: (sum) => [sum],
+  restore: ([sum = 0]) => sum
 })
-yield* program.pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
-return { program }
+
+const total = yield* counter.submit(7)
+const latest = yield* counter.get
+return { counter, total, latest }
   }))
 )
 
-it.live("src/services/raft/Raft.ts", () =>
+it.live("src/services/raft/Raft.ts, 2", () =>
   inNodes(() => Effect.gen(function* () {
 let sum = 0
 const counter = yield* Raft.make({
@@ -157,6 +161,22 @@ const counter = yield* Raft.make({
 const total = yield* counter.submit(7)
 yield* counter.upToDate // from here on `sum` includes all earlier commands
 return { counter, total }
+  }))
+)
+
+it.live("src/services/replication/Replicated.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const highest = yield* Replicated.gossip("highest", {
+  initial: 0,
+  item: Schema.Int,
+  apply: (state, item) => Math.max(state, item),
+  element: Schema.Int,
+  snapshot: (state) => [state],
+  merge: (state, elements) => Math.max(state, ...elements)
+}).pipe(Effect.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)]))
+
+const isRecord = yield* highest.modify((state) => (7 > state ? [true, Option.some(7)] : [false, Option.none()]))
+return { highest, isRecord }
   }))
 )
 
@@ -180,6 +200,20 @@ return { additions }
   }))
 )
 
+it.live("src/services/transport/TestTransport.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const program = Effect.gen(function* () {
+  const test = yield* TestTransport
+  yield* Effect.forkScoped(NodeProgram.run(layer))
+  yield* test.request("c1", "n0", { type: "init", node_id: "n0", node_ids: ["n0"] })
+  yield* test.request("c1", "n0", { type: "broadcast", message: 7 })
+  assert.deepStrictEqual((yield* test.request("c1", "n0", { type: "read" })).messages, [7])
+})
+yield* program.pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
+return { program }
+  }))
+)
+
 it.live("workbench/checkers/linearizability/SequentialObject.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const counter: SequentialObject<number, "increment", number> = {
@@ -187,51 +221,6 @@ const counter: SequentialObject<number, "increment", number> = {
   step: (count, _input, output) => (output === undefined || output === count + 1 ? count + 1 : undefined)
 }
 return { counter }
-  }))
-)
-
-it.live("workbench/run/Simulation.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-yield* Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], partition }) =>
-  Effect.gen(function* () {
-    yield* partition([one], [two, three])
-    yield* one.call(Broadcast.broadcast, { message: 7 })
-    yield* heal
-    yield* Effect.sleep("10 seconds")
-    assert.deepStrictEqual((yield* three.call(Broadcast.read, {})).messages, [7])
-  })
-)
-  }))
-)
-
-it.live("workbench/world/time/VirtualTime.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const time = VirtualTime.make()
-const program = Effect.sleep("30 days").pipe(Effect.provide(time.layer({ random: Seeds.random("7", "test") })))
-yield* time.run(program) // takes no time
-return { time, program }
-  }))
-)
-
-it.live("workbench/workloads/CustomWorkload.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const Tickets = Rpcs.make(Rpc.make("draw", { reply: { ticket: Schema.Int } }))
-const workload = CustomWorkload.make({
-  name: "tickets",
-  rpcs: Tickets,
-  functions: ["draw"],
-  generator: () => ({ next: () => ({ f: "draw", value: null }) }),
-  invoke: (_operation, { call }) => Effect.map(call(Tickets.draw, {}), ({ ticket }) => ticket),
-  check: (operations) =>
-    Array.from(Map.groupBy(operations, ({ ended }) => ended?.output))
-      .filter(([ticket, drawn]) => ticket !== undefined && drawn.length > 1)
-      .map(([ticket, drawn]) => ({
-        name: "drawn-twice",
-        message: `Ticket ${ticket} was drawn ${drawn.length} times.`,
-        operations: drawn.flatMap(({ entries }) => entries)
-      }))
-})
-return { Tickets, workload }
   }))
 )
 
@@ -268,3 +257,48 @@ it.simulated("waits for the slower of two", Effect.gen(function* () {
   const [waited] = yield* Effect.timed(sleeps)
   assert.strictEqual(Duration.toDays(waited), 2)
 }))
+
+it.live("workbench/run/Simulation.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+yield* Simulation.run(layer, { size: 3 }, ({ heal, nodes: [one, two, three], partition }) =>
+  Effect.gen(function* () {
+    yield* partition([one], [two, three])
+    yield* one.call(Broadcast.broadcast, { message: 7 })
+    yield* heal
+    yield* Effect.sleep("10 seconds")
+    assert.deepStrictEqual((yield* three.call(Broadcast.read, {})).messages, [7])
+  })
+)
+  }))
+)
+
+it.live("workbench/workloads/CustomWorkload.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const Tickets = Rpcs.make(Rpc.make("draw", { reply: { ticket: Schema.Int } }))
+const workload = CustomWorkload.make({
+  name: "tickets",
+  rpcs: Tickets,
+  functions: ["draw"],
+  generator: () => ({ next: () => ({ f: "draw", value: null }) }),
+  invoke: (_operation, { call }) => Effect.map(call(Tickets.draw, {}), ({ ticket }) => ticket),
+  check: (operations) =>
+    Array.from(Map.groupBy(operations, ({ ended }) => ended?.output))
+      .filter(([ticket, drawn]) => ticket !== undefined && drawn.length > 1)
+      .map(([ticket, drawn]) => ({
+        name: "drawn-twice",
+        message: `Ticket ${ticket} was drawn ${drawn.length} times.`,
+        operations: drawn.flatMap(({ entries }) => entries)
+      }))
+})
+return { Tickets, workload }
+  }))
+)
+
+it.live("workbench/world/time/VirtualTime.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const time = VirtualTime.make()
+const program = Effect.sleep("30 days").pipe(Effect.provide(time.layer({ random: Seeds.random("7", "test") })))
+yield* time.run(program) // takes no time
+return { time, program }
+  }))
+)

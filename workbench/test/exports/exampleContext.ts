@@ -29,7 +29,7 @@ export const NodeRuntime = { runMain: (behaviour: NodeProgram.NodeLayer) => beha
 
 const Run = Rpc.make("run")
 
-/** Runs an example in each of two nodes that are up, at the same time. */
+/** Runs an example in two nodes at once. Its scope stays open, because the other node may still need this one. */
 export const inNodes = <E>(
   example: (node: Node["Service"]) => Effect.Effect<unknown, E, NodeProgram.Services | Scope.Scope>
 ) =>
@@ -37,7 +37,7 @@ export const inNodes = <E>(
     Layer.effectDiscard(
       Effect.gen(function* () {
         const node = yield* Node
-        yield* node.handle(Run, () => example(node).pipe(Effect.scoped, Effect.orDie, Effect.as({})))
+        yield* node.handle(Run, () => example(node).pipe(Effect.orDie, Effect.as({})))
       })
     ),
     { size: 2 },
