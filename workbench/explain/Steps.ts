@@ -118,9 +118,7 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
 const whyNotThere = ({ trace }: Run, traced: Traced): string => {
   const fate = trace.fateOf(traced)
   if (fate.kind !== "lost") {
-    return traced.received === undefined
-      ? "has not arrived when the test ends"
-      : "arrives after the last step"
+    return traced.received === undefined ? "has not arrived when the test ends" : "arrives after the last step"
   }
   return {
     cut: `LOST: the link is cut${(fate.fault?.from ?? 0) > traced.sent ? " before it arrives" : ""}`,

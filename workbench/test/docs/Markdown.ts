@@ -57,11 +57,38 @@ export const shown = (page: string): ReadonlyArray<string> =>
     .flatMap(({ code }) => code.split("\n"))
     .filter((line) => line.trim() !== "")
 
-/** The figures of strategies in tables, such as "`crdt` 0.09", as the beginnings of printed lines. */
+/** The blocks of TypeScript on a page. */
+export const code = (page: string): ReadonlyArray<string> =>
+  blocks(page)
+    .filter(({ language }) => language === "ts")
+    .map((block) => block.code)
+
+/** The rows of all tables that have this column, as the cells under each heading. */
+export const rows = (page: string, column: string): ReadonlyArray<Readonly<Record<string, string>>> =>
+  Array.from(prose(page).matchAll(/(?:^\|.*\n)+/gm)).flatMap(([table]) => {
+    const [headings = [], _rule, ...body] = table.trimEnd().split("\n").map(cells)
+    return headings.includes(column)
+      ? body.map((row) => Object.fromEntries(headings.map((heading, index) => [heading, row[index] ?? ""])))
+      : []
+  })
+
+const cells = (row: string): ReadonlyArray<string> =>
+  row
+    .split("|")
+    .slice(1, -1)
+    .map((cell) => cell.trim())
+
+/** The first name in a cell that is set as code. */
+export const nameIn = (cell = ""): string | undefined => /`([\w-]+)`/.exec(cell)?.[1]
+
+/** The figures of strategies in tables, as the lines that `glomers compare` prints. Whole numbers are not measured. */
 export const figures = (page: string): ReadonlyArray<string> =>
-  Array.from(prose(page).matchAll(/^\|.*$/gm)).flatMap(([row]) =>
-    Array.from(row.matchAll(/`([\w-]+)` (\d+\.\d+)/g), ([, strategy, figure]) => `${strategy} ${figure} …`)
-  )
+  rows(page, "Messages per operation")
+    .filter((row) => row["Messages per operation"]!.includes("."))
+    .map((row) => {
+      const numbers = ["Messages per operation", "Median ms", "Maximum ms"].flatMap((column) => row[column] ?? [])
+      return `${nameIn(row["Strategy"])} ${numbers.join(" … ")} …`
+    })
 
 /** The targets of links and images that are files of this repository, each with its anchor if it has one. */
 export const links = (page: string): ReadonlyArray<{ readonly file: string; readonly anchor: string | undefined }> =>
@@ -70,15 +97,13 @@ export const links = (page: string): ReadonlyArray<{ readonly file: string; read
     anchor
   }))
 
-/** The anchors of a page: those of its headings, and those that keep the address of an earlier heading. */
-export const anchors = (page: string): ReadonlyArray<string> => [
-  ...Array.from(prose(page).matchAll(/^#+ (.*)$/gm), ([, heading]) =>
+/** The anchors of a page's headings. */
+export const anchors = (page: string): ReadonlyArray<string> =>
+  Array.from(prose(page).matchAll(/^#+ (.*)$/gm), ([, heading]) =>
     heading!
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
       .replaceAll(" ", "-")
-  ),
-  ...Array.from(prose(page).matchAll(/<a id="([^"]+)">/g), ([, id]) => id!)
-]
+  )
 
 const prose = (page: string): string => page.replaceAll(/^```.*?^```$/gms, "")

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
@@ -9,19 +9,14 @@ import { type Ending, root, Workplace } from "./Workplace.ts"
 
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 
-const pages = new Map(
-  [
-    "README.md",
-    "workbench/README.md",
-    "workbench/bench/README.md",
-    ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((name) => `docs/${name}`)
-  ]
-    .filter((name) => name.endsWith(".md"))
-    .map((name) => [name, read(name)] as const)
-)
+/** The folders of the two manuals. */
+const manuals = ["docs", "workbench/docs"]
 
-/** Whether a page is a stub that only keeps an old address working. */
-const hasMoved = (page: string) => page.includes("\nThis page has moved")
+const pagesOf = (manual: string) => globSync(`${manual}/**/*.md`, { cwd: root, exclude: ["docs/api/**"] }).toSorted()
+
+const pages = new Map(
+  ["README.md", "workbench/README.md", ...manuals.flatMap(pagesOf)].map((name) => [name, read(name)] as const)
+)
 
 /** All documents: the pages, and the files for contributors beside the README. */
 const documents = new Map([
@@ -39,6 +34,10 @@ const documents = new Map([
  */
 const isLeftOut = (line: string) =>
   /^(npm|nix|nats-server|curl|npx vitest) |--cluster |--transport |glomers cluster |docs\/learn\/anomalies\//.test(line)
+
+/** `npm start` builds the program and runs this command. */
+const withoutNpm = (command: Markdown.Command): Markdown.Command =>
+  command.line.endsWith("npm start") ? { ...command, line: "npx glomers test all" } : command
 
 /**
  * If a page only says that a test without extra faults is valid, the test runs for five simulated seconds, so all pages
@@ -78,7 +77,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
     return yield* ending
   })
 
-  for (const [name, page] of [...pages].filter(([, text]) => !hasMoved(text))) {
+  for (const [name, page] of pages) {
     it.effect.skipIf(missing(page) !== undefined)(
       `commands in ${name} exit and print as documented${missing(page) ?? ""}`,
       () =>
@@ -88,7 +87,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
           let cwd = yield* folder(new Map([...programs, ...assumed]))
           const problems: Array<string> = []
           let printed = ""
-          for (const command of distinct(Markdown.commands(page))) {
+          for (const command of distinct(Markdown.commands(page)).map(withoutNpm)) {
             const { line } = command
             if (isLeftOut(line)) {
               continue
@@ -118,6 +117,9 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
               .map((line) => `${name} has a figure that nothing prints: ${line}`)
           )
           assert.deepStrictEqual(problems, [])
+          if (name === "README.md") {
+            assert.deepStrictEqual(resultsIn(page), resultsPrinted(printed))
+          }
         }).pipe(Effect.scoped),
       // A page waits for the commands of all others, since these share the cores.
       { concurrent: true, timeout: 2_400_000 }
@@ -127,7 +129,7 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
 
 describe("the documentation's programs", () => {
   it("have fewer than 30 lines, except for the teaching examples", () => {
-    const toUse = [...pages].filter(([name]) => !name.startsWith("docs/learn/"))
+    const toUse = [...pages].filter(([name]) => !name.startsWith("workbench/docs/course/"))
     const programs = Markdown.programs(toUse.map(([, page]) => page).join("\n"))
     assert.sameMembers([...programs.keys()], ["adapter/main.go", "ids.mjs"])
     for (const code of programs.values()) {
@@ -147,22 +149,10 @@ describe("the documentation's links", () => {
     assert.deepStrictEqual(broken, [])
   })
 
-  it("lead from the table of contents to every page that has not moved", () => {
-    const linked = Markdown.links(read("docs/README.md")).map(({ file }) => join("docs", file))
-    const current = [...documents].filter(([, page]) => !hasMoved(page)).map(([name]) => name)
-    assert.sameMembers(["docs/README.md", ...linked], current)
-  })
-
-  it("to the pages and headings of earlier releases still work", () => {
-    const missing = read("workbench/test/docs/addresses.txt")
-      .trimEnd()
-      .split("\n")
-      .flatMap((line) => {
-        const [name = "", ...anchors] = line.split(" ")
-        const present = Markdown.anchors(read(name))
-        return anchors.filter((anchor) => !present.includes(anchor)).map((anchor) => `${name}#${anchor}`)
-      })
-    assert.deepStrictEqual(missing, [], 'keep each of these as <a id="…"></a>')
+  it.each(manuals)("lead from the index of %s to each of its pages", (manual) => {
+    const index = `${manual}/README.md`
+    const linked = Markdown.links(read(index)).map(({ file }) => join(manual, file))
+    assert.includeMembers([index, ...linked], pagesOf(manual))
   })
 })
 
@@ -172,3 +162,22 @@ const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Mark
     Map.groupBy(commands, ({ line }) => line),
     ([line, same]) => ({ line, comment: same.find(({ comment }) => comment !== "")?.comment ?? "" })
   )
+
+/** The challenges of README's table, each with its default strategy and its simulated figures. */
+const resultsIn = (readme: string): ReadonlyArray<string> =>
+  Markdown.rows(readme, "Simulated").map(
+    (row) => `${/\d\w?/.exec(row["Challenge"]!)} ${Markdown.nameIn(row["Default"])} ${row["Simulated"]}`
+  )
+
+/** The same from the first table that the program printed. Only challenges with limits have latencies in README. */
+const resultsPrinted = (printed: string): ReadonlyArray<string> => {
+  const [table = ""] = printed.slice(printed.indexOf("challenge  ")).split("\n\n")
+  return table
+    .split("\n")
+    .slice(2)
+    .map((row) => {
+      const [challenge, strategy, _verdict, cost, median, maximum] = row.replaceAll(/ < \d+/g, "").split(/ +/)
+      const latencies = row.includes("<") ? `, ${median} ms, ${maximum} ms` : ""
+      return `${challenge} ${strategy} ${cost === "0" ? 0 : Number(cost).toFixed(2)} msgs/op${latencies}`
+    })
+}

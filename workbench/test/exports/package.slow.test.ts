@@ -111,7 +111,7 @@ describe("the package", () => {
           name.endsWith(".md")
         )
         const isMissing = (file: string) => Effect.map(fileSystem.exists(file), (exists) => !exists)
-        assert.includeMembers(pages, ["README.md", "docs/package.md"])
+        assert.includeMembers(pages, ["README.md", "workbench/docs/nodes-in-typescript.md"])
         const links = yield* Effect.forEach(pages, (page) =>
           Effect.map(fileSystem.readFileString(path.join(root, page)), (text) =>
             Markdown.links(text).map(({ file }) => path.join(root, path.dirname(page), file))

@@ -37,14 +37,17 @@ describe("the outcome of a run", () => {
     const explanation = { title: "The smallest run", start: [], steps: [], facts: ["It needs no fault."], hints: [] }
     const smallest = { ...whole.smallest!, evidence: { ...evidence, message: "0 is gone.", explanation } }
     const report = { ...whole, anomalies: [evidence], smallest } as unknown as TestReport
-    assert.deepStrictEqual(RunOutcome.details(report, ["node", "glomers.mjs"]).split("\n").slice(1, -1).filter(Boolean), [
-      "  lost: 0 is gone.",
-      "  The smallest run:",
-      "  - It needs no fault.",
-      "  To run these steps again: node glomers.mjs replay 'my runs/echo/smallest'",
-      "  In the whole run:",
-      "    lost: The value 1 is gone."
-    ])
+    assert.deepStrictEqual(
+      RunOutcome.details(report, ["node", "glomers.mjs"]).split("\n").slice(1, -1).filter(Boolean),
+      [
+        "  lost: 0 is gone.",
+        "  The smallest run:",
+        "  - It needs no fault.",
+        "  To run these steps again: node glomers.mjs replay 'my runs/echo/smallest'",
+        "  In the whole run:",
+        "    lost: The value 1 is gone."
+      ]
+    )
   })
 
   it("suggests finding the moment at which it went wrong, unless a single operation fails without faults", () => {

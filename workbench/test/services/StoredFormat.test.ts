@@ -9,7 +9,7 @@ describe("stored data", () => {
       sources.matchAll(/\{ name: "(\w+)", version: (\d+), since: "([\d.]+)" \}/g),
       ([, ...columns]) => columns
     )
-    const manual = readFileSync("docs/compatibility.md", "utf8")
+    const manual = readFileSync("workbench/docs/compatibility.md", "utf8")
     const rows = Array.from(manual.matchAll(/^\| `(\w+)` +\| (\d+) +\| ([\d.]+) +\|/gm), ([, ...columns]) => columns)
     assert.isAbove(rows.length, 3)
     assert.sameDeepMembers(formats, rows)

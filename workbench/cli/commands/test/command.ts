@@ -9,7 +9,10 @@ export const test = Command.make("test", parameters).pipe(
     "Test your node (--bin) or a built-in one on a challenge. Maelstrom's flags override the official ones"
   ),
   Command.withExamples([
-    { command: "glomers test --help --all", description: "List all other flags; docs/commands.md groups them" },
+    {
+      command: "glomers test --help --all",
+      description: "List all other flags; workbench/docs/commands.md groups them"
+    },
     { command: "glomers test all", description: "Run every challenge" },
     { command: "glomers test everything", description: "Also run Maelstrom's other workloads" },
     { command: "glomers test 3d --strategy tree --seeds 1..100", description: "Search for a seed that fails" },

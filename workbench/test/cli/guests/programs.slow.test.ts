@@ -31,7 +31,7 @@ const programs: ReadonlyArray<Program> = [
     language: "go",
     make: (folder) => {
       // The page about a rare bug has this program for its readers.
-      const page = readFileSync(join(root, "docs/learn/rare-bug.md"), "utf8")
+      const page = readFileSync(join(root, "workbench/docs/course/rare-bug.md"), "utf8")
       writeFileSync(join(folder, "main.go"), Markdown.programs(page).get("lost/main.go")!)
       buildGo(folder)
     },

@@ -14,13 +14,13 @@ const overdraws = Effect.gen(function* () {
 })
 
 // The seed and the number of switches depend on the version of Effect.
-it.effect("docs/fibers.md quotes the failure of the wallet's test", () =>
+it.effect("workbench/docs/races-between-fibers.md quotes the failure of the wallet's test", () =>
   Effect.gen(function* () {
     const cause = yield* Effect.forEach(seeds, (seed) => run(overdraws, seed, context)).pipe(
       Effect.sandbox,
       Effect.flip
     )
     const { message } = Cause.squash(cause) as Error
-    assert.include(readFileSync("docs/fibers.md", "utf8"), message, message)
+    assert.include(readFileSync("workbench/docs/races-between-fibers.md", "utf8"), message, message)
   })
 )

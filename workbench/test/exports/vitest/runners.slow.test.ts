@@ -65,7 +65,8 @@ const onlySmallest = Effect.provideService(
 )
 
 /** Shown if this version of Effect has no such fault. */
-const mended = "Effect has mended this: remove it from examples/effect.ts, and from docs/runners.md if it is there"
+const mended =
+  "Effect has mended this: remove it from examples/effect.ts, and from workbench/docs/effect-cluster.md if it is there"
 
 describe("it.runners", () => {
   it.live("finds the message that Effect loses in a deploy, with one call and one stop", () =>

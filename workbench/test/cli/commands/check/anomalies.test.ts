@@ -7,7 +7,7 @@ import { invoke } from "../../Invocation.ts"
 import { temporaryDirectory } from "../../Printed.ts"
 
 const root = join(import.meta.dirname, "../../../../..")
-const folder = "docs/learn/anomalies"
+const folder = "workbench/docs/course/anomalies"
 
 /** Anomalies that never occur alone, as their pages say. */
 const company: { readonly [name: string]: ReadonlyArray<string> } = {
@@ -24,7 +24,9 @@ const histories = [
   { heading: "Of transactions", workload: "txn-list-append", path: folder },
   { heading: "Of logs", workload: "kafka", path: `${folder}/log` }
 ].flatMap(({ heading, path, workload }) => {
-  const [, section = ""] = readFileSync(join(root, "docs/learn/anomalies.md"), "utf8").split(`\n## ${heading}\n`)
+  const [, section = ""] = readFileSync(join(root, "workbench/docs/course/anomalies.md"), "utf8").split(
+    `\n## ${heading}\n`
+  )
   return Array.from(section.split("\n## ")[0]!.matchAll(item), ([, name = "", model, other]) => {
     const file = `${path}/${name}.jsonl`
     const models = model === undefined ? [] : ["--consistency-models", model]
