@@ -27,24 +27,28 @@ const workload: AnyWorkload = {
   generator: (options, random) => ({ ...workloads["lin-kv"].generator(options, random), chooseClients: undefined })
 }
 
-/** The mistakes that clients can see without a crash at the worst moment; for the others see `test/services/raft`. */
+/**
+ * The mistakes that show without a crash at the worst moment, and how they show: to the checker, or to a server's own
+ * invariants. For the others see `test/services/raft`.
+ */
 const visible = [
-  "a read from a stale leader",
-  "a log that is not truncated on conflict",
-  "an answer before commit"
+  ["a read from a stale leader", "fits nowhere"],
+  ["a log that is not truncated on conflict", "fits nowhere"],
+  ["an answer before commit", "Broken invariant: a committed entry is never replaced"]
 ] as const
 
 describe("a store over a Raft with a planted bug", () => {
-  for (const mistake of visible) {
-    it.effect(`is found not to be linearizable within 50 seeds: ${mistake}`, () =>
+  for (const [mistake, reason] of visible) {
+    it.effect(`is found to be wrong within 50 seeds: ${mistake}`, () =>
       Effect.gen(function* () {
         const layer = linKv.strategies["raft"]!.layer.pipe(
           Layer.provide([Layer.succeed(Durability, "synced"), Layer.succeed(StepOfServer, mistakes[mistake]!)])
         )
-        const isFound = Effect.fnUntraced(function* (seed: number) {
-          const { problems } = yield* run(layer, "lin-kv", { ...options, seed: String(seed) }, { workload })
-          return problems.some((problem) => problem.includes("fits nowhere"))
-        })
+        const isFound = (seed: number) =>
+          run(layer, "lin-kv", { ...options, seed: String(seed) }, { workload }).pipe(
+            Effect.map(({ problems }) => problems.some((problem) => problem.includes(reason))),
+            Effect.catchTag("NodeFailed", ({ text }) => Effect.succeed(text.includes(reason)))
+          )
         const seeds = Array.from({ length: 50 }, (_, index) => index + 1)
         assert.isTrue(Option.isSome(yield* Effect.findFirst(seeds, isFound)))
       })
