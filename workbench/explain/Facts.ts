@@ -105,7 +105,9 @@ const knowledge = (context: Context, reach: Reach, answer: Traced, what: string)
       `No change was seen in the variables of ${node} when ${arrived.length > 1 ? "they" : "it"} arrived.`
   ]
   const text = `Between ${what} and the answer of ${node}, ${parts.filter(Boolean).join(" ")}`
-  return { kind: "reached", text, row: arrived.map(rowOf).find((row) => row !== undefined) }
+  const exact = arrived.map(rowOf).find((row) => row !== undefined && !rows[row]!.isLoose)
+  const lost = incoming.find((each) => rowOf(each) !== undefined && run.trace.fateOf(each).kind === "lost")
+  return { kind: "reached", text, row: exact ?? (lost && rowOf(lost)) }
 }
 
 const hasArrived = ({ receivedAt = Infinity }: Traced, answer: Traced): boolean => receivedAt < answer.position

@@ -54,7 +54,8 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
 
   const rank = ({ answer, event }: Row) => Math.min(rankOf(event), answer ? rankOf(answer) : far)
   const room = isSmall ? 30 : 15
-  const concerned = new Set<string>(requests.map(({ message }) => message.dest))
+  // Without a wrong answer, a crash of any node that was sent a write may be why the write is gone.
+  const concerned = new Set<string>((isOpenEnded ? wanted : requests).map(({ message }) => message.dest))
   /** Faults that are shown even if they lost no message that is shown. */
   const matters = ({ event }: Row) =>
     isSmall || (!isOfLinks(event) && (isWhole || event.fault!.nodes.some((node) => concerned.has(node))))

@@ -162,7 +162,8 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
           blamed++
         }
       }
-      assert.isAbove(blamed, 1)
+      // This node also trusts stale reads, which are named first if the wrong answer rests on one.
+      assert.isAbove(blamed, 0)
     })
   )
 
