@@ -66,22 +66,26 @@ const bundle = async (input: string, format: "esm" | "iife"): Promise<string> =>
   return output[0].code.replaceAll("</script", String.raw`<\/script`)
 }
 
-const files = readdirSync(join(root, "docs"), { recursive: true, withFileTypes: true })
+/** The folders of the two manuals. Each has an index, `README.md`. */
+const manuals = ["docs", "workbench/docs"]
+
+const files = manuals
+  .flatMap((manual) => readdirSync(join(root, manual), { recursive: true, withFileTypes: true }))
   .filter((entry) => entry.isFile())
   .map((entry) => relative(root, join(entry.parentPath, entry.name)))
   .toSorted()
 const isPage = (file: string) => file.endsWith(".md")
 
-/** The chapters of the manual with their pages, in the order of its table of contents. */
-const chapters = source("docs/README.md")
-  .split("\n## ")
-  .slice(1)
-  .map((chapter) => {
-    const own = Array.from(chapter.matchAll(/\]\(([^)]+)\)/g), ([, file]) => posix.join("docs", file!))
-    return [chapter.split("\n")[0]!, own] as const
-  })
-/** Pages that have moved are in no chapter, but keep their address. */
-const pages = [...new Set([...chapters.flatMap(([, own]) => own), ...files.filter(isPage)])]
+/** The chapters of both manuals with their pages, in the order of the indexes. */
+const chapters = manuals.flatMap((manual) =>
+  source(manual, "README.md")
+    .split("\n## ")
+    .slice(1)
+    .map((chapter) => {
+      const own = Array.from(chapter.matchAll(/^- \[.+?\]\(([^)]+)\)/gm), ([, file]) => posix.join(manual, file!))
+      return [chapter.split("\n")[0]!, own] as const
+    })
+)
 
 const titleOf = (page: string): string => /^# (.*)$/m.exec(source(page))![1]!
 
@@ -142,7 +146,7 @@ const header = (page: string): string => {
   const to = (file: string) => posix.relative(posix.dirname(page), file)
   const targets = [
     ["workshop.html", "Workshop"],
-    ["docs/learn/README.html", "Guide"]
+    ["workbench/docs/course/README.html", "Guide"]
   ] as const
   return Frame.header(
     to("index.html"),
@@ -312,20 +316,13 @@ const markdown = (page: string) => {
             : Renderer.prototype.code.call(this, token)
         return `${shown}${after.get(token) ?? ""}`
       },
-      /** A paragraph that is only a link to a source becomes its code. */
-      paragraph(token) {
-        const [, file] = /^\[`[^`]*`\]\(([^)]*\.ts)\)$/.exec(token.text) ?? []
-        return file === undefined
-          ? Renderer.prototype.paragraph.call(this, token)
-          : highlighted(source(dirname(page), file).trimEnd())
-      },
       codespan: ({ text }) => `<code>${unbroken(text, flag)}</code>`,
-      /** Links between pages stay links. Links to sources become text, because the site does not contain them. */
+      /** Links within the manuals stay links. Links to sources become text, because the site does not contain them. */
       link({ href, tokens }) {
         const text = this.parser.parseInline(tokens)
-        const leadsToPage = /^[^:]*\.md(#|$)/.test(href)
-        return /^(https?:|#)/.test(href) || leadsToPage || files.some((file) => file.endsWith(`/${href}`))
-          ? `<a href="${leadsToPage ? href.replace(".md", ".html") : href}">${text}</a>`
+        const leadsToManual = files.includes(posix.join(posix.dirname(page), href.split("#")[0]!))
+        return leadsToManual || /^(https?:|#)/.test(href)
+          ? `<a href="${leadsToManual ? href.replace(".md", ".html") : href}">${text}</a>`
           : text
       }
     }
@@ -360,7 +357,7 @@ const document = async (page: string, player: string) => {
 
 const documentation = async () => {
   const player = await bundle("pages/apps/guide/main.tsx", "esm")
-  await Promise.all(pages.map((page) => document(page, player)))
+  await Promise.all(files.filter(isPage).map((page) => document(page, player)))
   for (const file of files.filter((name) => !isPage(name))) {
     cpSync(join(root, file), join(out, file))
   }

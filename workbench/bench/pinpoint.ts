@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- pinpoint`: whether `glomers pinpoint` marks the cause of bugs that need bad luck. The table is in
- * README.md.
+ * workbench/docs/measurements.md.
  */
 import { Clock, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- planted`: how many of the bugs in workbench/test/nodes/planted each command finds. The table is in
- * README.md.
+ * workbench/docs/measurements.md.
  *
  * A command has found a bug if a seed is invalid with the wrong node, and valid with the right one.
  */

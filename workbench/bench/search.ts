@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- search`: after how many runs each way to search finds the workbench's planted bugs. A summary is in
- * README.md.
+ * workbench/docs/measurements.md.
  */
 import { Console, Duration, Effect } from "effect"
 import { Command, Flag } from "effect/cli"

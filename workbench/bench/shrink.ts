@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- shrink`: how small runs become that show the workbench's planted bugs, workload by workload. The
- * medians are in README.md.
+ * medians are in workbench/docs/measurements.md.
  */
 import { Clock, Console, Duration, Effect } from "effect"
 import { Command } from "effect/cli"

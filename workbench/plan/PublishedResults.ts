@@ -9,7 +9,7 @@ export interface PublishedResult {
   readonly maximumMillis: number
 }
 
-/** From the READMEs and posts that docs/3-broadcast.md links. */
+/** From the READMEs and posts that docs/published-designs.md links. */
 const efficientBroadcast: ReadonlyArray<PublishedResult> = [
   result("direct", "fersilva16", 11.79, 84, 105),
   result("tree5", "geekNero", 13.25, 175, 208),

@@ -55,7 +55,7 @@ describe.skipIf(browserPath === undefined)("axe", () => {
         { file: "workshop.html#challenge=3b&strategy=flood&loss=0.3&time-limit=3", ready: ".watch .dark" },
         { file: "workshop.html#3c", ready: ".cm-line[data-note]", pressed: "Run on five nodes" },
         { file: "workshop.html#challenge=1&time-limit=3", ready: ".traffic", pressed: "The whole run" },
-        { file: "docs/learn/broadcast.html", ready: ".run .strip" },
+        { file: "workbench/docs/course/broadcast.html", ready: ".run .strip" },
         { file: "docs/4-counter.html", ready: "h1" }
       ])("finds no violations in $file, $ready", ({ file, pressed, ready }) =>
         Effect.gen(function* () {

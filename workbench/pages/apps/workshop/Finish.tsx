@@ -44,7 +44,7 @@ export const Finish = () => {
         <button class="small" onClick={() => void save(card.current!)}>
           Save this card
         </button>{" "}
-        <a href="docs/cluster.html">Next: many machines</a>
+        <a href="workbench/docs/clusters.html">Next: many machines</a>
       </p>
     </div>
   )

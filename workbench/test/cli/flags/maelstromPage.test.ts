@@ -16,7 +16,7 @@ interface Item {
 
 /** The list items under a heading, up to the next heading. */
 const list = (page: string, heading: string): ReadonlyArray<Item> => {
-  const [, section = ""] = read(`docs/${page}.md`).split(`# ${heading}\n`)
+  const [, section = ""] = read(`workbench/docs/${page}.md`).split(`# ${heading}\n`)
   const items = section.split("\n## ")[0]!.replaceAll("\n  ", " ")
   return Array.from(items.matchAll(/^- ((?:`[^`]+`(?:, )?)+):? (.*)$/gm), ([, names = "", text = ""]) => ({
     names: names.replaceAll("`", "").split(", "),
@@ -39,7 +39,7 @@ const assertSame = (listed: ReadonlyArray<string>, expected: ReadonlyArray<strin
   assert.deepStrictEqual(listed.toSorted(), expected.toSorted())
 
 describe("the page about Maelstrom", () => {
-  const flags = list("maelstrom", "Flags")
+  const flags = list("differences-from-maelstrom", "Flags")
 
   it("lists every flag of Maelstrom", () => {
     assertSame(namesOf(flags), maelstroms)
@@ -50,8 +50,8 @@ describe("the page about Maelstrom", () => {
   })
 
   it("lists every workload and service", () => {
-    assertSame(namesOf(list("maelstrom", "Workloads")), [...workloadNames])
-    assertSame(namesOf(list("maelstrom", "Services")), [...services])
+    assertSame(namesOf(list("differences-from-maelstrom", "Workloads")), [...workloadNames])
+    assertSame(namesOf(list("differences-from-maelstrom", "Services")), [...services])
   })
 })
 

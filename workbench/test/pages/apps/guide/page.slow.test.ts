@@ -11,7 +11,9 @@ describe.skipIf(browserPath === undefined)("the site", () => {
     (it) => {
       it.effect("shows in its guide how the programs of a page fail", () =>
         Effect.gen(function* () {
-          const { complaints, page } = yield* open(`file://${join(yield* Site, "docs/learn/broadcast.html")}`)
+          const { complaints, page } = yield* open(
+            `file://${join(yield* Site, "workbench/docs/course/broadcast.html")}`
+          )
           yield* Effect.promise(() => page.locator(".run figcaption").first().waitFor())
           const says = yield* Effect.promise(() => page.locator(".run figcaption").allInnerTexts())
           assert.deepStrictEqual(
