@@ -1,4 +1,4 @@
-# Publishes the package of a tag such as v0.2.0, with a provenance statement. There is no token: the registry knows this
+# Publishes the package of a tag such as v0.3.0, with a provenance statement. There is no token: the registry knows this
 # workflow as a trusted publisher. Only an existing package can have one, so the first version is published from a clone
 # before its tag is pushed. CONTRIBUTING.md has the steps.
 name: release
