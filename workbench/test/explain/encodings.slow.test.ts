@@ -51,7 +51,7 @@ describe("a wrong node", () => {
         const expected = yield* explain([bug, "number"], options)
         assert.deepStrictEqual(yield* explain([bug, "text"], options), expected)
         assert.deepStrictEqual(yield* explain([bug, "base64"], options), expected)
-        explained += Number(expected[0]?.explanation.facts.length > 0)
+        explained += Number(/"facts":\["/.test(JSON.stringify(expected)))
       }
       assert.isAbove(explained, 1)
     })
