@@ -152,7 +152,7 @@ export const seedFrom = (text: string): number | null =>
 export const format: StoredFormat = { name: "run", version: 3, since: "0.3.0" }
 
 /**
- * Early reports of 0.1.0 have other names for warnings and anomalies, and lack the build, the nodes and the options.
+ * Reports without a format may have other names for warnings and anomalies, and lack build, nodes and options.
  * Reports of its `it.simulate` lack the build.
  */
 const upgrade = (stored: unknown): unknown => {

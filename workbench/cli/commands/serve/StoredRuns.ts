@@ -131,7 +131,7 @@ const read = Effect.fnUntraced(function* (
 const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
   ReportTable.figures(report).map(({ name, text }) => ({ name, text }))
 
-/** The names of anomalies. Early reports of 0.1.0 have them under other keys. */
+/** The names of anomalies. Reports that name no format may have them under other keys. */
 const Found = Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String })))
 
 /** Programs that use the workbench as a library have workloads of their own, whose results are unknown here. */
