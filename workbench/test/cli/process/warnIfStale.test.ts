@@ -22,6 +22,7 @@ describe("the program in a clone", () => {
     cpSync(dirname(inject("executable")), join(root, "dist"), { recursive: true })
     write("src/a.ts", -3600)
     write("workbench/test/a.test.ts", 60)
+    write("workbench/docs/a.md", 60)
     assert.strictEqual(stderrOf("list"), "")
 
     write("workbench/world/b.ts", 60)
