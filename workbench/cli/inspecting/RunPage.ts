@@ -52,7 +52,7 @@ export const names = Effect.fn("RunPage.names")(function* (folder: string) {
 })
 
 /**
- * A report whose anomalies have facts. Runs of earlier releases are judged again. If that finds other anomalies, as for
+ * A report whose anomalies have facts. A run stored without them is judged again. If that finds other anomalies, as for
  * a run that was stopped, the stored messages are kept.
  */
 const withFacts = (report: TestReport.TestReport, record: TestRecord): TestReport.TestReport => {

@@ -60,6 +60,8 @@ export class Workplace extends Context.Service<
           }
           yield* fs.symlink(dirname(executable), join(folder, "dist"))
           yield* fs.makeDirectory(join(folder, "docs"))
+          // The node in Go that a reader already has.
+          yield* fs.copy(join(root, "workbench/test/fixtures/docs/my-go"), join(folder, "my-go"))
           for (const [name, code] of programs) {
             if (!name.includes("/")) {
               yield* writeProgram(join(folder, name), code)
