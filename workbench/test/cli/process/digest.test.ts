@@ -4,7 +4,7 @@ import { Effect, FileSystem } from "effect"
 import { digestOf } from "../../../../tools/build/digest.ts"
 
 describe("the digest of the sources of a build", () => {
-  it.effect("changes with the content or name of a source file, but not with a test", () =>
+  it.effect("changes with the content or name of a source file, but not with a test or the manual", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped()
@@ -22,6 +22,8 @@ describe("the digest of the sources of a build", () => {
       yield* digest
       assert.strictEqual(new Set(digests).size, 4)
       yield* fileSystem.writeFileString(`${folder}/workbench/test/d.test.ts`, "1")
+      yield* fileSystem.makeDirectory(`${folder}/workbench/docs`)
+      yield* fileSystem.writeFileString(`${folder}/workbench/docs/d.md`, "1")
       assert.strictEqual(digestOf(folder), digests[3])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
