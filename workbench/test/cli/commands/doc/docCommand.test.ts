@@ -57,7 +57,7 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
   it.effect("describes an anomaly, with its hints", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invoke(["doc", "G-single-item-realtime"])
-      assert.match(stdout, /^Anomaly G-single-item-realtime: Read skew: [^]+\n\nNeither transaction saw/)
+      assert.match(stdout, /^Anomaly G-single-item-realtime: Read skew: [^]+\n\nWhich node knew of all/)
     })
   )
 
