@@ -46,7 +46,8 @@ export const find = (run: Run, { finding }: Anomaly, proof: Proof.Proof): Reason
   }
   // A node that has stopped answering may keep a write to itself.
   const [silent] = proof.changing.flatMap((write) => silence(run, run.nodeOf(write)) ?? [])
-  return silent ?? Stores.reasonFor(run, proof)
+  // The stores may have nothing to do with the anomaly of a custom workload, whose meaning is unknown.
+  return silent ?? (finding && Stores.reasonFor(run, proof))
 }
 
 /** The reply to an operation, if it was sent after the client had given up. */

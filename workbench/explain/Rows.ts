@@ -302,7 +302,7 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
       isExact && [changesIn(run, row).map(({ text }) => text), reaction?.logged],
       traced && [
         [traced.message.src, traced.message.dest].map((end) => (isClient(end) ? "client" : end)),
-        isExact && originsOf(run)[traced.message.id]?.position,
+        isExact && isArrival && originsOf(run)[traced.message.id]?.position,
         isExact ? contentOf(traced) : traced.message.body.type,
         isArrival ? order === traced.receivedAt : run.trace.fateOf(traced).kind,
         Stores.newerThan(run, traced) !== undefined

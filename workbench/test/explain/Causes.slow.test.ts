@@ -24,7 +24,7 @@ const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.
 describe("the reason for an anomaly", () => {
   it.effect("is a request that a node repeats endlessly, with its reply", () =>
     Effect.gen(function* () {
-      const { message, name, shown } = yield* explain("cas-loop", {
+      const { explanation, message, name } = yield* explain("cas-loop", {
         workload: "g-counter",
         rate: 100,
         timeLimit: "5 seconds"
@@ -34,10 +34,7 @@ describe("the reason for an anomaly", () => {
         message,
         /: (n\d) sent seq-kv \{"type":"cas",.*seq-kv answered \{"type":"error","code":22,.*\1 sent it again\.$/
       )
-      assert.deepStrictEqual(
-        shown.slice(-3).map((line) => line.replace(/n\d/, "node")),
-        ["node seq-kv cas", "seq-kv node error", "node seq-kv cas"]
-      )
+      assert.match(explanation!.steps[explanation!.decisive]!.text, /^cas .* ⇒ error 22/)
     })
   )
 
