@@ -47,13 +47,16 @@ export interface Challenge extends Official {
 /** The name of the default strategy. */
 export const defaultStrategy = (challenge: Challenge): string => Object.keys(challenge.strategies)[0]!
 
-/** The strategy of this name, or the default. Undefined if the challenge has none of that name. */
+/**
+ * The strategy of this name, or the default if no name is given. `hub-450` is the listed `hub-300` with its parameter
+ * set to 450. Undefined if the challenge has no such strategy.
+ */
 export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined => {
   const listed = Object.entries({ ...challenge.strategies, ...challenge.formerStrategies })
   const exact = listed.find(([other]) => other === name)
-  const tuned = listed.find(([other]) => other.replace(number, "1") === name.replace(number, "1"))
-  return exact?.[1] ?? tuned?.[1].parameter?.set(Number(number.exec(name)?.[0]))
+  const tuned = listed.find(([other]) => other.replace(trailingNumber, "1") === name.replace(trailingNumber, "1"))
+  return exact?.[1] ?? tuned?.[1].parameter?.set(Number(trailingNumber.exec(name)?.[0]))
 }
 
 /** The number at the end of a strategy's name. */
-const number = /(?<=-)[1-9]\d*$/
+const trailingNumber = /(?<=-)[1-9]\d*$/

@@ -57,6 +57,7 @@ export const callSchedule: Effect.Effect<Schedule.Schedule<unknown>> = Effect.ge
 const endingAfter = (schedule: Schedule.Schedule<unknown>, timeout: Duration.Duration): Schedule.Schedule<unknown> =>
   Schedule.fromStep(
     Effect.map(Schedule.toStep(Schedule.concat(schedule, Schedule.duration(timeout))), (step) => {
+      // Each run of the schedule has its own state, as in Effect's schedules.
       let end: number | undefined
       let isLast = false
       return Effect.fnUntraced(function* (now: number, input: unknown) {

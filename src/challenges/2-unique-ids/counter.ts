@@ -6,7 +6,7 @@
  * the start time and random bits. So two incarnations differ even if the clock was set back between them.
  *
  * Not guaranteed: any order of the ids. They repeat if a node starts twice within the same 10 ms of its clock, and
- * draws the same of 16,384 numbers.
+ * draws the same 14 random bits both times.
  */
 import { Effect, type Layer } from "effect"
 import type { RpcServer } from "../../protocol/Rpcs.ts"

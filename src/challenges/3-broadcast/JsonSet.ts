@@ -1,4 +1,7 @@
-/** An immutable set of JSON values. A plain `HashSet` would confuse a long integer with the object that holds it. */
+/**
+ * An immutable set of JSON values, which are compared by `keyOf`. A `HashSet` would not do: an integer that is too long
+ * for a double is parsed into an object, and `Equal` cannot tell it from a client's object with the same field.
+ */
 import { HashMap, type Schema } from "effect"
 import { type Key, keyOf } from "../../protocol/Json.ts"
 

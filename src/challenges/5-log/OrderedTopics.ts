@@ -20,7 +20,10 @@ export interface OrderedTopics {
 const Item = Schema.Union([Schema.Tuple([Schema.String, LamportOrder.Tick, Json]), LamportOrder.Tick, Offsets])
 export type Item = typeof Item.Type
 
-/** An element of a snapshot: a record with its key and offset, a watermark, committed offsets, or `since`. */
+/**
+ * An element of a snapshot: a record with its key and offset, a watermark (stored as `promise`), committed offsets, or
+ * `since`.
+ */
 const Element = Schema.Union([
   Schema.Tuple([Schema.String, Offset, Json]),
   Schema.Struct({ promise: LamportOrder.Watermark }),

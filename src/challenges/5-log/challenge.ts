@@ -3,8 +3,8 @@
  * messages as possible.
  */
 import { Layer } from "effect"
+import { Durability } from "../../services/Durability.ts"
 import { LinKv, SeqKv } from "../../services/Kv.ts"
-import { Durability } from "../../services/Storage.ts"
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as cas from "./further/cas.ts"

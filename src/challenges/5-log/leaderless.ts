@@ -8,8 +8,8 @@
  * five nodes all messages go through a hub, which takes twice as long and saves most of them.
  *
  * A restarted node must not assign an offset again. With `Durability` `synced` it has its clock on its disk, and its
- * peers have received nothing that is not there (`outputCommit`). Without a disk, it refuses sends and lists until it
- * has caught up, and then skips the ticks that it may have used for records that were lost (see `Ticks`).
+ * peers have received nothing that is not there (`outputCommit`). Without a disk, `send` and `list_committed_offsets`
+ * wait until it has caught up. It then skips the ticks that it may have used for records that were lost (see `Ticks`).
  *
  * Not guaranteed:
  *
@@ -37,7 +37,7 @@ import * as Startup from "./Startup.ts"
 import * as Ticks from "./Ticks.ts"
 import * as Topics from "./Topics.ts"
 
-const handlers = Kafka.toLayer(
+const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
     const { id, nodeIds, peers } = yield* Node
     const state = yield* Replicated.gossip("log", OrderedTopics.fold(nodeIds), { outputCommit: true })

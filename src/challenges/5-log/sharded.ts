@@ -40,11 +40,11 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Ownership | 
     const logOf = yield* StoredLogs
     const own = logOf(node.id)
     const nextId = yield* idGenerator
-    const askOr = yield* makeAskOr
+    const askOrFallBack = yield* makeAskOrFallBack
 
     /** Reads the state of a node: this node's from memory, and a peer's by asking it or by replaying its log. */
     const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
-      id === node.id ? Effect.map(own.topics, read) : askOr(id, ask, Effect.map(replay(logOf(id)), read))
+      id === node.id ? Effect.map(own.topics, read) : askOrFallBack(id, ask, Effect.map(replay(logOf(id)), read))
 
     yield* node.handle(Forward, ({ record }) => appendTo(own, record))
     yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
@@ -55,7 +55,7 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Ownership | 
         const record: Send = [key, msg, yield* nextId]
         return yield* owner === node.id
           ? appendTo(own, record)
-          : askOr(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
+          : askOrFallBack(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
       }),
 
       poll: Effect.fnUntraced(function* (request) {
@@ -115,7 +115,7 @@ const timeOut = (peer: NodeId): Effect.Effect<never, Timeout> =>
  * Returns a function that asks a peer, and also runs `fallback` if the peer refuses or does not answer within a second.
  * The first result counts. A peer that has failed to answer is not waited for again until it answers.
  */
-const makeAskOr = Effect.gen(function* () {
+const makeAskOrFallBack = Effect.gen(function* () {
   const duration = yield* Policy.DurableTimeout
   const silent = yield* Ref.make(HashSet.empty<NodeId>())
 

@@ -40,8 +40,11 @@ const Item = Schema.Union([Schema.Tuple([LamportOrder.Tick, Appends]), LamportOr
 type Item = typeof Item.Type
 
 /**
- * An element of a snapshot: an element of a list with its key's text and its offset, or a watermark. Stored snapshots
- * may also have the appends of a whole transaction with its position.
+ * An element of a snapshot. The field names are part of stored journals.
+ *
+ * - `seen`: an element of a list, with its key's text and its offset.
+ * - `promise`: a watermark.
+ * - `waiting`: the appends of a whole transaction, with its position. It is only read, never written.
  */
 const Element = Schema.Union([
   Schema.Struct({ seen: Schema.Tuple([Schema.String, Offset, Json]) }),

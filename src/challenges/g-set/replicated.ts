@@ -21,7 +21,7 @@ import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Timers } from "../../services/Timers.ts"
 import { fold, ifNew, toArray } from "../3-broadcast/GrowOnlySet.ts"
 
-const handlers = GrowOnlySet.toLayer(
+const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = GrowOnlySet.toLayer(
   Effect.gen(function* () {
     const elements = yield* Replicated.gossip("elements", fold)
     return {

@@ -52,20 +52,21 @@ export const push = (replica: Replica): void => {
       ReplicaLogs.drop(log, log.count)
     }
   }
-  const news = [...logs.all.keys()].filter(
+  /** The positions of the logs with new items that this node has to send. */
+  const grown = [...logs.all.keys()].filter(
     (position) => logs.all[position]!.count > before[position]! && (relays || own.includes(position))
   )
   const asked = settings.wantsConfirmation && targets.length > 0 ? oneOf(replica, targets) : undefined
-  if (branches !== undefined && news.length > 0) {
-    multicast(replica, targets, branches, runsFrom(replica, before, news), asked !== undefined)
+  if (branches !== undefined && grown.length > 0) {
+    multicast(replica, targets, branches, runsFrom(replica, before, grown), asked !== undefined)
     return watchHub(replica)
   }
   // If all targets receive a log directly from its node, its items are relayed to a few targets only, in case they were
   // lost.
   const isDirect = (position: number) => isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) === true
-  const spares = news.some(isDirect) ? someOf(replica, targets, maxSpares) : []
-  for (const target of news.length > 0 ? targets : []) {
-    const wanted = news.filter(
+  const spares = grown.some(isDirect) ? someOf(replica, targets, maxSpares) : []
+  for (const target of grown.length > 0 ? targets : []) {
+    const wanted = grown.filter(
       (position) => logs.newest[target.index] !== position && (!isDirect(position) || spares.includes(target))
     )
     const from = before.map((count, position) => Math.max(count, target.have[position] ?? 0))

@@ -62,6 +62,7 @@ export const make = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   const incoming = yield* Queue.unbounded<Message, Cause.Done>()
   const outgoing = yield* Queue.unbounded<Message>()
+  // Mutable, as in `PendingCalls`: a record of messages that only grows, and the fibers that wait for a reply.
   const sent: Array<Message> = []
   const waiting = new Map<string, Deferred.Deferred<Body>>()
   const lastId = yield* Ref.make(1000)

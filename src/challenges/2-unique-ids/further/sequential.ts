@@ -4,8 +4,10 @@
  * A node reserves one id per waiting request, one batch at a time, so each node has at most one update competing with
  * others. The store applies the reservations in one order, so no two of them overlap.
  *
- * Not guaranteed: any id without the store. A single id costs at least four messages, which is the price of a total
- * order. If a request times out, its id may be taken, and is skipped.
+ * Cost: a batch takes at least four messages, which is the price of a total order.
+ *
+ * Not guaranteed: any id without the store. If a request times out, or the network duplicates a compare-and-set, ids
+ * may be reserved and never returned, which leaves a gap.
  */
 import { Effect, type Layer, Option, Schema } from "effect"
 import { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"

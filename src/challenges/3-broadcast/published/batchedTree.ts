@@ -1,6 +1,7 @@
 /**
  * Batched tree: the tree of {@link joinTree}, but a node collects the values of its clients for a second and sends them
- * as one message, which the other nodes relay at once.
+ * as one message, which the other nodes relay at once. Each node repeats a batch until it is acknowledged, so
+ * partitions lose nothing.
  *
  * After emilioziniades/gossip-gloomers, 3e. A batch costs 2(n − 1) messages, however many values it contains. The price
  * is latency: a value waits half a second on average before its first hop.

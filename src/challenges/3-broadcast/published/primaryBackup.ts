@@ -19,12 +19,12 @@ import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
 import * as GrowOnlySet from "../GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
-import * as PeriodicSync from "./periodicSync.ts"
+import * as periodicSync from "./periodicSync.ts"
 
 export interface Options {
   /** Whether a backup repeats all of its values, or only those that some nodes are missing. */
   readonly repeat: "all" | "missing"
-  readonly sync: PeriodicSync.Receivers
+  readonly sync: periodicSync.Receivers
 }
 
 /** Sends a value to all nodes at once, and again from its backup. */
@@ -34,6 +34,7 @@ export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcS
       const node = yield* Node
       const timers = yield* Timers
       const { peers } = node
+      /** The values for which this node is the backup, since it last repeated them. */
       const entrusted = yield* Ref.make(Chunk.empty<Schema.Json>())
 
       const toAll = (values: Dissemination.Values) =>
@@ -63,7 +64,7 @@ export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcS
           Chunk.isEmpty(values) ? Effect.void : (repeat === "all" ? toAll : toSomeThatLack)(Chunk.toArray(values))
         )
       )
-      yield* PeriodicSync.every("6 seconds", sync, local)
+      yield* periodicSync.every("6 seconds", sync, local)
 
       return Effect.fnUntraced(function* (value) {
         const backup = yield* Random.nextIntBetween(0, peers.length, { halfOpen: true })

@@ -2,6 +2,8 @@
  * Vector-clock gossip: every 400 ms, a node sends its vector clock to a random half of the other nodes, as a heartbeat.
  * A node that has more values replies with those that the sender lacks.
  *
+ * Every heartbeat asks again for all missing values, so lost messages only delay them.
+ *
  * After a published solution of 3e, of which only the description is known: anti-entropy and nothing else. Heartbeats
  * cost n(n − 1)/2 messages each time, with or without load, and the replies up to as many again. The values of a node
  * travel in order, each to each node once or a few times. A node never learns when it may forget a value. A restarted

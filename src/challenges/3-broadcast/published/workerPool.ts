@@ -24,6 +24,7 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Disse
 
     const work = Effect.gen(function* () {
       const { to, values } = yield* Queue.take(queue)
+      // `delay` has a single step, so this timer fires once.
       const queueAgain = timers.recur("broadcast: queue again", delay, Queue.offer(queue, { to, values }))
       yield* node
         .call(Dissemination.AcknowledgedTell, to, { values }, { schedule: timeout })

@@ -41,9 +41,10 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | N
           const attempt = Effect.gen(function* () {
             const stored = yield* totals.readOption(key)
             const current = Option.getOrElse(stored, () => initial)
-            const known = HashMap.get(yield* Ref.get(outcomes), current.newest[node.id] ?? "")
-            if (Option.isSome(known)) {
-              return known.value
+            // An earlier attempt was applied if the store names it as the latest of this node.
+            const applied = HashMap.get(yield* Ref.get(outcomes), current.newest[node.id] ?? "")
+            if (Option.isSome(applied)) {
+              return applied.value
             }
             const [total, outcome] = Delta.addAll(kind, current.total, deltas)
             const name = yield* nextId

@@ -21,7 +21,7 @@ import type { Timers } from "../../../services/Timers.ts"
 import * as Delta from "../Delta.ts"
 import * as LogTotals from "./LogTotals.ts"
 
-const handlers = (kind: Delta.Kind) =>
+const handlers = (kind: Delta.Kind): Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> =>
   Counter.toLayer(
     Effect.gen(function* () {
       const totals = yield* Replicated.gossip(

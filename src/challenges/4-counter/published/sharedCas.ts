@@ -1,6 +1,6 @@
 /**
- * A counter in one key of `seq-kv`, without retries: every addition is sent to all nodes, and each tries the same
- * compare-and-set, from the sum that it knows to that sum plus the addition. It then counts the addition in any case.
+ * A counter in one key of `seq-kv`: every addition is sent to all nodes, and each tries the same compare-and-set once,
+ * from the sum that it knows to that sum plus the addition. It then counts the addition in any case.
  *
  * After emilioziniades/gossip-gloomers, whose author wondered why it works. The store always has the sum of the node
  * that wrote last. The next compare-and-set of that node succeeds, unless another node with the same sum was faster,

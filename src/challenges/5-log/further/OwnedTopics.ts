@@ -26,7 +26,7 @@ const Change = Schema.Union([
 ])
 type Change = typeof Change.Type
 
-/** A change, and the items of its node's earlier incarnations that precede it. */
+/** A change, which disks and messages call `news`, and the items of its node's earlier incarnations that precede it. */
 const Caused = Schema.Struct({ after: CausalOrder.After, news: Change })
 type Caused = typeof Caused.Type
 

@@ -116,7 +116,7 @@ const inOtherSegment = Schedule.forever.pipe(
   Schedule.while(({ input }) => input instanceof OtherSegment)
 )
 
-/** Whether the compare-and-set was refused. It may have been applied all the same, see above. */
+/** Whether the compare-and-set was refused. A duplicate of it may have been applied all the same. */
 const isRefusal = (error: RpcError): boolean => error.definite && !(error instanceof OtherSegment)
 
 /** A cache of the full segments of each log. It is emptied at a reconnection, since the store may have lost them. */

@@ -52,7 +52,7 @@ const after = ({ history }: Copy, count: number): ReadonlyArray<Appended> =>
     maxFetched
   )
 
-const leader = Kafka.toLayer(
+const leader: Layer.Layer<never, never, RpcServer | Node> = Kafka.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
     const copy = yield* Ref.make(empty)
@@ -72,7 +72,7 @@ const leader = Kafka.toLayer(
   })
 )
 
-const replicaOf = (leader: NodeId) =>
+const replicaOf = (leaderId: NodeId): Layer.Layer<never, never, RpcServer | Node | Timers> =>
   Kafka.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
@@ -80,15 +80,15 @@ const replicaOf = (leader: NodeId) =>
       const copy = yield* Ref.make(empty)
       const fetch = Effect.gen(function* () {
         const count = OffsetTree.nextOffset((yield* Ref.get(copy)).history)
-        const { records } = yield* node.call(Fetch, leader, { count }, { schedule })
+        const { records } = yield* node.call(Fetch, leaderId, { count }, { schedule })
         yield* Ref.update(copy, (all) => records.reduce(add, all))
       })
       yield* timers.recur("fetch records", schedule, fetch)
       return {
-        send: (request) => node.call(Kafka.send, leader, request),
+        send: (request) => node.call(Kafka.send, leaderId, request),
         poll: ({ offsets }) => Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(topics, offsets) })),
-        commit_offsets: (request) => node.call(Kafka.commit_offsets, leader, request),
-        list_committed_offsets: (request) => node.call(Kafka.list_committed_offsets, leader, request)
+        commit_offsets: (request) => node.call(Kafka.commit_offsets, leaderId, request),
+        list_committed_offsets: (request) => node.call(Kafka.list_committed_offsets, leaderId, request)
       }
     })
   )

@@ -36,13 +36,13 @@ import * as Startup from "../Startup.ts"
 import * as Topics from "../Topics.ts"
 import * as OwnedTopics from "./OwnedTopics.ts"
 
-const handlers = Kafka.toLayer(
+const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
     const ownerOf = yield* Ownership
     const nextId = yield* idGenerator
     const shared = yield* Replicated.gossip("log", OwnedTopics.fold, { outputCommit: true })
-    // Shorter than a forwarding node waits.
+    // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
     const caughtUp = yield* Startup.begin(shared.caughtUp, "800 millis")
     const canLoseRecords = (yield* Durability) !== "synced" && node.peers.length > 0
 

@@ -48,7 +48,7 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
     return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
   })
   const batches = yield* GroupCommit.bounded({
-    run: (txns: ReadonlyArray<Txn>) => Effect.timeoutOrElse(Policy.retry(attempt(txns), afterConflict), abandonment)
+    run: (txns: ReadonlyArray<Txn>) => Effect.timeoutOrElse(Policy.retry(attempt(txns), afterConflict), batchTimeout)
   })
   return Effect.fnUntraced(function* ({ txn }) {
     if (txn.some(([f]) => f !== "r")) {
@@ -80,7 +80,7 @@ const afterConflict = Schedule.spaced("1 millis").pipe(
 )
 
 /** A batch that waits for a value which the store has lost must not block the later batches for ever. */
-const abandonment = {
+const batchTimeout = {
   duration: "30 seconds",
   orElse: () => Effect.fail(new Timeout({ text: "the store has not answered" }))
 } as const

@@ -44,8 +44,8 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Txn.to
       const root = Option.getOrElse(yield* roots.readOption(rootKey), () => PagedLog.empty)
       const known = yield* Ref.get(state)
       const older = known.connection === (yield* currentConnection) ? known : noCopy
-      const { batches, pages } = PagedLog.since(root, older.root)
-      const read = yield* Effect.forEach(pages, ({ name }) => Cache.get(cache, name), { concurrency: "unbounded" })
+      const { batches, pages: newPages } = PagedLog.since(root, older.root)
+      const read = yield* Effect.forEach(newPages, ({ name }) => Cache.get(cache, name), { concurrency: "unbounded" })
       const registers = [...read, ...batches].map(({ writes }) => writes).reduce(Registers.write, older.registers)
       const copy: Copy = { root, registers, connection }
       yield* Ref.set(state, copy)
