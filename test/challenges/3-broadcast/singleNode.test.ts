@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, type Schema } from "effect"
 import { layer as singleNode } from "../../../src/challenges/3-broadcast/singleNode.ts"
-import { canonicalText } from "../../../src/protocol/Json.ts"
+import { canonicalText, parseJson } from "../../../src/protocol/Json.ts"
 import { anyJson } from "../../protocol/parsable.ts"
 import * as TestNode from "../../services/TestNode.ts"
 
@@ -41,7 +41,7 @@ describe("broadcast on a single node", () => {
     Effect.gen(function* () {
       const node = yield* TestNode.start(singleNode)
       for (const digits of ["9007199254740992", "9007199254740993", "9007199254740992"]) {
-        yield* node.ask({ type: "broadcast", message: JSON.rawJSON(digits) })
+        yield* node.ask({ type: "broadcast", message: parseJson(digits) })
       }
       const { messages } = yield* node.ask({ type: "read" })
       assert.strictEqual(canonicalText(messages as Schema.Json), "[9007199254740992,9007199254740993]")
