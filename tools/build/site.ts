@@ -276,7 +276,11 @@ const lines = (text: string): string =>
   `<pre class="lines"><code>${text.replaceAll(/^.*$/gm, (line) => `<span class="line">${unbroken(line, flagWithValue)}</span>`)}</code></pre>`
 
 /** The steps that the terminal shows for a program; none if its failure has no steps. */
-const figure = async ({ challenge, flags: { bin: _bin, ...flags }, program }: Written): Promise<string> => {
+const figure = async ({
+  challenge,
+  flags: { bin: _bin, simulated: _simulated, ...flags },
+  program
+}: Written): Promise<string> => {
   const files = { "node.mjs": program, "maelstrom.mjs": library }
   const test = { scenario: { challenge, flags }, program: { files } }
   const { conclusion, data: run } =

@@ -66,8 +66,11 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
   const lanes = lanesOf(steps, nodes, ending !== undefined && nodes.length <= maxLanes)
   let cut: Row["cut"] = []
   let down: Row["down"] = []
+  let position = 0
   const rows = steps.map((step): Row => {
-    const { event, message, node, position } = step
+    const { event, message, node } = step
+    // A step may be complete only after the next has begun, and variables must not seem to go back.
+    position = Math.max(position, step.position)
     if (event?.kind === "cut" || event?.kind === "heal") {
       cut = event.links
     } else if (event?.kind === "crash" || event?.kind === "restart") {

@@ -6,7 +6,7 @@ import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect, useMemo, useRef } from "preact/hooks"
 import { seconds } from "../../checkers/findings/Description.ts"
-import type { Change, Sent } from "../../explain/Explanation.ts"
+import type { Sent } from "../../explain/Explanation.ts"
 import type { Mark, Row, Strip } from "../data/Strip.ts"
 import { arrowKeys, classes } from "./attributes.ts"
 
@@ -67,7 +67,10 @@ export const StepsView = ({ onMarks, strip }: Props) => {
           <div class="row">
             <span class="remark">Before the first request</span>
             <div class="lanes">
-              <Beside lanes={lanes} of={(name) => start.filter(({ node }) => node === name).map(pill)} />
+              <Beside
+                lanes={lanes}
+                of={(name) => start.filter(({ node }) => node === name).map(({ text }) => pill(text))}
+              />
             </div>
           </div>
         )}
@@ -142,10 +145,20 @@ const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
   const effects = (name: string) => {
     const isHere = (each: { readonly node: string }) => each.node === name
     const held = isOpen ? variables.filter(isHere) : []
+    // Among many lanes, a pill may cover several wires.
+    const owner = lanes.length > 3 ? `${name}.` : ""
     return [
-      ...changes.filter(isHere).map(pill),
+      ...changes.filter(isHere).map(({ text }) => pill(`${owner}${text}`)),
       ...logged.filter(isHere).map(({ text }) => <samp>logs: {text}</samp>),
-      ...(held.length === 0 ? [] : [<div class="held">{held.map(variable)}</div>])
+      ...(held.length === 0
+        ? []
+        : [
+            <div class="held">
+              {held.map(({ name, text }) => (
+                <span key={name}>{unbroken(`${owner}${name} = ${text}`)}</span>
+              ))}
+            </div>
+          ])
     ]
   }
   return (
@@ -178,7 +191,7 @@ const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
       <div class="effects">
         <Beside lanes={lanes} of={effects} />
       </div>
-      {lanes.length === 0 && changes.map((change) => pill({ ...change, text: `${change.node}.${change.text}` }))}
+      {lanes.length === 0 && changes.map(({ node, text }) => pill(`${node}.${text}`))}
     </div>
   )
 }
@@ -209,9 +222,7 @@ const arrow = ({ fate }: Sent, from: number, to: number) => (
   />
 )
 
-const pill = ({ text }: Change) => <span class="pill">{unbroken(text)}</span>
-
-const variable = ({ name, text }: Row["variables"][number]) => <span key={name}>{unbroken(`${name} = ${text}`)}</span>
+const pill = (text: string) => <span class="pill">{unbroken(text)}</span>
 
 /** Keeps a value on the line of its equals sign. */
 const unbroken = (text: string): string => text.replace(" = ", " =\u00A0")
