@@ -26,10 +26,19 @@ const processes = [
 const sweeps = "workbench/test/**/*.sweep.test.ts"
 
 /** Every command line of the docs, as it is written there. */
-const docs = "workbench/test/docs/**/*.test.ts"
+const docs = "workbench/test/docs/docs.test.ts"
+
+/** The workbench's tests that simulate little or nothing. `npm test` runs them beside the tests of the solutions. */
+const quick = [
+  "workbench/test/architecture.test.ts",
+  "workbench/test/{data,docs,plan,record,workloads}/**/*.test.ts",
+  "workbench/test/cli/**/{surface,maelstromPage}.test.ts",
+  "examples/*.test.ts"
+]
 
 /** The projects of `npm run test:all`. */
 const longProjects = [
+  { name: "workbench", include: ["workbench/test/**/*.test.ts"], exclude: [slow, sweeps, ...quick, ...processes] },
   { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
   { name: "slow", include: [slow], globalSetup },
   { name: "docs", include: [docs], globalSetup },
@@ -37,7 +46,7 @@ const longProjects = [
   {
     name: "fibers",
     include: ["test/services/**/*.test.ts"],
-    exclude: ["test/services/storage/**"],
+    exclude: ["test/services/storage/**", slow],
     setupFiles: ["workbench/exports/fibers.ts"],
     repeats: Number(process.env["SEEDS"] ?? 3)
   },
@@ -48,8 +57,8 @@ const longProjects = [
 /** The project of `npm test`: tests that run within one process, in seconds. */
 const unit = {
   name: "unit",
-  include: ["test/**/*.test.ts", ...(hasWorkbench ? ["workbench/test/**/*.test.ts", "examples/*.test.ts"] : [])],
-  exclude: [slow, sweeps, docs, ...processes]
+  include: ["test/**/*.test.ts", ...(hasWorkbench ? quick : [])],
+  exclude: [slow, sweeps, docs]
 }
 
 export default defineConfig({
@@ -70,6 +79,9 @@ export default defineConfig({
     // Tests share no state, and a worker per file would load Effect 120 times.
     isolate: false,
     setupFiles: ["test/propertySeed.ts"],
-    projects: [unit, ...(hasWorkbench ? longProjects : [])].map((test) => ({ extends: true, test }))
+    projects: [unit, ...(hasWorkbench ? longProjects : [{ name: "slow", include: [slow] }])].map((test) => ({
+      extends: true,
+      test
+    }))
   }
 })
