@@ -5,7 +5,7 @@ import { adviceOn } from "../../../pages/apps/workshop/advice.ts"
 import * as NodeRun from "../../../pages/apps/workshop/NodeRun.ts"
 import * as ReportPage from "../../../pages/data/ReportPage.ts"
 import * as RunData from "../../../pages/data/RunData.ts"
-import type { Row, Strip } from "../../../pages/data/Strip.ts"
+import { make, type Row, type Strip } from "../../../pages/data/Strip.ts"
 import { execute, reportOf } from "../../../plan/execute.ts"
 import { type Flags, fromCommand } from "../../../plan/Scenario.ts"
 import { planOf } from "../../../plan/ScenarioPlan.ts"
@@ -300,6 +300,26 @@ describe("the strip of a whole run", () => {
       assert.match(linesOf(data.strip).at(-1)!, /⇒ text="Please echo \d+"/)
     })
   )
+})
+
+describe("the variables of a strip", () => {
+  it("do not go back at a step that was complete before the step above it", () => {
+    const step = { time: 0, node: "n0", text: "", changes: [], logged: [], notes: [], repeats: 0, isWrong: false }
+    const steps = [9, 5].map((position) => Object.assign({ position }, step))
+    const explanation = { title: "", start: [], steps, decisive: 0, leftOut: 0, facts: [], hints: [] }
+    const turns = [1, 8].map((position) => ({
+      node: "n0",
+      position,
+      timeNanos: 0,
+      logged: [],
+      variables: { position }
+    }))
+    const { rows } = make(
+      { name: "lost", message: "", operations: [], count: 1, messages: [], messagesLeftOut: 0, explanation },
+      { nodes: ["n0"], watch: { turns, sentFrom: new Map(), sources: new Map() } }
+    )!
+    assert.deepStrictEqual(rows.map(heldIn), [["n0.position = 8"], ["n0.position = 8"]])
+  })
 })
 
 describe("a failed run of a visitor's program", () => {
