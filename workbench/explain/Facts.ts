@@ -89,11 +89,19 @@ const knowledge = (context: Context, reach: Reach, answer: Traced, what: string)
     incoming.filter(({ message }) => message.src === from),
     arrived.filter(({ message }) => message.src !== from)
   ]
+  const copies = arrived
+    .filter((each) => reach.duplicated.has(each))
+    .map((each) =>
+      rows.findIndex((row) => eventsIn(row).some(({ order, traced }) => traced === each && order > each.receivedAt!))
+    )
+    .map((row) => (row < 0 ? undefined : row))
   const { at, hasChanges } = Reactions.of(run)
   const parts = [
     direct.length > 0
       ? `of the messages from ${from} to ${node}, ${tally(context, direct, answer)}.`
       : `${from} sent nothing to ${node} itself.`,
+    copies.length > 0 &&
+      `${copies.length} ${copies.length > 1 ? "messages" : "message"} to ${node} arrived more than once (${steps(copies)}).`,
     through.length > 0 &&
       `News could ${through.length < arrived.length ? "also" : "only"} come through ` +
         `${list([...new Set(through.map(({ message }) => message.src))].toSorted())} (${steps(through.map(rowOf))}).`,

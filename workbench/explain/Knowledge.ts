@@ -1,6 +1,6 @@
 /**
  * Which servers can have known of a request, by Lamport's happens-before: a server can know of it once a chain of
- * messages has led there from its node. The content of the messages does not matter.
+ * messages has led there from its node. The content of the nodes' messages does not matter.
  */
 import { isClient } from "../record/isClient.ts"
 import type { Traced } from "../record/Trace.ts"
@@ -14,6 +14,8 @@ export interface Reach {
   readonly remembering: ReadonlySet<string>
   /** The messages between servers that can carry the news, whatever their fate. */
   readonly carriers: ReadonlySet<Traced>
+  /** The carriers that arrived more than once. */
+  readonly duplicated: ReadonlySet<Traced>
 }
 
 /** Follows a request that has arrived, up to a position of the journal or until it `isDone`. */
@@ -26,17 +28,21 @@ export const reach = (
   const informed = new Map<string, Traced>([[request.message.dest, request]])
   const remembering = new Set<string>(informed.keys())
   const [carriers, fromMemory, restarts] = [new Set<Traced>(), new Set<Traced>(), new Set(trace.restarts)]
+  const duplicated = new Set<Traced>()
   for (let position = request.receivedAt! + 1; position < until; position++) {
     const { event, message } = journal[position]!
     const [traced, { dest, src }] = [trace.byId(message.id)!, message]
     if (event === "send" && restarts.has(traced)) {
       remembering.delete(dest)
-    } else if (event === "send" && informed.has(src) && !isClient(dest)) {
+    } else if (event === "send" && informed.has(src) && !isClient(dest) && !isMute(traced)) {
       carriers.add(traced)
       if (remembering.has(src)) {
         fromMemory.add(traced)
       }
     } else if (event === "recv" && carriers.has(traced) && trace.crashAt(dest, position) === undefined) {
+      if (position !== traced.receivedAt) {
+        duplicated.add(traced)
+      }
       if (fromMemory.has(traced)) {
         remembering.add(dest)
       }
@@ -45,8 +51,11 @@ export const reach = (
       }
     }
   }
-  return { request, informed, remembering, carriers }
+  return { request, informed, remembering, carriers, duplicated }
 }
+
+/** A store acknowledges every write in the same way, so that reply tells nothing about other nodes. */
+const isMute = ({ message }: Traced): boolean => message.src.endsWith("-kv") && message.body.type === "write_ok"
 
 /** The chain of messages that first led to a server. Empty if there is none, or if the server got the request. */
 export const chainTo = ({ informed, request }: Reach, server: string): ReadonlyArray<Traced> => {

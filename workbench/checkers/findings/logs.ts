@@ -35,13 +35,20 @@ const skip = {
   ]
 }
 
+/** Maelstrom also reports a skip if a record has several offsets, though the client may have missed nothing. */
+type SkipWithin = Step & Skip & { hasSeveralOffsets: boolean }
+
 const skipWithin = (f: string) => ({
-  ...skip,
+  headline: (facts: SkipWithin) => (facts.hasSeveralOffsets ? "One record, several offsets." : skip.headline),
+  remark: (facts: SkipWithin) =>
+    facts.hasSeveralOffsets ? `${canonical(facts.to)} has several offsets.` : skip.remark(facts),
+  questions: skip.questions,
   meaning: `The records of one ${f} leave out a record of the log.`,
-  sentence: (facts: Step & Skip & { hasSeveralOffsets: boolean }, { by }: Citations) =>
+  sentence: (facts: SkipWithin, { by }: Citations) =>
     `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
-    `${log(facts)} and skipped ${some(facts)}` +
-    (facts.hasSeveralOffsets ? `, as ${canonical(facts.to)} has several offsets` : "")
+    (facts.hasSeveralOffsets
+      ? `${log(facts)}. That counts as a skip, because ${canonical(facts.to)} has several offsets`
+      : `${log(facts)} and skipped ${some(facts)}`)
 })
 
 const backWithin = (f: string) => ({

@@ -59,6 +59,16 @@ describe("the facts about a write", () => {
       fact: "Between step 1 and the answer of n1, n0 sent nothing to n1 itself. News could only come through n2 (step 4)."
     },
     {
+      what: "sent a message that arrived twice",
+      between: ({ send }) => send("n0", "n1", news)(),
+      fact: "Between step 1 and the answer of n1, of the messages from n0 to n1, 1 arrived (step 3). 1 message to n1 arrived more than once (step 4)."
+    },
+    {
+      what: "wrote to a store to which the reader only wrote",
+      between: ({ store }) => [store.write("n0", "a", 7), store.write("n1", "b", 1)],
+      fact: "n1 cannot have known of step 1 when it answered. Messages led from there only to lin-kv."
+    },
+    {
       what: "told the reader, which then restarted",
       between: ({ fault, send }) => {
         send("c8", "n1", { type: "init" })

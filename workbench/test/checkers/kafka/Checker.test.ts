@@ -416,7 +416,7 @@ describe("Kafka", () => {
       assertAnomalies(verdict, ["duplicate", "int-poll-skip"])
       assert.strictEqual(
         evidenceFor(verdict, "int-poll-skip").message,
-        'One poll by process 0 went from record 1 straight to record 2 of log "k" and skipped 2, as 2 has several offsets.'
+        'One poll by process 0 went from record 1 straight to record 2 of log "k". That counts as a skip, because 2 has several offsets.'
       )
     })
 
