@@ -87,7 +87,7 @@ export const start = ({ originNanos, watch }: Run, rows: ReadonlyArray<Row>): Re
   })
 
 /** The record of a node's disk for its crash at this time. */
-export const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash | undefined =>
+const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash | undefined =>
   disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - time) < 1e3)
 
 const sentOf = ({ trace }: Run, traced: Traced, isNamed: boolean, asked?: string): Sent => {

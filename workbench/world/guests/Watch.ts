@@ -123,8 +123,8 @@ const handlingNanos = 50e6
 /** A process may log without end. */
 const maxLogTurns = 50_000
 
-/** The number of log lines that a step shows for a node. */
-export const maxLoggedLines = 6
+/** The number of log lines of a process that a turn keeps. */
+const maxLoggedLines = 6
 
 const isLibrary = /node_modules|\bmaelstrom\.\w+$|\.json$/
 
