@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Exit, Fiber, Schema } from "effect"
+import { Clock, Duration, Effect, Exit, Fiber, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../src/services/PendingCalls.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { settle } from "./settle.ts"
+import { settle, withTime } from "./settle.ts"
 
 const Call = Schema.Struct({
   startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
@@ -64,6 +64,31 @@ describe("a call", () => {
           }
         }
       })
+  )
+
+  it.effect.each([
+    { direction: "back", millis: -10_000 },
+    { direction: "forward", millis: 10_000 }
+  ])("is repeated until its timeout, even if the wall clock is set $direction", ({ millis }) =>
+    Effect.gen(function* () {
+      const clock = yield* Clock.Clock
+      const wallMillis = () => clock.currentTimeMillisUnsafe() + (clock.currentTimeMillisUnsafe() < 1_000 ? 0 : millis)
+      const wrongClock = Object.create(clock, {
+        currentTimeMillisUnsafe: { value: wallMillis },
+        currentTimeMillis: { value: Effect.sync(wallMillis) }
+      })
+      const sent: Array<number> = []
+      const call = makePendingCalls()
+        .call("read from lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
+        .pipe(
+          Policy.idempotent,
+          Effect.provideService(Policy.Resend, Schedule.spaced("1500 millis")),
+          Effect.provideService(Clock.Clock, wrongClock)
+        )
+      assert.strictEqual((yield* withTime(Effect.flip(call)))._tag, "Timeout")
+      assert.deepStrictEqual(sent, [0, 1_500, 3_000])
+      assert.strictEqual(clock.currentTimeMillisUnsafe(), 4_000)
+    })
   )
 
   it.effect("waits forever if the timeout is infinite", () =>

@@ -1,6 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Duration, Effect } from "effect"
-import { layer } from "../../../src/challenges/5-log/sharded.ts"
+import { Array, Duration, Effect, Layer } from "effect"
+import { Ownership, rendezvous } from "../../../src/challenges/5-log/Ownership.ts"
+import { handlers, layer } from "../../../src/challenges/5-log/sharded.ts"
+import { StoredLogs } from "../../../src/challenges/5-log/StoredLog.ts"
+import * as Topics from "../../../src/challenges/5-log/Topics.ts"
+import { TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import type { TestBody, TestPeer } from "../../../src/services/Transport.ts"
 import { askWithTime } from "../../services/askWithTime.ts"
@@ -207,6 +211,27 @@ describe("a log whose owner is silent", () => {
       assert.deepStrictEqual([sent.offset, late.type, late.offset], [0, "forward_send_ok", 0])
       assert.strictEqual((yield* askWithTime(slow, { type: "send", key: foreign, msg: "next" })).offset, 1)
     })
+  )
+
+  it.effect(
+    "fails a send with a timeout if the queue for the store is full, because the owner may have stored it",
+    () =>
+      Effect.gen(function* () {
+        const full = Effect.fail(new TemporarilyUnavailable({ text: "too many requests are already waiting" }))
+        const fullLog = { topics: Effect.succeed(Topics.empty), catchUp: full, append: () => full, commit: () => full }
+        const overloaded = Layer.provide(handlers, [
+          Ownership.layer(rendezvous),
+          Layer.succeed(StoredLogs, () => fullLog)
+        ])
+        const cluster = yield* TestCluster.start((id) => (id === "n0" ? layer : overloaded))
+        const key = keyOf("n0", cluster.nodeIds)
+        yield* cluster.lose(({ dest, src }) => src === "n0" && dest === "n1")
+
+        const error = yield* Effect.flip(cluster.call("n1", Kafka.send, { key, msg: "m" }))
+        const { msgs } = yield* cluster.call("n0", Kafka.poll, { offsets: { [key]: 0 } })
+        assert.deepStrictEqual(msgs, { [key]: [[0, "m"]] })
+        assert.strictEqual(error._tag, "Timeout")
+      })
   )
 
   it.effect("eventually shows on its owner the records that another node appended", () =>
