@@ -10,7 +10,8 @@ import { Snapshot } from "./Persistent.ts"
 import { Entry, Position } from "./RaftLog.ts"
 import { RequestId } from "./Sessions.ts"
 
-const { Natural } = Schema
+// Not destructured: the bundler would then keep all of `Schema`, and every node would start more slowly.
+const Natural = Schema.Natural
 
 /** The numbered reads of a node's incarnation, up to a given number. */
 const ReadRange = Schema.Struct({ incarnation: Incarnation, upTo: Natural })
