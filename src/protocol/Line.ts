@@ -45,17 +45,24 @@ export const decodeMessage = (text: string): Exit.Exit<Message, unknown> => {
     return Exit.fail(tooLong)
   }
   // Cheaper than the exception of the parser, for a flood of garbage.
-  if (!beginsObject.test(text)) {
+  if (!text.startsWith("{") && !beginsObject.test(text)) {
     return Exit.fail("not a JSON object")
   }
-  const json = Result.try(() => parseJson(text))
-  return Result.isSuccess(json) ? decodeJson(json.success) : Exit.fail("not JSON")
+  try {
+    return decodeJson(parseJson(text))
+  } catch {
+    return Exit.fail("not JSON")
+  }
 }
 
 /** Fails if the receiver would drop the text because of its length, or if the body is not JSON. */
 export const encodeMessage = (message: Message): Result.Result<string, unknown> => {
-  const text = Result.try(() => JSON.stringify(message))
-  return Result.isSuccess(text) && text.success.length > Limits.maxLineLength ? Result.fail(tooLong) : text
+  try {
+    const text = JSON.stringify(message)
+    return text.length > Limits.maxLineLength ? Result.fail(tooLong) : Result.succeed(text)
+  } catch (error) {
+    return Result.fail(error)
+  }
 }
 
 /** The error in place of a reply that cannot be sent. It is indefinite, because the request has been executed. */

@@ -34,12 +34,16 @@ export class LocalLogs extends Context.Service<
 
       const apply = (change: Change): void => {
         if (isList(change)) {
-          const log = logs.get(change[0]) ?? []
+          const log = logs.get(change[0]) ?? create(change[0])
           log.push([log.length, change[1]])
-          logs.set(change[0], log)
         } else {
           higher(change).forEach(([key, offset]) => committed.set(key, offset))
         }
+      }
+      const create = (key: string): Array<Entry> => {
+        const log: Array<Entry> = []
+        logs.set(key, log)
+        return log
       }
       const higher = (offsets: Offsets) =>
         Object.entries(offsets).filter(([key, offset]) => offset > (committed.get(key) ?? -1))
@@ -52,15 +56,16 @@ export class LocalLogs extends Context.Service<
 
       /** Decides on a result and perhaps a change, which is applied and recorded. */
       const step = <A>(decide: () => readonly [A, Option.Option<Change>]): Effect.Effect<A, RpcError> =>
-        journal
-          .appendIf(() => {
+        Effect.tap(
+          journal.appendIf(() => {
             const decision = decide()
             if (Option.isSome(decision[1])) {
               apply(decision[1].value)
             }
             return decision
-          })
-          .pipe(Effect.tap(journal.durable))
+          }),
+          journal.durable
+        )
       const read = <A>(get: () => A): Effect.Effect<A, RpcError> => Effect.tap(Effect.sync(get), journal.durable)
 
       return LocalLogs.of({

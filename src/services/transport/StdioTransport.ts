@@ -38,11 +38,17 @@ export const make: Effect.Effect<Connection, never, Stdio.Stdio | Scope.Scope> =
           Effect.andThen(
             message.body.in_reply_to === undefined
               ? Effect.void
-              : Effect.sync(() => void write(Line.asUnwritable(message, error)))
+              : Effect.sync(() => void sendUnsafe(Line.asUnwritable(message, error)))
           )
         )
     })
-  const write = (message: Message) => Result.map(Line.encodeMessage(message), output.writeUnsafe)
+  const sendUnsafe = (message: Message): boolean => {
+    const line = Line.encodeMessage(message)
+    if (Result.isSuccess(line)) {
+      output.writeUnsafe(line.success)
+    }
+    return Result.isSuccess(line)
+  }
 
   return {
     run: (onMessage) =>
@@ -53,7 +59,7 @@ export const make: Effect.Effect<Connection, never, Stdio.Stdio | Scope.Scope> =
         Effect.raceFirst(output.awaitClosed)
       ),
     send: (message) => Effect.suspend(() => send(message)),
-    sendUnsafe: (message) => Result.isSuccess(write(message))
+    sendUnsafe
   }
 })
 
@@ -64,8 +70,7 @@ const linesOf = <E>(input: Stream.Stream<Uint8Array, E>): Stream.Stream<Line.Lin
     Stream.mapAccum(
       (): Line.Line => "",
       (unfinished, text) => {
-        const [first = "", ...others] = text.split("\n")
-        const lines = [Line.append(unfinished, first), ...others]
+        const lines = text.split("\n").map((piece, at) => (at === 0 ? Line.append(unfinished, piece) : piece))
         return [lines.at(-1) ?? "", lines.slice(0, -1)]
       },
       { onHalt: (unfinished) => (unfinished === "" ? [] : [unfinished]) }
@@ -126,7 +131,7 @@ const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.R
     Stream.mapArray(joinLines),
     Stream.tap(({ length }) =>
       Effect.suspend(() => {
-        MutableRef.set(written, written.current + length)
+        written.current += length
         return waiting() < maxWaiting ? room.open : Effect.void
       })
     ),
@@ -153,7 +158,7 @@ const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.R
     writeUnsafe: (text) => {
       const line = `${text}\n`
       if (Queue.offerUnsafe(lines, line)) {
-        MutableRef.set(queued, queued.current + line.length)
+        queued.current += line.length
         if (waiting() >= maxWaiting) {
           room.closeUnsafe()
         }
