@@ -55,6 +55,9 @@ const nested = (levels: number) => JSON.parse("[".repeat(levels) + "]".repeat(le
 
 const typesOf = (cluster: TestCluster.TestCluster) => cluster.sent.map(({ body }) => body.type)
 
+/** Tests of a limit take seconds, so the project `fibers` does not repeat them. */
+const once = { repeats: 0 }
+
 describe("a command", () => {
   it.effect("is applied once at every node, although its first proposal and its commit are lost", () =>
     Effect.gen(function* () {
@@ -153,13 +156,16 @@ describe("a command", () => {
     })
   )
 
-  it.effect("is refused if it is too long for a message", () =>
-    Effect.gen(function* () {
-      const { submit } = yield* start({ nodes: 1 })
-      const longest = "x".repeat(maxLineLength - (4 << 20) - '""'.length)
-      assert.strictEqual(yield* withTime(submit("n0", `${longest}x`)), "MalformedRequest")
-      assert.strictEqual(yield* withTime(submit("n0", longest)), 1)
-    })
+  it.effect(
+    "is refused if it is too long for a message",
+    () =>
+      Effect.gen(function* () {
+        const { submit } = yield* start({ nodes: 1 })
+        const longest = "x".repeat(maxLineLength - (4 << 20) - '""'.length)
+        assert.strictEqual(yield* withTime(submit("n0", `${longest}x`)), "MalformedRequest")
+        assert.strictEqual(yield* withTime(submit("n0", longest)), 1)
+      }),
+    once
   )
 
   it.effect("is skipped by all nodes if its schema cannot decode it, and its client gets an error", () =>
@@ -179,21 +185,24 @@ describe("a command", () => {
 })
 
 describe("the clients that wait at a node", () => {
-  it.effect.each(["submit", "upToDate"] as const)("are limited, and a further one is refused at once: %s", (kind) =>
-    Effect.gen(function* () {
-      const started = yield* start({ settings: Layer.succeed(Policy.RpcTimeout, Duration.infinity) })
-      yield* started.cluster.isolate("n1")
-      const request = () => inBackground<unknown>(started[kind]("n1", 1))
-      const waiting = yield* Effect.forEach(Array.range(1, maxQueuedRequests), request)
-      const further = yield* request()
-      yield* settle
-      assert.deepStrictEqual(further.pollUnsafe(), Exit.succeed("TemporarilyUnavailable"))
-      assert.isTrue(waiting.every((fiber) => fiber.pollUnsafe() === undefined))
-      yield* Effect.andThen(Fiber.interrupt(waiting[0]!), settle)
-      const next = yield* request()
-      yield* settle
-      assert.isUndefined(next.pollUnsafe())
-    })
+  it.effect.each(["submit", "upToDate"] as const)(
+    "are limited, and a further one is refused at once: %s",
+    (kind) =>
+      Effect.gen(function* () {
+        const started = yield* start({ settings: Layer.succeed(Policy.RpcTimeout, Duration.infinity) })
+        yield* started.cluster.isolate("n1")
+        const request = () => inBackground<unknown>(started[kind]("n1", 1))
+        const waiting = yield* Effect.forEach(Array.range(1, maxQueuedRequests), request)
+        const further = yield* request()
+        yield* settle
+        assert.deepStrictEqual(further.pollUnsafe(), Exit.succeed("TemporarilyUnavailable"))
+        assert.isTrue(waiting.every((fiber) => fiber.pollUnsafe() === undefined))
+        yield* Effect.andThen(Fiber.interrupt(waiting[0]!), settle)
+        const next = yield* request()
+        yield* settle
+        assert.isUndefined(next.pollUnsafe())
+      }),
+    once
   )
 })
 
@@ -247,11 +256,14 @@ describe("a node", () => {
       yield* cluster.heal
       assert.strictEqual(yield* withTime(upToDate("n2")), "ok")
       assert.include(typesOf(cluster), "list InstallSnapshot")
-      assert.deepStrictEqual(lists["n2"], items)
+      // The submissions are concurrent, so the log decides their order.
+      const ordered = lists["n0"]!
+      assert.sameMembers([...ordered], items)
+      assert.deepStrictEqual(lists["n2"], ordered)
       yield* cluster.isolate("n2")
       yield* cluster.restart("n2")
       assert.isAtLeast(lists["n2"]!.length, 999)
-      assert.deepStrictEqual(lists["n2"], items.slice(0, lists["n2"]!.length))
+      assert.deepStrictEqual(lists["n2"], ordered.slice(0, lists["n2"]!.length))
     })
   )
 })
