@@ -51,7 +51,7 @@ describe.each([
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 1, durability: "synced" })
       const ask = (number: number) => cluster.node("n0").ask(write(number))
-      yield* withTime(Effect.forEach(numbers.slice(0, -1), ask, { concurrency: "unbounded" }))
+      yield* withTime(Effect.forEach(numbers.slice(0, -1), ask))
       yield* withTime(ask(1_000))
       yield* cluster.restart("n0")
       assert.deepInclude(yield* cluster.ask("n0", read), reply)
