@@ -52,7 +52,9 @@ const target = { target: "node20" } as const
  */
 const node: Plugin = {
   name: "node",
-  resolveId: (source) => (source.endsWith("/startNode.ts") ? { id: "./glomers-node.mjs", external: true } : undefined),
+  // Only for `main.ts`. The command `node` shares errors and services with the command line, so it needs their bundle.
+  resolveId: (source) =>
+    source === "./commands/node/startNode.ts" ? { id: "./glomers-node.mjs", external: true } : undefined,
   async generateBundle() {
     const { output } = await build({
       input: join(import.meta.dirname, "workbench/cli/commands/node/startNode.ts"),

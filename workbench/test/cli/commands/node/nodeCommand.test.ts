@@ -47,11 +47,14 @@ layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) =
       const node = yield* start(["node", "5b"], { env })
       yield* node.write(init + line({ type: "poll", msg_id: 2, offsets: {} }))
       // The node first reads its stored log.
-      const { msg_id } = (yield* node.message).body
-      const missing = { type: "error", in_reply_to: msg_id, code: 20, text: "key does not exist" }
-      yield* node.write(`${JSON.stringify({ src: "lin-kv", dest: "n1", body: missing })}\n`)
-      const replies = [yield* node.message, yield* node.message]
-      assert.deepStrictEqual(replies[1]?.body, { type: "poll_ok", in_reply_to: 2, msgs: {} } as never)
+      let next = yield* node.message
+      while (next.dest === "lin-kv") {
+        const missing = { type: "error", in_reply_to: next.body.msg_id, code: 20, text: "key does not exist" }
+        yield* node.write(`${JSON.stringify({ src: "lin-kv", dest: "n1", body: missing })}\n`)
+        next = yield* node.message
+      }
+      assert.strictEqual(next.body.type, "init_ok")
+      assert.deepStrictEqual((yield* node.message).body, { type: "poll_ok", in_reply_to: 2, msgs: {} } as never)
     })
   )
 
