@@ -89,7 +89,8 @@ const isUntraceable = ({ cited, proof: { answer, calls }, reaches }: Subject): b
  * The messages that are always shown. If a large run has no write to follow, they include the first message to the
  * answering node that was lost, and the last messages that reached it.
  */
-const pinnedOf = ({ trace }: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
+const pinnedOf = (run: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
+  const { trace } = run
   const { answer, isSmall, requests } = proof
   const isNews = (each: Traced) =>
     each.message.dest === answer!.message.src && each.position < answer!.position && isBetweenServers(each)
@@ -97,7 +98,8 @@ const pinnedOf = ({ trace }: Run, { cited, proof, reaches }: Subject): ReadonlyS
   const lost = news.find((each) => trace.fateOf(each).kind === "lost")
   const arrived = news.filter(({ receivedAt = Infinity }) => receivedAt < answer!.position).slice(-3)
   const replies = requests.flatMap((each) => trace.replyTo(each) ?? [])
-  return new Set([...requests, ...replies, ...cited, ...arrived, ...(lost ? [lost] : [])])
+  const missed = isSmall ? [] : Stores.missedWrites(run, proof)
+  return new Set([...requests, ...replies, ...cited, ...missed, ...arrived, ...(lost ? [lost] : [])])
 }
 
 const shownAt = (each: Traced): number =>

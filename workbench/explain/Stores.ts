@@ -29,6 +29,19 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   return (related.find(({ newer }) => !same(newer.value, newer.last!.value)) ?? related[0])?.reason
 }
 
+/** The reads of a wrong operation that came too early for a write of the proof to the same key, with those writes. */
+export const missedWrites = (run: Run, { blamed, changing }: Proof): ReadonlyArray<Traced> => {
+  const during = (calls: ReadonlyArray<Call>) => accessesOf(run).filter(({ asked }) => isDuring(run, calls, asked))
+  const writes = during(changing).filter(({ isRead }) => !isRead)
+  return during(blamed)
+    .flatMap(({ answer, asked, isRead, place }) => {
+      const write = writes.find((each) => isRead && same(each.place, place) && each.answer.position > answer.position)
+      return write === undefined ? [] : [[asked, answer, write.asked]]
+    })
+    .slice(-3)
+    .flat()
+}
+
 /** Whether a store gave an old value to a node during a wrong operation. */
 export const hasStaleRead = (run: Run, proof: Proof): boolean => staleReadIn(run, proof) !== undefined
 

@@ -158,6 +158,27 @@ describe("the steps of a large run", () => {
   })
 })
 
+describe("the steps of a large run with a store", () => {
+  it("show the read of the wrong operation that came before the write of the same key", () => {
+    const { ask, call, explain, store } = script("broadcast")
+    Array.from({ length: 20 }, () => call(0, { type: "read" }, null, { messages: [] }, []))
+    let read: Operation | undefined
+    const sent = call(0, { type: "broadcast", message: 7 }, 7, {}, 7, {}, () => {
+      read = call(1, { type: "read" }, null, { messages: [] }, [], {}, () => {
+        Array.from({ length: 40 }, (_, key) => ask("n1", "lin-kv", { type: "read", key }, { type: "error", code: 20 }))
+        ask("n0", "lin-kv", { type: "write", key: 30, value: 7 }, { type: "write_ok" })
+        store.read("n1", "other", 0)
+      })
+    })
+    const facts = { node: "n1", value: 7, known: sent.index, began: read!.index, alike: undefined }
+    const { steps } = explain({ kind: "lost", wasAcknowledged: true, ...facts }, [sent, read!]).explanation!
+    assert.include(
+      steps.map(({ message }) => message?.text),
+      "read 30"
+    )
+  })
+})
+
 const operation = (index: number, type: Operation["type"]): Operation => ({
   index,
   time: index,

@@ -136,10 +136,9 @@ const namesIn = (source: string): ReadonlyArray<string> =>
     for (let before = ""; before !== flat;) {
       ;[before, flat] = [flat, flat.replaceAll(/\([^()]*\)|\[[^[\]]*\]|\{[^{}]*\}|<[^<>=]*>/g, "")]
     }
-    return Array.from(
-      flat.split(/[([{;`]/)[0]!.matchAll(/(?:^|,)\s*([a-z_$][\w$]*)\s*(?=[=,:]|$)/gi),
-      ([, name]) => name!
-    )
+    const [first, ...further] = flat.split(/[([{`]/)[0]!.split(";")
+    const lists = [first].concat(further.map((statement) => /^\s*(?:const|let|var)\s+(.*)/.exec(statement)?.[1]))
+    return Array.from(lists.join().matchAll(/(?:^|,)\s*([a-z_$][\w$]*)\s*(?=[=,:]|$)/gi), ([, name]) => name!)
   }).flat()
 
 const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)(?!.*(?:new Node\b|require\())([\w$].*)/gm

@@ -79,10 +79,10 @@ describe("a watched run", () => {
 describe("the variables of a watched run", () => {
   it.effect('include all of a declaration, and tell the keys 8 and "8" of a Map apart', () =>
     Effect.gen(function* () {
-      const declared = `let a = Math.max(1, 2), b = "x, y = 1", c\nconst keys = new Map([[8, 1], ["8", 2]]), f = (p, q) => p\n`
+      const declared = `let a = Math.max(1, 2), b = "x, y = 1", c\nconst keys = new Map([[8, 1], ["8", 2]]), f = (p, q) => p; let d = 4\n`
       const watch = Watch.make()
       yield* run(BrowserScript.program({ "node.mjs": `${source()}\n${declared}`, "maelstrom.mjs": library }), watch)
-      assert.deepInclude(watch.turns.at(-1)!.variables, { a: 2, b: "x, y = 1", keys: { 8: 1, '"8"': 2 } })
+      assert.deepInclude(watch.turns.at(-1)!.variables, { a: 2, b: "x, y = 1", d: 4, keys: { 8: 1, '"8"': 2 } })
       assert.doesNotHaveAnyKeys(watch.turns.at(-1)!.variables, ["y", "q"])
     })
   )
