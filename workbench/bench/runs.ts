@@ -10,7 +10,7 @@ import { challenges } from "../../src/challenges/registry.ts"
 import { open } from "../test/pages/Browser.ts"
 
 /** Parts of a report that are for use, not for show. */
-const tools = "header, footer, button, section:has(.command), .fold.messages, .fold:not([open])"
+const tools = "header, footer, button:not(.strip *), section:has(.command), .fold.messages, .fold:not([open])"
 
 export const runs = Command.make(
   "runs",
