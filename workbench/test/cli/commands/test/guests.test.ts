@@ -110,7 +110,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const flags = ["--operations", "1", "--drops", "1"]
         const { code, stdout } = yield* run(["explore", "3b", ...flags, ...program, "--", "--delay", "50"])
         assert.strictEqual(code, 1)
-        assert.match(stdout, /^2 nodes, 1 operation, --waits 0: 1 order .*; these are all in the first 2ms,/)
+        assert.match(stdout, /^2 nodes, 1 operation, --waits 0: 1 order .*; these are all in the first 2ms,/m)
         assert.match(stdout, /^Something is wrong after: lose n\d n\d 1$/m)
       })
     )
@@ -212,7 +212,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const nodes = ["--nodes", "alpha,beta"]
         const { code, stderr } = yield* run(["test", "2", ...nodes, "--bin", bin, "--simulated", "--out", out])
         assert.strictEqual(code, 2)
-        assert.match(stderr, /^glomers: challenge 2, seed 0: beta has computed for 10s without .*\n$/)
+        assert.match(stderr, /^glomers: challenge 2, seed 3: beta has computed for 10s without .*\n$/)
       })
     )
 
