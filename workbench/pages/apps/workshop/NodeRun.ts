@@ -159,7 +159,8 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
   tests = officialTests
 ) {
   for (let seed = 0; seed < tests; seed++) {
-    const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
+    // The first test has the usual seed of its challenge.
+    const scenario: Scenario = { challenge, flags: { strict: "true", ...(seed > 0 && { seed: String(seed) }) } }
     const test = function* (plan: TestPlan) {
       // Official tests are exempt from the limit of a run's size.
       const record = yield* execute(plan, { guard: calm })

@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
-import { bodyLength } from "../../../pages/data/PageData.ts"
+import { bodyLength, inFlight } from "../../../pages/data/PageData.ts"
 import type { Answer } from "../../../pages/apps/workshop/Answer.ts"
 import * as Markdown from "../../docs/Markdown.ts"
 import { browserPath, open } from "../../pages/Browser.ts"
@@ -121,7 +121,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   }
 })
 
-/** The messages of a run as lines: the time of sending, the latency, and the body. */
+/** The messages of a run without faults as lines: the time of sending, the latency, and the body. */
 const messagesIn = (stored: string): ReadonlyArray<string> => {
   const entries = stored
     .trim()
@@ -133,7 +133,13 @@ const messagesIn = (stored: string): ReadonlyArray<string> => {
   return entries
     .filter(({ event }) => event === "send")
     .map(({ message: { body, dest, id, src }, time }) =>
-      lineOf(src, dest, time / 1000, received.has(id) ? (received.get(id) - time) / 1000 : -1, JSON.stringify(body))
+      lineOf(
+        src,
+        dest,
+        time / 1000,
+        received.has(id) ? (received.get(id) - time) / 1000 : inFlight,
+        JSON.stringify(body)
+      )
     )
 }
 
