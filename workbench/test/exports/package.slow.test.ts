@@ -130,7 +130,7 @@ describe("the package", () => {
         const { folder } = yield* Project
         assert.match(
           yield* run(folder, "node_modules/.bin/vitest", "run", "--exclude", "written/**"),
-          /Tests .*8 passed/
+          /Tests .*14 passed/
         )
       })
     )
