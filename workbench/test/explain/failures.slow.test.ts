@@ -140,7 +140,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       shows: [
         /The steps that lead to it\. \d{3,} other steps are left out:/,
         /n0 → n4 tell 0 LOST/,
-        /✗ 1\d .* WRONG: 0 is missing/
+        /✗ 1\d .*\s+WRONG: 0 is missing/
       ],
       omits: /smallest/
     }
