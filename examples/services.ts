@@ -1,6 +1,6 @@
 /** A small use of each service of a node. The manual's page on the services quotes them. */
 import { Duration, Effect, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { LinKv, Node, type NodeId, Policy, Rpc, Timers } from "glomers"
+import { LinKv, Node, type NodeId, Policy, Rpc, type RpcError, Timers } from "glomers"
 
 export const Ping = Rpc.make("ping", { reply: { from: Schema.String } })
 
@@ -11,14 +11,19 @@ export const answerPings = Effect.gen(function* () {
 })
 
 /** Sends at 0, 100 and 300 ms, and fails with `Timeout` at 700 ms. */
-export const ping = Effect.fn("ping")(function* (peer: NodeId) {
+export const ping = Effect.fn("ping")(function* (
+  peer: NodeId
+): Effect.fn.Return<{ readonly from: string }, RpcError.RpcError, Node> {
   const node = yield* Node
   const schedule = Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))
   return yield* node.call(Ping, peer, {}, { schedule })
 })
 
 /** Appends to a list by compare-and-set, and starts over if another node was faster. */
-export const append = Effect.fn("append")(function* (key: string, item: number) {
+export const append = Effect.fn("append")(function* (
+  key: string,
+  item: number
+): Effect.fn.Return<ReadonlyArray<number>, RpcError.RpcError, LinKv> {
   const lists = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
   return yield* lists.update(key, Option.match({ onNone: () => [item], onSome: (list) => [...list, item] }))
 })
