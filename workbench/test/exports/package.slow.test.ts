@@ -88,17 +88,24 @@ describe("the package", () => {
     it.effect("passes publint and are-the-types-wrong", () =>
       Effect.gen(function* () {
         const { tarball } = yield* Project
-        yield* run("tools", "npm", "ci", "--no-audit", "--no-fund")
-        yield* run("tools", "node_modules/.bin/publint", tarball, "--strict")
+        yield* run("tools/inspect", "npm", "ci", "--no-audit", "--no-fund")
+        yield* run("tools/inspect", "node_modules/.bin/publint", tarball, "--strict")
         // The package has no CommonJS, and Node 10's resolution ignores `exports`.
-        yield* run("tools", "node_modules/.bin/attw", tarball, "--profile", "esm-only")
+        yield* run("tools/inspect", "node_modules/.bin/attw", tarball, "--profile", "esm-only")
       })
     )
 
     it.effect("includes API documentation", () =>
       Effect.gen(function* () {
         const { folder } = yield* Project
-        yield* run(".", "tools/node_modules/.bin/typedoc", "--options", "tools/typedoc.json", "--out", `${folder}/api`)
+        yield* run(
+          ".",
+          "tools/inspect/node_modules/.bin/typedoc",
+          "--options",
+          "tools/inspect/typedoc.json",
+          "--out",
+          `${folder}/api`
+        )
       })
     )
 

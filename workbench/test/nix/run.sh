@@ -47,7 +47,7 @@ fi
 
 # The checkout, without what git ignores: Nix copies all of a folder into its store.
 mkdir "$home/glomers"
-tar -c --exclude=./.git --exclude=./node_modules --exclude=./tools/node_modules --exclude=./dist --exclude=./lib --exclude=./store . | tar -x -C "$home/glomers"
+tar -c --exclude=./.git --exclude=./node_modules --exclude=./tools/inspect/node_modules --exclude=./dist --exclude=./lib --exclude=./store . | tar -x -C "$home/glomers"
 flake=path:$home/glomers
 
 # Not a word about each file evaluated, nor that the lock file is not written because its nixpkgs is overridden.
