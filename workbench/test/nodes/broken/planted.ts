@@ -89,8 +89,9 @@ const sendingBeforeSync = (right: NodeLayer): NodeLayer =>
       let synced: Effect.Effect<void, StorageError> = Effect.void
       const open: Storage["Service"]["open"] = (name, record) =>
         Effect.map(storage.open(name, record), ({ log, recovered }) => {
-          synced = log.sync
-          const early = { ...log, sync: Effect.asVoid(Effect.forkDetach(log.sync)) }
+          // The disk is slower than the network, so a crash can erase what a peer has received.
+          synced = Effect.delay(log.sync, "300 millis")
+          const early = { ...log, sync: Effect.asVoid(Effect.forkDetach(synced)) }
           return { log: Object.defineProperty(early, "length", { get: () => log.length }), recovered }
         })
       const confirm =
@@ -492,7 +493,7 @@ export const bugs: ReadonlyArray<Bug> = [
     bug: "reports an unconfirmed write as definitely failed",
     test:
       "lin-kv --strict --availability 0 --nemesis partition --nemesis-interval 4 --time-limit 20 " +
-      "--rate 100 --concurrency 10n --search random",
+      "--rate 100 --concurrency 10n --latency 50 --search random",
     finds: "nonlinearizable",
     plant: (right) => alter(KeyValue.cas, unconfirmedAsFailed)(alter(KeyValue.write, unconfirmedAsFailed)(right))
   },

@@ -38,7 +38,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "4-plus-again": /count twice\?$/,
   "5a-highest": "valid",
   "5b-1": /^Where does a node look for the records of a log/,
-  "5b-3": /even if another client has committed a lower one\?$/,
+  "5b-3": /even if a lower one was committed since\?$/,
   "5b-even-odd": /did it get that record only after a later one\?$/,
   // The program misses the workshop's limit, and in some runs an earlier commit replaces a later commit.
   "5c-store": /^A message between the nodes can carry many requests\./,
