@@ -326,8 +326,8 @@ export const bugs: ReadonlyArray<Bug> = [
     bug: "sends records and watermarks to others before they are on its disk",
     test:
       "5c --durability synced --strict --availability 0 --nemesis disk,crash,clock --nemesis-interval 0.5 " +
-      "--search random --clock-skew 60000 --latency 50 --rate 200 --time-limit 8",
-    finds: "poll-skip",
+      "--search random --clock-skew 60000 --latency 50 --rate 200 --time-limit 16",
+    finds: "inconsistent-offsets",
     plant: sendingBeforeSync
   },
   {
