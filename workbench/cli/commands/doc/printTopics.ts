@@ -8,9 +8,10 @@ import { challenges, find } from "../../../../src/challenges/registry.ts"
 import { Init, MessageId } from "../../../../src/protocol/Message.ts"
 import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"
 import { catalogue } from "../../../../src/protocol/RpcError.ts"
-import { services } from "../../../../src/protocol/Services.ts"
+import { type ServiceName, services } from "../../../../src/protocol/Services.ts"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
+import { list } from "../../../data/list.ts"
 import * as Text from "../../../plan/Text.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
@@ -142,6 +143,26 @@ const errors: Topic = {
   calls: []
 }
 
+/** The store that the task of a challenge asks for. */
+const intendedStores: { readonly [id: string]: ServiceName } = {
+  "4": "seq-kv",
+  "5b": "lin-kv",
+  "5c": "lin-kv",
+  "pn-counter": "seq-kv"
+}
+
+/** The paragraphs about the services that a node of a challenge can use. */
+const servicesOf = (id: string): ReadonlyArray<string> => {
+  const offered = `Every cluster has the services ${list(Object.keys(services))}, which any node may call.`
+  const store = intendedStores[id]
+  return store === undefined
+    ? [offered]
+    : [
+        `${offered} This challenge is meant to be solved with ${store}; glomers doc ${store} shows its requests.`,
+        `${store}: ${services[store].promise}`
+      ]
+}
+
 /** All topics except challenges, by name. A workload and a service may have the same name. */
 const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
   ["protocol", protocol],
@@ -157,7 +178,8 @@ const topics: ReadonlyArray<readonly [name: string, topic: Topic]> = [
   ]),
   ...Object.entries<AnyWorkload>(workloads).map(([name, { rpcs, summary = "" }]): [string, Topic] => {
     const ids = challenges.filter(({ workload }) => workload === name).map(({ id }) => id)
-    return [name, { title: `Workload ${name}`, summary, text: [`Challenges: ${ids.join(", ")}`], calls: rpcs.calls }]
+    const text = [`Challenges: ${ids.join(", ")}`, ...servicesOf(name)]
+    return [name, { title: `Workload ${name}`, summary, text, calls: rpcs.calls }]
   })
 ]
 
@@ -195,7 +217,8 @@ const ofChallenge = ({ flags, id, limits, title, workload }: Challenge): Topic =
             `It is to take less than ${limits.serverMessagesPerOperation} messages between servers per operation, and to ` +
               `show a value everywhere after less than ${limits.medianLatencyMillis} ms (median) and ` +
               `${limits.maximumLatencyMillis} ms (maximum).`
-          ])
+          ]),
+      ...servicesOf(id)
     ],
     calls: rpcs.calls
   }

@@ -38,6 +38,26 @@ layer(Layer.empty, { excludeTestServices: true })("glomers doc", (it) => {
     })
   )
 
+  it.effect.each([
+    { id: "4", store: "seq-kv" },
+    { id: "5b", store: "lin-kv" },
+    { id: "5c", store: "lin-kv" },
+    { id: "pn-counter", store: "seq-kv" }
+  ])("leads from challenge $id to the requests of $store", ({ id, store }) =>
+    Effect.gen(function* () {
+      const { stdout } = yield* invoke(["doc", id])
+      assert.include(stdout.replaceAll("\n", " "), `glomers doc ${store} shows its requests`)
+    })
+  )
+
+  it.effect("names all services, even for a challenge that needs none", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* invoke(["doc", "3b"])
+      assert.include(stdout, "lin-kv, seq-kv, lww-kv and lin-tso")
+      assert.notInclude(stdout, "is meant to")
+    })
+  )
+
   it.effect("keeps prose within 100 columns", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invoke(["doc", "kafka"])
