@@ -60,7 +60,7 @@ export const languages = {
   go: {
     test: "go test",
     simulated: (test) => [
-      "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.21 or later",
+      "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later",
       `${test} --bin node.wasm`
     ],
     build: "go build -o node .",

@@ -56,10 +56,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
           return Array.from(readme.matchAll(/^```sh\n(.*?)\n```$/gms), ([, commands]) => commands)
         })
         assert.deepStrictEqual(yield* commandsOf("go"), [
-          "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.21 or later\nnpx glomers test 3b --bin node.wasm",
+          "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later\nnpx glomers test 3b --bin node.wasm",
           "go build -o node .\nnpx glomers test 3b --bin ./node"
         ])
         assert.deepStrictEqual(yield* commandsOf("python"), ["npx glomers test 3b --bin ./node.py"])
+        assert.include(yield* fileSystem.readFileString(`${root}/go/go.mod`), "\ngo 1.22\n")
       })
   )
 
