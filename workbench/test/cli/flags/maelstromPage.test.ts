@@ -46,7 +46,7 @@ describe("the page about Maelstrom", () => {
   })
 
   it("marks the flags that are ignored", () => {
-    assertSame(namesOf(flags.filter(({ text }) => text.startsWith("ignored"))), [...flagNames(ignoredFlags)])
+    assertSame(namesOf(flags.filter(({ text }) => text.startsWith("are ignored"))), [...flagNames(ignoredFlags)])
   })
 
   it("lists every workload and service", () => {
