@@ -140,10 +140,12 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
       return yield* notRunning
     }
     // A node that has claimed its name may exit with an error later, for instance if its store loses data.
-    const up = Effect.repeat(Lease.isTaken(cluster, node), {
-      until: (isTaken) => isTaken,
-      schedule: Schedule.spaced("1 second")
-    }).pipe(Effect.andThen(Effect.sync(() => void (hasStarted = true))), Effect.ignore, Effect.andThen(Effect.never))
+    const up = Lease.isTaken(cluster, node).pipe(
+      Effect.orElseSucceed(() => false),
+      Effect.repeat({ until: (isTaken) => isTaken, schedule: Schedule.spaced("1 second") }),
+      Effect.andThen(Effect.sync(() => void (hasStarted = true))),
+      Effect.andThen(Effect.never)
+    )
     // A process that was ended by a signal has no exit code.
     const code = yield* Effect.raceFirst(Effect.option(process.exitCode), up)
     running = undefined

@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, FileSystem, Option, Schedule } from "effect"
+import { Effect, Exit, Fiber, FileSystem, Latch, Option, Schedule, Scope } from "effect"
 import { ChildProcess } from "effect/process"
 import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
 import { ClusterName } from "../../../../nats/NatsCluster.ts"
-import { Nats } from "../../../../nats/Nats.ts"
+import { Nats, Refused } from "../../../../nats/Nats.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as NatsServer from "../../../nats/NatsServer.ts"
@@ -57,26 +57,38 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
-  it.live("is restarted if it exits with an error after it has claimed its name", () =>
-    Effect.gen(function* () {
-      const fileSystem = yield* FileSystem.FileSystem
-      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
-      const program = `
+  it.live(
+    "is restarted if it exits with an error after it has claimed its name, even if one check of that failed",
+    () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const nats = yield* Nats
+        const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
+        const program = `
         printf . >> ${folder}/starts
         while [ ! -e ${folder}/end ]; do sleep 0.02; done
         [ $(wc -c < ${folder}/starts) = 2 ]`
-      const kept = yield* Effect.forkScoped(keep(program))
-      const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
-      yield* Effect.scoped(
-        Effect.andThen(
+        const candidate = { challenge: "1", strategy: "echo", build: "1", size: 1 }
+        const name = yield* Scope.fork(yield* Effect.scope)
+        yield* Scope.provide(
           NatsNode.join({ cluster: ClusterName.make("test"), node: NodeId.make("n0"), candidate }),
-          Effect.sleep("1500 millis")
+          name
         )
-      )
-      yield* fileSystem.writeFileString(`${folder}/end`, "")
-      assert.isTrue(yield* Fiber.join(kept))
-      assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "..")
-    }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
+
+        // The supervisor's first request asks whether the name is taken. It asks again after a second.
+        const hasFailed = Latch.makeUnsafe()
+        const request: typeof nats.request = (ask) =>
+          Effect.flatMap(hasFailed.open, (isFirst) =>
+            isFirst ? new Refused({ code: 10008, text: "temporarily unavailable" }) : nats.request(ask)
+          )
+        const kept = yield* Effect.forkScoped(Effect.provideService(keep(program), Nats, { ...nats, request }))
+        yield* Effect.andThen(hasFailed.await, Effect.sleep("4 seconds"))
+
+        yield* Scope.close(name, Exit.void)
+        yield* fileSystem.writeFileString(`${folder}/end`, "")
+        assert.isTrue(yield* Fiber.join(kept))
+        assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "..")
+      }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
   it.live("is abandoned if it cannot start at all, and a cluster without nodes fails", () =>
