@@ -31,22 +31,29 @@ const docs = "workbench/test/docs/docs.test.ts"
 /** The workbench's tests that simulate little or nothing. `npm test` runs them beside the tests of the solutions. */
 const quick = [
   "workbench/test/architecture.test.ts",
-  "workbench/test/{data,docs,plan,record,workloads}/**/*.test.ts",
+  "workbench/test/{data,docs,plan,record,workloads}/**/!(TestPlan).test.ts",
   "workbench/test/cli/**/{surface,maelstromPage}.test.ts",
-  "examples/*.test.ts"
+  "examples/!(account|bank).test.ts"
 ]
+
+/** The examples for Effect's cluster, which simulate a data centre with a database. */
+const clusterExamples = "examples/{account,bank}.test.ts"
 
 /** The projects of `npm run test:all`. */
 const longProjects = [
-  { name: "workbench", include: ["workbench/test/**/*.test.ts"], exclude: [slow, sweeps, ...quick, ...processes] },
+  {
+    name: "workbench",
+    include: ["workbench/test/**/*.test.ts", clusterExamples],
+    exclude: [slow, sweeps, ...quick, ...processes]
+  },
   { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
   { name: "slow", include: [slow], globalSetup },
   { name: "docs", include: [docs], globalSetup },
-  // The tests of the services again, with random orders of fibers. Those of `storage` start processes or no fibers.
+  // The tests of the services again, with random orders of fibers. The excluded ones start processes or no fibers.
   {
     name: "fibers",
     include: ["test/services/**/*.test.ts"],
-    exclude: ["test/services/storage/**", slow],
+    exclude: ["test/services/storage/**", "test/services/{raft/invariants,replication/Step}.test.ts", slow],
     setupFiles: ["workbench/exports/fibers.ts"],
     repeats: Number(process.env["SEEDS"] ?? 3)
   },
