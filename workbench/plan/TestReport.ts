@@ -2,7 +2,7 @@
  * The report of one run: what was run, the verdict, the figures and the evidence; or the failure of a node that left
  * the run without a verdict.
  */
-import { Predicate, Runtime, Schema, SchemaGetter, Struct } from "effect"
+import { Predicate, Runtime, Schema, SchemaGetter } from "effect"
 import type { StoredFormat } from "../../src/services/StoredFormat.ts"
 import { versioned } from "../data/versioned.ts"
 import { Evidence } from "../explain/Evidence.ts"
@@ -163,27 +163,20 @@ const upgrade = (stored: unknown): unknown => {
   return { version: "0.1.0", ...(evidence !== undefined && { anomalies: evidence, warnings: findings }), ...report }
 }
 
-const hasOptions = (
-  json: unknown
-): json is { readonly seed?: unknown; readonly options: { readonly seed?: unknown } } =>
-  Predicate.hasProperty(json, "options") && Predicate.isObject(json.options)
-
-/** The options store a seed only if the report's `seed` cannot express it. */
-const withOneSeed = (json: unknown): unknown =>
-  hasOptions(json) && json.seed !== null ? { ...json, options: Struct.omit(json.options, ["seed"]) } : json
-
-/** Up to version 2 both seeds were stored. If they differ, as in some smallest runs, the options have the true seed. */
-const withBothSeeds = (json: unknown): unknown => {
-  if (!hasOptions(json)) {
-    return json
-  }
-  const { seed = String(json.seed) } = json.options
-  return { ...json, seed: seedFrom(String(seed)), options: { ...json.options, seed } }
-}
+/**
+ * The seed of a run is that of its options, and `seed` repeats it as a number. In some smallest runs of version 2, the
+ * two differ.
+ */
+const withSeedOfOptions = (json: unknown): unknown =>
+  Predicate.hasProperty(json, "options") && Predicate.hasProperty(json.options, "seed")
+    ? { ...json, seed: seedFrom(String(json.options.seed)) }
+    : json
 
 const storedForm = <A, I extends object>(schema: Schema.Codec<A, I>): Schema.Codec<A, I> => {
-  const seeds = { decode: SchemaGetter.transform(withBothSeeds), encode: SchemaGetter.transform(withOneSeed) }
-  const json = Schema.Unknown.pipe(Schema.decodeTo(schema as Schema.Codec<A, unknown>, seeds))
+  const derived = SchemaGetter.transform(withSeedOfOptions)
+  const json = Schema.Unknown.pipe(
+    Schema.decodeTo(schema as Schema.Codec<A, unknown>, { decode: derived, encode: derived })
+  )
   return versioned(format, json as Schema.Codec<A, I>, upgrade)
 }
 

@@ -9,7 +9,7 @@ import { textOf } from "../../src/services/Files.ts"
 import type { StoredFormat } from "../../src/services/StoredFormat.ts"
 import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
-import { TestPlan } from "../plan/TestPlan.ts"
+import { seedOf, TestPlan } from "../plan/TestPlan.ts"
 import { Build } from "../plan/Version.ts"
 import * as SeedSet from "../plan/SeedSet.ts"
 import * as Tally from "../search/Tally.ts"
@@ -42,12 +42,18 @@ export interface SweepRecord extends Schema.Schema.Type<typeof SweepRecord> {}
 
 export const isComplete = ({ done, seeds }: SweepRecord): boolean => SeedSet.size(done) === SeedSet.size([seeds])
 
-/** Up to version 2, the plan repeated the seed of its options. */
-const format: StoredFormat = { name: "sweep", version: 3, since: "0.3.0" }
+const format: StoredFormat = { name: "sweep", version: 2, since: "0.3.0" }
 
 const Line = fromText(versioned(format, SweepRecord))
+
+/** As in the report of a run, `seed` repeats the seed of the options as a number. It is never read back. */
+const Written = Schema.Struct({ ...SweepRecord.fields, plan: Schema.Struct({ ...TestPlan.fields, seed: Schema.Int }) })
+
+const write = Schema.encodeSync(fromText(versioned(format, Written)))
+
 /** The record as one line of JSON. */
-export const encode = Schema.encodeSync(Line)
+export const encode = (record: SweepRecord): string =>
+  write({ ...record, plan: { ...record.plan, seed: seedOf(record.plan) } })
 
 const folderName = "sweeps"
 const fileName = "sweep.json"

@@ -32,21 +32,21 @@ const stored = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
 })
 
 layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) => {
-  it.effect("has its seed once, and gives it to its plan", () =>
+  it.effect("has its seed in its options and as a number, and gives it to its plan", () =>
     Effect.gen(function* () {
       const folder = yield* stored("1", "--time-limit", "1", "--seed", "29")
       const { format, options, seed } = yield* jsonIn(folder)
-      assert.deepStrictEqual([format.version, seed, "seed" in options], [3, 29, false])
+      assert.deepStrictEqual([format.version, seed, options.seed], [3, 29, "29"])
       assert.strictEqual((yield* repeatable(folder)).plan.options.seed, "29")
     })
   )
 
-  it.effect("of version 2 opens whole", () =>
+  it.effect("of version 2 opens whole, and is printed with all its keys", () =>
     Effect.gen(function* () {
-      const { format: _format, options, ...before } = yield* jsonIn(released)
+      const { format: _format, ...before } = yield* jsonIn(released)
       const { report } = yield* repeatable(released)
-      const { format, options: now, ...after } = JSON.parse(TestReport.encode(report))
-      assert.deepStrictEqual([format.version, after, { ...now, seed: "0" }], [3, before, options])
+      const { format, ...after } = JSON.parse(TestReport.encode(report))
+      assert.deepStrictEqual([format.version, after], [3, before])
     })
   )
 

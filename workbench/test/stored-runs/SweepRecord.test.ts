@@ -13,14 +13,12 @@ describe("the record of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("of version 2, whose plan repeats its seed, opens whole", () =>
+  it.effect("of version 2 opens whole, and is written again with all its keys", () =>
     Effect.gen(function* () {
       const folder = `${import.meta.dirname}/../fixtures/released/sweeps/e12a08c5`
       const stored = JSON.parse(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/sweep.json`))
-      const { seed, ...plan } = stored.plan
       const now = JSON.parse(SweepRecord.encode(Option.getOrThrow(yield* SweepRecord.load(folder))))
-      assert.deepStrictEqual(now, { ...stored, format: { ...stored.format, version: 3 }, plan })
-      assert.strictEqual(plan.options.seed, String(seed))
+      assert.deepStrictEqual(now, stored)
     }).pipe(Effect.provide(NodeServices.layer))
   )
 })

@@ -23,9 +23,7 @@ layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) =>
         const text = yield* stored(line)
         const { options } = yield* planOf(yield* ofStored(text))
         const { nodeNames: _names, ...again } = yield* Schema.encodeEffect(TestOptions.TestOptions)(options)
-        const report = JSON.parse(text)
-        // The seed is stored once, beside the options.
-        assert.deepInclude({ ...report.options, seed: String(report.seed) }, again)
+        assert.deepInclude(JSON.parse(text).options, again)
       }
     })
   )
