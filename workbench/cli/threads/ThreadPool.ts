@@ -125,7 +125,7 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
 
 /** Blames the node that was computing when the heap ran out, or else the size of the run. */
 const outOfMemory = (plan: TestPlan, thread: Pick<Watched, "watched">): CannotRun | RunFailed =>
-  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOutInRun
+  thread.watched[0]! > 0 ? RunFailed.because(plan, tooLarge(thread)) : Heap.ranOut
 
 const isClientError = Predicate.isTagged("RpcClientError") as (error: unknown) => error is RpcClientError
 
@@ -188,20 +188,14 @@ const ownFile = (): string => realpathSync(process.argv[1] ?? "")
  * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
  * which could not even react to Ctrl-C itself, and with `CannotRun` if the thread's heap runs out.
  */
-export const continueOnThread = Effect.fnUntraced(function* ({
-  readsInput
-}: {
-  readonly readsInput: boolean
-}): Effect.fn.Return<never, CannotRun | NodeFailed> {
+export const continueOnThread = Effect.fnUntraced(function* (): Effect.fn.Return<never, CannotRun | NodeFailed> {
   const watched = newCounts()
   const worker = startThread({
     argv: process.argv.slice(2),
-    stdin: readsInput,
+    stdin: true,
     workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY }
   })
-  if (readsInput) {
-    process.stdin.pipe(worker.stdin!)
-  }
+  process.stdin.pipe(worker.stdin!)
   const ended = Effect.callback<never, CannotRun | NodeFailed>((resume) => {
     worker.on("error", (error) => {
       // The exit that follows an error has code 1, which would mean an invalid run.

@@ -11,13 +11,12 @@ import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import { nodeNames } from "../../flags/nodeNames.ts"
 import { judgeStored } from "../../inspecting/judgeStored.ts"
-import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
 import type { parameters } from "./command.ts"
 
 /** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
-  const run = yield* openRun(input.run)
+  const run = yield* StoredRun.open(input.run)
   const { report, settings } = yield* judgeStored(run, { ...input, nodeNames: yield* nodeNames(input) })
   const { assumed, key, lacking = "does not say with which flags it was run" } = settings
   yield* requireNoEndedNode(run)

@@ -8,7 +8,6 @@ import { showPage } from "../../output/showPage.ts"
 import type { Input } from "../../flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
-import { openRun } from "../../inspecting/openRun.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Creates the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
@@ -27,7 +26,7 @@ const written = Effect.fnUntraced(function* (folder: string, run: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const page = `${folder}/${fileName}`
   if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
-    const made = yield* Effect.mapError(RunPage.make(yield* openRun(folder), run), CannotRun.because)
+    const made = yield* Effect.mapError(RunPage.make(yield* StoredRun.open(folder), run), CannotRun.because)
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
     }

@@ -28,26 +28,16 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect.each([[], ["--seeds", "1..1"]].map((flags) => ({ flags })))(
-    "that exhausts the heap ends the test with a message and exit code 2: $flags",
-    ({ flags }) =>
-      Effect.gen(function* () {
-        const args = ["test", "6c", "--time-limit", "2000", "--json", "--out", yield* temporaryDirectory, ...flags]
-        const { code, stderr } = yield* run(args, smallHeap)
-        assert.match(stderr, /^glomers: the JavaScript heap ran out[^\n]* --time-limit [^\n]*\n$/)
-        assert.strictEqual(code, 2)
-      })
-  )
-
-  it.effect("that exhausts the heap ends its check with a message and exit code 2", () =>
+  it.effect("that exhausts the heap of a worker thread ends the test with a message and exit code 2", () =>
     Effect.gen(function* () {
-      const { code, stderr } = yield* run(["check", "-w", "unique-ids", yield* refusals(300_000)], smallHeap)
-      assert.match(stderr, /^glomers: the JavaScript heap ran out: [^\n]*--max-old-space-size[^\n]*\n$/)
+      const args = ["test", "6c", "--time-limit", "2000", "--seeds", "1..1", "--out", yield* temporaryDirectory]
+      const { code, stderr } = yield* run([...args, "--json"], smallHeap)
+      assert.match(stderr, /^glomers: the JavaScript heap ran out[^\n]* --time-limit [^\n]*\n$/)
       assert.strictEqual(code, 2)
     })
   )
 
-  it.effect("that fits into the heap of a thread is checked there", () =>
+  it.effect("that fits into a small heap is checked", () =>
     Effect.gen(function* () {
       const { code, stderr, stdout } = yield* run(["check", "-w", "unique-ids", yield* refusals(10_000)], smallHeap)
       assert.deepStrictEqual([code, stderr], [1, ""])

@@ -1,0 +1,45 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Layer } from "effect"
+import { ranOut } from "../../../cli/process/Heap.ts"
+import { Bundle } from "../Bundle.ts"
+import { temporaryDirectory } from "../Printed.ts"
+import { run, start } from "../Process.ts"
+import { withoutNotes } from "../withoutNotes.ts"
+
+const smallHeap = { NODE_OPTIONS: "--max-old-space-size=48" }
+
+/** A store with the run `echo/large`, whose history takes 6 MB on disk and more than 100 MB in memory. */
+const largeStore = Effect.gen(function* () {
+  const fileSystem = yield* FileSystem.FileSystem
+  const store = yield* temporaryDirectory
+  const value = `[${"{},".repeat(2000)}{}]`
+  const lines = Array.from({ length: 1000 }, (_, index) => {
+    const type = index % 2 === 0 ? "invoke" : "ok"
+    return `{"index":${index},"time":${index},"process":0,"type":"${type}","f":"echo","value":${value}}\n`
+  })
+  yield* fileSystem.makeDirectory(`${store}/echo/large`, { recursive: true })
+  yield* fileSystem.writeFileString(`${store}/echo/large/history.jsonl`, lines.join(""))
+  return store
+})
+
+const expected = [2, `glomers: ${ranOut.text}\n`]
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a heap that runs out", (it) => {
+  it.effect("ends check with a message and exit code 2", () =>
+    Effect.gen(function* () {
+      const { code, stderr } = yield* run(["check", `${yield* largeStore}/echo/large`], smallHeap)
+      assert.deepStrictEqual([code, stderr], expected)
+    })
+  )
+
+  it.effect("ends serve with a message and exit code 2", () =>
+    Effect.gen(function* () {
+      const server = yield* start(["serve", yield* largeStore, "--port", "0"], { env: smallHeap })
+      const [url] = (yield* server.line).split(" ")
+      yield* Effect.flip(Effect.tryPromise(() => fetch(`${url}/files/echo/large/report.html`)))
+      const { code, stderr } = yield* server.ending
+      assert.deepStrictEqual([code, withoutNotes(stderr)], expected)
+    })
+  )
+})
