@@ -6,7 +6,7 @@
  * recognised here; everything else, including an invalid `glomers node`, goes to the command line.
  */
 import * as Module from "node:module"
-import { plainNode } from "../plan/flags/Arguments.ts"
+import { plainNode } from "../plan/test-flags/Arguments.ts"
 
 // Caches compiled code for the next start. Not available in Node 20.
 Module.enableCompileCache?.()

@@ -110,7 +110,7 @@ describe("the sources", () => {
 
   it("of the command line have no import cycles between folders", () => {
     const edges = imports.flatMap(({ file, target }) => {
-      const [from, to] = [file, target].map((path) => /^cli\/((?:commands\/)?\w+)\//.exec(path)?.[1])
+      const [from, to] = [file, target].map((path) => /^cli\/((?:commands\/)?[\w-]+)\//.exec(path)?.[1])
       return from === undefined || to === undefined || from === to ? [] : [{ from, to }]
     })
     // A file that imports none of the remaining files is not in a cycle.

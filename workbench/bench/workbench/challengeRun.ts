@@ -1,8 +1,8 @@
 /** Measures the cost of a challenge's run in this process, with its official flags and default strategy. */
 import { Effect, Layer, Option, Record } from "effect"
 import { type Challenge, findStrategy } from "../../../src/challenges/Challenge.ts"
-import { testOptions } from "../../plan/flags/TestFlags.ts"
-import { testFlags, type TestFlags } from "../../plan/flags/TestFlags.ts"
+import { testOptions } from "../../plan/test-flags/TestFlags.ts"
+import { testFlags, type TestFlags } from "../../plan/test-flags/TestFlags.ts"
 import { Durability } from "../../../src/services/Storage.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"

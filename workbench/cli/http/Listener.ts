@@ -6,7 +6,7 @@ import { createServer } from "node:http"
 import * as Net from "node:net"
 import { wordsOf } from "../../../src/services/Files.ts"
 import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
-import type { HttpAddress } from "../flags/CommonFlags.ts"
+import type { HttpAddress } from "../command-flags/CommonFlags.ts"
 
 /**
  * Serves routes, and calls `announce` with the URL once the server accepts requests. Fails with `CannotRun` if the port

@@ -16,7 +16,7 @@ import { payloadOf } from "../../data/Bodies.ts"
 import { version } from "../../plan/Version.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import type { HttpAddress } from "../flags/CommonFlags.ts"
+import type { HttpAddress } from "../command-flags/CommonFlags.ts"
 import * as Listener from "./Listener.ts"
 import * as LocalClient from "./LocalClient.ts"
 

@@ -2,7 +2,7 @@
 import { Clock, Effect, Option, Record, Struct } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import { cannotRun } from "../../plan/CannotRun.ts"
-import { historyOptions, type TestFlags, testOptions } from "../../plan/flags/TestFlags.ts"
+import { historyOptions, type TestFlags, testOptions } from "../../plan/test-flags/TestFlags.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import type { History } from "../../record/History.ts"
 import { limitsOf, type RunResults } from "../../run/Figures.ts"

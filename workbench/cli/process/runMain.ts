@@ -3,7 +3,7 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, References, Runtime, String } from "effect"
 import * as Tracing from "../../../src/services/Tracing.ts"
 import { printable } from "../../data/DisplayText.ts"
-import { isNode } from "../../plan/flags/Arguments.ts"
+import { isNode } from "../../plan/test-flags/Arguments.ts"
 import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../plan/CannotRun.ts"
 
 /**

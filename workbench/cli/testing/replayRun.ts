@@ -1,8 +1,8 @@
 /** Runs a stored run again, from its `results.json` alone, and prints the result. */
 import { Array, Console, Effect } from "effect"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
-import * as NatsFlags from "../flags/NatsFlags.ts"
-import * as ProgramFlags from "../flags/ProgramFlags.ts"
+import * as NatsFlags from "../command-flags/NatsFlags.ts"
+import * as ProgramFlags from "../command-flags/ProgramFlags.ts"
 import { cannotRun } from "../../plan/CannotRun.ts"
 import * as Version from "../../plan/Version.ts"
 import { prepareFolder } from "../output/Output.ts"

@@ -5,7 +5,7 @@ import { Command } from "effect/cli"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { withSamples } from "../../plan/Challenges.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
-import * as NatsFlags from "../../cli/flags/NatsFlags.ts"
+import * as NatsFlags from "../../cli/command-flags/NatsFlags.ts"
 import { invoke } from "./Invocation.ts"
 import { temporaryDirectory } from "./Printed.ts"
 

@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { ProgramNodes, TestPlan } from "../../plan/TestPlan.ts"
-import { testFlags } from "../../plan/flags/TestFlags.ts"
+import { testFlags } from "../../plan/test-flags/TestFlags.ts"
 import { fromArguments, toArguments } from "../../plan/Scenario.ts"
 import { plansOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
-import { flagNames } from "../cli/flags/flagNames.ts"
+import { flagNames } from "../cli/command-flags/flagNames.ts"
 
 const words = (text: string) => text.split(" ")
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Option } from "effect"
-import * as Flags from "../../plan/flags/Flags.ts"
+import * as Flags from "../../plan/test-flags/Flags.ts"
 
 describe("a range of seeds", () => {
   it("includes its first and its last seed", () => {

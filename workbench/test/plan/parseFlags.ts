@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Ref } from "effect"
 import { Command } from "effect/cli"
-import { type TestFlags, testFlags } from "../../plan/flags/TestFlags.ts"
+import { type TestFlags, testFlags } from "../../plan/test-flags/TestFlags.ts"
 
 /** Reads flags; fails as the command line does. */
 export const parseFlags = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {

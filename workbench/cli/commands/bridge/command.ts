@@ -1,8 +1,8 @@
 import { Struct } from "effect"
 import { Command, Flag } from "effect/cli"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
-import { parameters as ofNode } from "../../flags/nodeParameters.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
+import { parameters as ofNode } from "../../command-flags/nodeParameters.ts"
 
 export const parameters = {
   challenge: CommonFlags.challenge("The challenge that the program solves"),

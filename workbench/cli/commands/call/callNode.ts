@@ -12,9 +12,9 @@ import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"
 import { services } from "../../../../src/protocol/Services.ts"
 import { payloadOf } from "../../../data/Bodies.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import { type CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Fails with `CannotRun` if the workload has no such request, or if the node replies with an error or not at all. */

@@ -1,6 +1,6 @@
 import { Argument, Command } from "effect/cli"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 
 export const parameters = {
   node: Argument.String("node").pipe(

@@ -1,7 +1,7 @@
 import { Argument, Command, Flag } from "effect/cli"
-import { nodeFlags } from "../../../plan/flags/NodeFlags.ts"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { checkFlags, strict } from "../../../plan/flags/TestFlags.ts"
+import { nodeFlags } from "../../../plan/test-flags/NodeFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { checkFlags, strict } from "../../../plan/test-flags/TestFlags.ts"
 
 export const parameters = {
   run: Argument.String("run").pipe(

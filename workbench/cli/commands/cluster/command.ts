@@ -2,9 +2,9 @@
 import { Console, Effect, Struct } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
-import { http } from "../../flags/CommonFlags.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
-import { parameters as ofNode } from "../../flags/nodeParameters.ts"
+import { http } from "../../command-flags/CommonFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
+import { parameters as ofNode } from "../../command-flags/nodeParameters.ts"
 
 /** Arguments and flags of `glomers cluster up`. */
 export const parameters = {

@@ -1,7 +1,7 @@
 import { Argument, Command, Flag } from "effect/cli"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { severalProgramFlags } from "../../flags/ProgramFlags.ts"
-import { testFlags } from "../../../plan/flags/TestFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { severalProgramFlags } from "../../command-flags/ProgramFlags.ts"
+import { testFlags } from "../../../plan/test-flags/TestFlags.ts"
 
 export const parameters = {
   challenge: Argument.String("challenge").pipe(

@@ -1,5 +1,5 @@
 import { Argument, Command } from "effect/cli"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
 
 export const parameters = {
   topic: Argument.String("topic").pipe(

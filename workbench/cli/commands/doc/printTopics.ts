@@ -16,7 +16,7 @@ import * as Text from "../../../plan/Text.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import { reply, request } from "../../output/ExampleMessages.ts"
 

@@ -1,6 +1,6 @@
 import { Argument, Command, Flag } from "effect/cli"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { programFlags } from "../../flags/ProgramFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { programFlags } from "../../command-flags/ProgramFlags.ts"
 
 /** A number with a default. The number of orders grows faster than exponentially with each of these. */
 const count = (name: string, [min, max]: readonly [number, number], usual: number, what: string) =>

@@ -1,7 +1,7 @@
 import { Argument, Command, Flag } from "effect/cli"
-import { testFlags } from "../../../plan/flags/TestFlags.ts"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { programFlags } from "../../flags/ProgramFlags.ts"
+import { testFlags } from "../../../plan/test-flags/TestFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { programFlags } from "../../command-flags/ProgramFlags.ts"
 
 export const parameters = {
   challenge: Argument.String("challenge").pipe(Argument.withDescription("The challenge's id, such as 3c")),

@@ -1,5 +1,5 @@
 import { Argument, Command, Flag } from "effect/cli"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
 import { languageNames } from "../../templates/Language.ts"
 
 export const parameters = {

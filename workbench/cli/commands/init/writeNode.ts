@@ -9,7 +9,7 @@ import * as RepeatCommand from "../../output/RepeatCommand.ts"
 import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { languages, type Language } from "../../templates/Language.ts"
 import * as PackageSource from "./PackageSource.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import { fillIn, templates } from "../../templates/Templates.ts"
 

@@ -6,7 +6,7 @@ import type { TestReport } from "../../../plan/TestReport.ts"
 import { build } from "../../../plan/Version.ts"
 import { checkLimits, figures, type Limits } from "../../../run/Figures.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
-import * as Arguments from "../../../plan/flags/Arguments.ts"
+import * as Arguments from "../../../plan/test-flags/Arguments.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 

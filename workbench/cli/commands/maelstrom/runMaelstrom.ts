@@ -9,7 +9,7 @@ import * as TestReport from "../../../plan/TestReport.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { cannotRun, Invalid } from "../../../plan/CannotRun.ts"
 import * as MaelstromRun from "./MaelstromRun.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Prints the reports. Fails with `Invalid` if any run is not valid. */

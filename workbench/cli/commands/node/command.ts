@@ -4,11 +4,11 @@ import { Command } from "effect/cli"
 import { withAborts } from "../../../../src/challenges/6-transactions/AbortRate.ts"
 import { Durability, Storage } from "../../../../src/services/Storage.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
-import { abortRateProblem } from "../../../plan/flags/TestFlags.ts"
+import { abortRateProblem } from "../../../plan/test-flags/TestFlags.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { remark } from "../../output/Output.ts"
 import * as DataDirectory from "./DataDirectory.ts"
-import { parameters } from "../../flags/nodeParameters.ts"
+import { parameters } from "../../command-flags/nodeParameters.ts"
 import { runNode } from "./startNode.ts"
 
 /** The command. It does not load the workbench. */

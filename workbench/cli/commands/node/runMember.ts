@@ -8,14 +8,14 @@ import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as NatsNode from "../../../nats/NatsNode.ts"
 import type { Address } from "../../../nats/Settings.ts"
 import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 import * as Parent from "../../process/Parent.ts"
 import type { NamedStrategy } from "../../../plan/ChallengeLookup.ts"
 import * as Version from "../../../plan/Version.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import * as DataDirectory from "./DataDirectory.ts"
-import type { parameters } from "../../flags/nodeParameters.ts"
+import type { parameters } from "../../command-flags/nodeParameters.ts"
 
 /**
  * Runs a node until another process takes its name, or it is told to stop. Fails with `CannotRun` if the cluster does

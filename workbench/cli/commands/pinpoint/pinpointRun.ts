@@ -11,7 +11,7 @@ import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { sinceThen } from "../../testing/replayRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
 

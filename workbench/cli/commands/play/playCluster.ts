@@ -19,11 +19,11 @@ import { realTime, type Timeline } from "../../../world/time/Timeline.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import * as ProgramFlags from "../../flags/ProgramFlags.ts"
+import * as ProgramFlags from "../../command-flags/ProgramFlags.ts"
 import { CannotRun } from "../../../plan/CannotRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import * as Line from "./Line.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Random choices are the same each time. */

@@ -1,6 +1,6 @@
 import { Argument, Command, Flag } from "effect/cli"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
 
 export const parameters = {
   run: Argument.String("run").pipe(Argument.withDescription("The folder of a stored run, or its results.json")),

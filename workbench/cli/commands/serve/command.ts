@@ -1,5 +1,5 @@
 import { Argument, Command, Flag } from "effect/cli"
-import { checked } from "../../flags/CommonFlags.ts"
+import { checked } from "../../command-flags/CommonFlags.ts"
 
 const isPort = (port: number): boolean => port >= 0 && port <= 65_535
 

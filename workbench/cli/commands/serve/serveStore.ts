@@ -11,7 +11,7 @@ import * as StoredRuns from "./StoredRuns.ts"
 import { Store } from "./Store.ts"
 import * as SweepApi from "./SweepApi.ts"
 import * as Tests from "./TestQueue.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Prints the errors of requests on stderr, since the client receives no details. */

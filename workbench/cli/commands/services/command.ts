@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { Command } from "effect/cli"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 
 /** The command. Runs until it is stopped. Fails with `CannotRun` if there is no server, or if it has no JetStream. */
 export const services = Command.make(

@@ -1,6 +1,6 @@
 import { Struct } from "effect"
 import { Argument, Command } from "effect/cli"
-import { parameters as ofTest } from "../../flags/testParameters.ts"
+import { parameters as ofTest } from "../../command-flags/testParameters.ts"
 
 export const parameters = {
   ...Struct.omit(ofTest, ["shrink", "watch"]),

@@ -1,11 +1,11 @@
 /** Shrinks a stored run, or the first failing run of a test. */
 import { Console, Effect, FileSystem, Option, Stdio } from "effect"
 import { find } from "../../../../src/challenges/registry.ts"
-import * as Arguments from "../../../plan/flags/Arguments.ts"
+import * as Arguments from "../../../plan/test-flags/Arguments.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { replayRun } from "../../testing/replayRun.ts"
 import { runTests } from "../../testing/runTests.ts"
-import type { Input } from "../../flags/CommonFlags.ts"
+import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 
 /** Fails with `Invalid` if there was a failing run to shrink. */

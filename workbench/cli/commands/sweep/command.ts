@@ -1,8 +1,8 @@
 import { Struct } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
-import * as CommonFlags from "../../flags/CommonFlags.ts"
-import { parameters as ofTest } from "../../flags/testParameters.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
+import * as CommonFlags from "../../command-flags/CommonFlags.ts"
+import { parameters as ofTest } from "../../command-flags/testParameters.ts"
 
 export const parameters = {
   ...Struct.omit(ofTest, ["cluster", "logNetRecv", "logNetSend", "logStderr", "otlp", "seed", "testCount", "watch"]),

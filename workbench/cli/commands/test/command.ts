@@ -1,5 +1,5 @@
 import { Command } from "effect/cli"
-import { parameters } from "../../flags/testParameters.ts"
+import { parameters } from "../../command-flags/testParameters.ts"
 
 /** The flags that `--help` shows without `--all`. */
 export const mainFlags = "bin simulated strategy strict seed seeds nemesis node-count rate time-limit".split(" ")

@@ -1,6 +1,6 @@
 import { Command } from "effect/cli"
-import { cores } from "../../flags/CommonFlags.ts"
-import * as NatsFlags from "../../flags/NatsFlags.ts"
+import { cores } from "../../command-flags/CommonFlags.ts"
+import * as NatsFlags from "../../command-flags/NatsFlags.ts"
 
 export const parameters = { transport: NatsFlags.server, login: NatsFlags.login, cores }
 

@@ -1,7 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { parsable } from "../../../../plan/flags/Arguments.ts"
+import { parsable } from "../../../../plan/test-flags/Arguments.ts"
 import { Bundle } from "../../Bundle.ts"
 import { parsed, temporaryDirectory } from "../../Printed.ts"
 import { run } from "../../Process.ts"

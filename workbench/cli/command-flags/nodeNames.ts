@@ -1,7 +1,7 @@
 /** Reads the names of a test's nodes from the command line or from a file. */
 import { Effect, FileSystem, Option } from "effect"
 import { cannotRun, orMissing } from "../../plan/CannotRun.ts"
-import * as NodeFlags from "../../plan/flags/NodeFlags.ts"
+import * as NodeFlags from "../../plan/test-flags/NodeFlags.ts"
 import { encodingOf } from "../../stored-runs/HistoryFile.ts"
 
 /** See `NodeFlags.names`. Also fails with `CannotRun` if the file cannot be read. */

@@ -1,7 +1,7 @@
 /** The arguments and flags of `glomers node`. `bridge` and `cluster up` share some of them. */
 import { Flag } from "effect/cli"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { abortRate, durability } from "../../plan/flags/TestFlags.ts"
+import { abortRate, durability } from "../../plan/test-flags/TestFlags.ts"
 import * as CommonFlags from "./CommonFlags.ts"
 import * as NatsFlags from "./NatsFlags.ts"
 

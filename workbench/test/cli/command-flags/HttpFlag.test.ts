@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Option } from "effect"
-import * as CommonFlags from "../../../cli/flags/CommonFlags.ts"
+import * as CommonFlags from "../../../cli/command-flags/CommonFlags.ts"
 
 describe("--http", () => {
   it.each([

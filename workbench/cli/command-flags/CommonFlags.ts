@@ -2,9 +2,9 @@
 import { Effect, Option } from "effect"
 import { Argument, type Command, Flag } from "effect/cli"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { checked, toggle, whole } from "../../plan/flags/Flags.ts"
+import { checked, toggle, whole } from "../../plan/test-flags/Flags.ts"
 
-export * from "../../plan/flags/Flags.ts"
+export * from "../../plan/test-flags/Flags.ts"
 
 /** The values of a command's parameters. */
 export type Input<Parameters extends Command.Command.Config> = Command.Command.Config.Infer<Parameters>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Record, Schema } from "effect"
 import { official } from "../../../../src/challenges/Official.ts"
-import { bounds, problemOf, testOptions } from "../../../plan/flags/TestFlags.ts"
+import { bounds, problemOf, testOptions } from "../../../plan/test-flags/TestFlags.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
 import { parseFlags } from "../parseFlags.ts"
 

@@ -4,13 +4,13 @@ import { parameters as compare } from "../../../cli/commands/compare/command.ts"
 import { parameters as doc } from "../../../cli/commands/doc/command.ts"
 import { parameters as init } from "../../../cli/commands/init/command.ts"
 import { parameters as maelstrom } from "../../../cli/commands/maelstrom/command.ts"
-import { parameters as node } from "../../../cli/flags/nodeParameters.ts"
-import * as Arguments from "../../../plan/flags/Arguments.ts"
+import { parameters as node } from "../../../cli/command-flags/nodeParameters.ts"
+import * as Arguments from "../../../plan/test-flags/Arguments.ts"
 import { parameters as play } from "../../../cli/commands/play/command.ts"
 import { parameters as replay } from "../../../cli/commands/replay/command.ts"
 import { parameters as sweep } from "../../../cli/commands/sweep/command.ts"
-import { parameters as test } from "../../../cli/flags/testParameters.ts"
-import { declaredFlags } from "../../cli/flags/flagNames.ts"
+import { parameters as test } from "../../../cli/command-flags/testParameters.ts"
+import { declaredFlags } from "../../cli/command-flags/flagNames.ts"
 
 const words = (text: string) => text.split(" ")
 

@@ -1,10 +1,10 @@
 /** The arguments and flags of `glomers test`. `shrink` and `sweep` share most of them. */
 import { Argument, Flag } from "effect/cli"
 import * as NatsFlags from "./NatsFlags.ts"
-import { nodeFlags } from "../../plan/flags/NodeFlags.ts"
+import { nodeFlags } from "../../plan/test-flags/NodeFlags.ts"
 import * as CommonFlags from "./CommonFlags.ts"
 import { programFlags } from "./ProgramFlags.ts"
-import { abortRate, ignoredFlags, testCount, testFlags } from "../../plan/flags/TestFlags.ts"
+import { abortRate, ignoredFlags, testCount, testFlags } from "../../plan/test-flags/TestFlags.ts"
 
 export const parameters = {
   // Variadic, since effect/cli adds the arguments after `--`.
