@@ -23,6 +23,16 @@ const textOf = (page: Page, selector: string) => Effect.promise(() => page.locat
 const unfold = (page: Page, title: string) =>
   Effect.promise(() => page.locator(".fold > summary", { hasText: title }).first().click())
 
+/** Unfolds the diagram, and waits for its second drawing: the first is made before the width is measured. */
+const unfoldDiagram = Effect.fnUntraced(function* (page: Page) {
+  yield* unfold(page, "network")
+  yield* Effect.promise(() =>
+    page.waitForFunction(`[...document.querySelectorAll(".diagram canvas")].some(
+      ({ parentElement, width }) => width === parentElement.clientWidth
+    )`)
+  )
+})
+
 describe.skipIf(browserPath === undefined)("the report page", () => {
   it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
     Effect.gen(function* () {
@@ -122,7 +132,8 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
 
       // The smallest run that loses a value is a page away.
       yield* Effect.promise(() => page.getByText("its report").click())
-      yield* unfold(page, "network")
+      yield* Effect.promise(() => page.waitForURL(/smallest/))
+      yield* unfoldDiagram(page)
       assert.match(yield* textOf(page, "[role=status]"), /^\d\d messages$/)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
@@ -152,7 +163,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       const label = yield* Effect.promise(() => ring.getAttribute("aria-label"))
       assert.match(label!, /T1 before T2: rw, key \d+: \S+ → \d+\. T2 before T1: rw, key/)
 
-      yield* unfold(page, "network")
+      yield* unfoldDiagram(page)
       const canvas = page.locator(".diagram canvas")
       const { height, width } = (yield* Effect.promise(() => canvas.boundingBox()))!
       const find = Effect.gen(function* () {
@@ -173,23 +184,29 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport(["3d"])
       assert.notMatch(yield* textOf(page, "main"), /were lost|did not arrive/)
-      yield* unfold(page, "network")
+      yield* unfoldDiagram(page)
       assert.match(yield* textOf(page, "[role=status]"), /^2\d{4} messages$/)
 
       // To stay smooth, the diagram draws only some of the messages that overlap.
       yield* Effect.promise(() =>
         page.evaluate(`
-          globalThis.lines = 0
-          const { lineTo } = Path2D.prototype
+          const [{ lineTo }, context] = [Path2D.prototype, document.querySelector(".diagram canvas").getContext("2d")]
+          let lines = 0
           Path2D.prototype.lineTo = function (...point) {
-            globalThis.lines++
+            lines++
             lineTo.apply(this, point)
           }
+          // One drawing of the messages lasts from save to restore. The charts draw lines too.
+          const { restore, save } = context
+          context.save = () => ((lines = 0), save.call(context))
+          context.restore = () => ((globalThis.drawn = lines), restore.call(context))
         `)
       )
       yield* Effect.promise(() => page.locator(".diagram canvas").press("0"))
-      yield* Effect.promise(() => page.waitForFunction("globalThis.lines > 1000"))
-      assert.isBelow(yield* Effect.promise(() => page.evaluate<number>("globalThis.lines")), 6000)
+      yield* Effect.promise(() => page.waitForFunction("globalThis.drawn !== undefined"))
+      const drawn = yield* Effect.promise(() => page.evaluate<number>("globalThis.drawn"))
+      assert.isAbove(drawn, 3000)
+      assert.isBelow(drawn, 6000)
       assert.deepStrictEqual(complaints, [])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )

@@ -301,6 +301,8 @@ async function later() {
           const { page } = yield* openWorkshop("4")
           assert.strictEqual(yield* Effect.promise(() => page.locator(".stage .store").textContent()), "seq-kv")
           yield* Effect.promise(() => page.getByLabel("Cut the link between n1 and n2").waitFor())
+          // The editor is filled after the first paint, and parses in slices of time, so the last line is coloured last.
+          yield* Effect.promise(() => page.locator(".cm-line", { hasText: "node.run()" }).locator("span").waitFor())
           const colours = yield* Effect.promise(() =>
             page.evaluate<number>(
               `new Set([...document.querySelectorAll(".cm-line span")].map((each) => getComputedStyle(each).color)).size`
@@ -404,11 +406,13 @@ async function later() {
           yield* write(page, "// Mine.")
           yield* goTo(page, "1")
           yield* goTo(page, link)
+          // A program in a link is unpacked after the page is drawn.
+          yield* Effect.promise(() => page.locator(".cm-content", { hasText: "// My own." }).waitFor())
           yield* write(page, "// Theirs, changed.")
           // The address has the changed program, too.
           yield* Effect.promise(() => page.waitForFunction(`location.hash.slice(1) !== "${link}"`))
           yield* Effect.promise(() => page.reload())
-          yield* Effect.promise(() => page.locator("#run").waitFor())
+          yield* Effect.promise(() => page.locator(".cm-content", { hasText: "//" }).waitFor())
           assert.strictEqual(yield* shown, "// Theirs, changed.")
           yield* Effect.promise(() => page.getByText("Back to your own").click())
           yield* Effect.promise(() => page.locator(".cm-content", { hasText: "// Mine." }).waitFor())
