@@ -115,8 +115,8 @@ interface Comparison {
 
 /**
  * Plans the comparison of a challenge, or of all challenges of a number: `3` stands for 3b to 3e. Several challenges
- * use the flags of the first challenge with limits, or else of the last, and strategies for a single node are omitted.
- * A strategy shared by several challenges runs once.
+ * use the flags of the first challenge with limits, or else of the last. Strategies that are only for a single node, or
+ * only for faults that these flags lack, are omitted. A strategy shared by several challenges runs once.
  */
 export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id, programs = [], seed }: Comparison) {
   const chosen = choose(id)
@@ -125,7 +125,7 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
     const known = challenges.map((challenge) => challenge.id).join(", ")
     return yield* cannotRun(`there is nothing to compare for ${id}, expected one of: ${known}, or a number such as 3`)
   }
-  const entries = distinct(chosen)
+  const entries = distinct(chosen.filter(({ flags }) => [undefined, setting.flags.nemesis].includes(flags.nemesis)))
   yield* remark(
     entries.flatMap(({ challenge, strategy }) => ChallengeLookup.remarks(challenge, strategy, flags.durability))
   )

@@ -56,7 +56,12 @@ describe("ComparisonPlan", () => {
       assert.deepStrictEqual(Object.keys(limits), ["3d", "3e"])
       assert.sameMembers(
         contestants.map(({ name }) => name),
-        [...new Set(["3b", "3c", "3d", "3e"].flatMap(strategiesOf))]
+        [...new Set(["3b", "3d", "3e"].flatMap(strategiesOf))]
+      )
+      // This strategy of 3c repeats its messages forever on the slow network of 3d.
+      assert.notInclude(
+        contestants.map(({ name }) => name),
+        "worker-pool"
       )
       assert.includeMembers(
         contestants.map(({ name }) => name),
