@@ -6,7 +6,7 @@ import { LabelLayout } from "echarts/features"
 import { SVGRenderer } from "echarts/renderers"
 import { isCorrect, type Measurement } from "./Measurement.ts"
 import type { PublishedResult } from "../../../plan/PublishedResults.ts"
-import { minOf } from "../../../data/Extremes.ts"
+import { maxOf, minOf } from "../../../data/Extremes.ts"
 
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, TitleComponent, LabelLayout, SVGRenderer])
 
@@ -25,23 +25,24 @@ export const svg = (
     at: [result.messagesPerOperation, result.medianMillis] as const
   }))
   const all = [...ours, ...theirs]
-  const ends = { messages: lowEnd(all.map(({ at }) => at[0])), latency: lowEnd(all.map(({ at }) => at[1])) }
+  const messages = range(all.map(({ at }) => at[0]))
+  const latency = range(all.map(({ at }) => at[1]))
   const place = ({ at, name }: Point) => ({
     name,
-    value: [Math.max(at[0], ends.messages), Math.max(at[1], ends.latency)]
+    value: [Math.max(at[0], messages.min), Math.max(at[1], latency.min)]
   })
   const frontier = ours.filter((point) => point.kind === "frontier").map(place)
 
-  const layout = apart()
-  const chart = ECharts.init(null, null, { renderer: "svg", ssr: true, width: 1000, height: 700 })
+  const layout = apart(all.map(({ at }) => symbolAt(at, messages, latency)))
+  const chart = ECharts.init(null, null, { renderer: "svg", ssr: true, ...size })
   chart.setOption({
     animation: false,
     backgroundColor: "#ffffff",
     title: { text: title, left: "center", textStyle: { fontSize: 16 } },
     legend: { top: 36, itemGap: 24 },
-    grid: { top: 80, left, right: 40, bottom: 60 },
-    xAxis: axis("server messages per operation", 32, ends.messages),
-    yAxis: axis("median latency (ms)", 48, ends.latency),
+    grid: { left: plot.x, top: plot.y, width: plot.width, height: plot.height, outerBoundsMode: "none" },
+    xAxis: axis("server messages per operation", 32, messages),
+    yAxis: axis("median latency (ms)", 48, latency),
     series: [
       {
         type: "line",
@@ -75,24 +76,32 @@ const pointOf = ({ frontier, latencyMillis, messagesPerOperation, strategy: name
     : [{ name, kind, at: [messagesPerOperation, latencyMillis.median] as const }]
 }
 
-/** The start of an axis: below the smallest positive figure. */
-const lowEnd = (figures: ReadonlyArray<number>): number => {
+interface Range {
+  readonly min: number
+  readonly max: number
+}
+
+/** The ends of an axis: a little beyond the positive figures, so that the points spread over the whole chart. */
+const range = (figures: ReadonlyArray<number>): Range => {
   const positive = figures.filter((figure) => figure > 0)
-  return positive.length === 0 ? 1 : roundDown(minOf(positive) * 0.6)
+  return positive.length === 0
+    ? { min: 1, max: 10 }
+    : { min: toOneDigit(minOf(positive) * 0.7, Math.floor), max: toOneDigit(maxOf(positive) * 1.05, Math.ceil) }
 }
 
-const roundDown = (figure: number): number => {
+const toOneDigit = (figure: number, round: (figure: number) => number): number => {
   const unit = 10 ** Math.floor(Math.log10(figure))
-  return Number((Math.floor(figure / unit) * unit).toPrecision(1))
+  return Number((round(figure / unit) * unit).toPrecision(1))
 }
 
-const axis = (name: string, nameGap: number, min: number) => ({
+const axis = (name: string, nameGap: number, { max, min }: Range) => ({
   type: "log",
   name,
   nameLocation: "middle",
   nameGap,
   min,
-  minorTick: { show: true, splitNumber: 10 },
+  max,
+  minorTick: { show: true, splitNumber: 9 },
   minorSplitLine: { show: true, lineStyle: { color: "#f2f2f2" } }
 })
 
@@ -109,37 +118,63 @@ const points = (
   color,
   symbolSize,
   label: { show: true, formatter: "{b}", position, distance: labelDistance, color, fontSize: 11 },
+  labelLine: { show: true, lineStyle: { color, width: 0.7 } },
   labelLayout
 })
 
 /**
- * Moves a label up or down by the smallest distance at which it covers no earlier label, and to the right of its point
- * if it would cross the axis.
+ * Moves a label up or down, or to the other side of its point, by the smallest distance at which it covers no symbol
+ * and no earlier label. It stays right of the axis and inside the picture, and a line ties it to its point.
  */
-const apart = () => {
-  const placed: Array<Rectangle> = []
-  return ({ labelRect }: { readonly labelRect: Rectangle }) => {
-    const dx = labelRect.x < left ? labelRect.width + 2 * labelDistance + symbolSize : 0
-    const { height, width, x, y } = labelRect
-    // Some fonts are wider than the font that labels are measured with.
-    const moved = (dy: number): Rectangle => ({ x: x + dx, y: y + dy, width: width * 1.2, height })
-    const dy = shifts.find((shift) => !placed.some((other) => overlap(other, moved(shift)))) ?? 0
-    placed.push(moved(dy))
-    return { dx, dy }
+const apart = (symbols: ReadonlyArray<Rectangle>) => {
+  const taken = [...symbols]
+  return ({ labelRect, rect }: Readonly<Record<"labelRect" | "rect", Rectangle>>) => {
+    const isRight = labelRect.x > rect.x
+    const across = (labelRect.width + 2 * labelDistance + symbolSize) * (isRight ? -1 : 1)
+    // Some fonts are wider than the font that labels are measured with. A label grows away from its point.
+    const width = labelRect.width * 1.15
+    const moves = shifts.flatMap((dy) =>
+      [isRight, !isRight].map((toRight) => {
+        const dx = toRight === isRight ? 0 : across
+        const x = labelRect.x + dx + (toRight ? 0 : labelRect.width - width)
+        return { toRight, area: { x, y: labelRect.y + dy, width, height: labelRect.height } }
+      })
+    )
+    const inside = moves.filter(({ area }) => area.x >= plot.x && area.x + width <= size.width)
+    const { area, toRight } = inside.find(({ area }) => !taken.some((other) => overlap(other, area))) ?? moves[0]!
+    taken.push(area)
+    return {
+      x: toRight ? area.x : area.x + width,
+      y: area.y + area.height / 2,
+      align: toRight ? "left" : "right",
+      verticalAlign: "middle"
+    }
+  }
+}
+
+/** The pixels that the symbol of a point covers. */
+const symbolAt = ([messages, latencyMillis]: Point["at"], xAxis: Range, yAxis: Range): Rectangle => {
+  const share = (figure: number, { max, min }: Range) => Math.log(Math.max(figure, min) / min) / Math.log(max / min)
+  return {
+    x: plot.x + plot.width * share(messages, xAxis) - symbolSize / 2,
+    y: plot.y + plot.height * (1 - share(latencyMillis, yAxis)) - symbolSize / 2,
+    width: symbolSize,
+    height: symbolSize
   }
 }
 
 type Rectangle = Readonly<Record<"x" | "y" | "width" | "height", number>>
 
-const shifts = [0, ...[6, 12, 18, 24, 36, 48].flatMap((pixels) => [-pixels, pixels])]
+const shifts = [0, ...Array.from({ length: 20 }, (_, index) => 4 * (index + 1)).flatMap((pixels) => [-pixels, pixels])]
 
 const overlap = (a: Rectangle, b: Rectangle): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 
-/** Pixels. */
-const left = 80
+/** Pixels. The room right of the plot is for labels. */
+const size = { width: 1200, height: 860 }
+const plot: Rectangle = { x: 80, y: 80, width: 960, height: 720 }
 const symbolSize = 8
-const labelDistance = 5
+const labelDistance = 7
 
 const names = { frontier: "Pareto frontier", valid: "valid", invalid: "not valid", published: "published" }
 

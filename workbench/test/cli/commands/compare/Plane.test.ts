@@ -43,6 +43,13 @@ const textsOf = (xml: string): ReadonlyArray<string> => {
   return texts
 }
 
+/** The height of a label, and the side of it that faces its point. */
+const anchorOf = (svg: string, name: string) => {
+  const pattern = new RegExp(`text-anchor="(\\w+)"[^>]*translate\\([\\d.]+ ([\\d.]+)\\)"[^>]*>${name}<`)
+  const [, side, y] = pattern.exec(svg)!
+  return { side, y: Number(y) }
+}
+
 describe("Plane", () => {
   it("is a well-formed document that names every strategy and every published result", () => {
     const names = ["hub-450", "direct", "tree", "a <b> & c"]
@@ -69,12 +76,14 @@ describe("Plane", () => {
     assert.includeMembers([...texts], ["Pareto frontier", "valid", "not valid", "published"])
   })
 
-  it("keeps labels apart if points coincide", () => {
-    const svg = Plane.svg("any", [measurement("one", 10, 100), measurement("other", 10, 100)], [])
-    const heightOf = (name: string) => new RegExp(`translate\\([\\d.]+ ([\\d.]+)\\)"[^>]*>${name}<`).exec(svg)?.[1]
-    assert.isDefined(heightOf("one"))
-    assert.isDefined(heightOf("other"))
-    assert.isAtLeast(Math.abs(Number(heightOf("one")) - Number(heightOf("other"))), 6)
+  it("keeps labels apart if many points coincide", () => {
+    const names = Array.from({ length: 16 }, (_, index) => `node-${index}`)
+    const svg = Plane.svg("any", [measurement("far", 1, 10), ...names.map((name) => measurement(name, 10, 50))], [])
+    const anchors = names.map((name) => anchorOf(svg, name))
+    for (const [index, one] of anchors.entries()) {
+      const covered = anchors.slice(0, index).filter(({ side, y }) => side === one.side && Math.abs(y - one.y) < 11)
+      assert.deepStrictEqual(covered, [], names[index])
+    }
   })
 
   it("draws points with zero messages or zero latency, and omits unmeasured points", () => {
