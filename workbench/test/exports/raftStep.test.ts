@@ -1,0 +1,75 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
+import { pass, withTime } from "../../../test/services/settle.ts"
+import * as TestCluster from "../../../test/services/TestCluster.ts"
+import { Raft } from "../../exports/raft.ts"
+import { observing, snapshotsWithoutSessions, staleReads } from "./released/raftStep.ts"
+
+/** Three nodes that replicate a sum, and run a step that was written against 0.2.0. */
+const start = Effect.fnUntraced(function* (step) {
+  const nodes = {}
+  const join = Effect.fnUntraced(function* (id) {
+    let sum = 0
+    const { submit, upToDate } = yield* Raft.make({
+      name: "sum",
+      command: Schema.Int,
+      apply: (delta) => (sum += delta),
+      element: Schema.Int,
+      take: () => [sum],
+      restore: ([taken = 0]) => void (sum = taken)
+    })
+    nodes[id] = { add: (delta) => withTime(submit(delta)), read: withTime(Effect.map(upToDate, () => sum)) }
+  })
+  const layer = (id) => Layer.provide(Layer.effectDiscard(join(id)), Layer.succeed(Raft.StepOfServer, step))
+  const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced" })
+  yield* pass("200 millis")
+  return { cluster, nodes }
+})
+
+describe("a replacement of Raft.StepOfServer", () => {
+  it.effect("sees the released events, actions and fields of a server, and no others", () =>
+    Effect.gen(function* () {
+      const seen = new Set()
+      const { cluster, nodes } = yield* start(observing(seen))
+      assert.strictEqual(yield* nodes.n1.add(7), 7)
+      assert.strictEqual(yield* nodes.n2.read, 7)
+      assert.includeMembers(
+        [...seen],
+        [
+          "Started new",
+          "Arm heartbeat 120",
+          "waits for 1 commands from n0",
+          "Committed 2",
+          "ReadWanted 1",
+          "Readable 1",
+          "leads with heartbeat every 120 ms after 0, told 2,2, 0 reads"
+        ]
+      )
+      yield* cluster.isolate("n1")
+      assert.strictEqual((yield* Effect.flip(nodes.n1.add(1)))._tag, "Timeout")
+    })
+  )
+
+  it.effect("changes the server, so a planted bug shows", () =>
+    Effect.gen(function* () {
+      const { cluster, nodes } = yield* start(staleReads)
+      yield* nodes.n0.add(7)
+      yield* cluster.isolate("n0")
+      assert.strictEqual(yield* nodes.n0.read, 7)
+    })
+  )
+
+  it.effect("passes snapshots to a peer and to the disk", () =>
+    Effect.gen(function* () {
+      const { cluster, nodes } = yield* start(snapshotsWithoutSessions)
+      yield* cluster.crash("n2")
+      yield* Effect.forEach([1, 2, 3, 4, 5, 6, 7, 8], nodes.n0.add)
+      yield* cluster.restart("n2")
+      assert.strictEqual(yield* nodes.n2.read, 36)
+      const parts = cluster.sent.filter(({ body }) => body.type === "sum InstallSnapshot")
+      assert.deepStrictEqual(parts.at(-1)?.body.snapshot.sessions, [])
+      yield* Effect.forEach(cluster.nodeIds, (id) => cluster.restart(id))
+      assert.strictEqual(yield* nodes.n2.read, 36)
+    })
+  )
+})
