@@ -2,6 +2,7 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, FileSystem, Layer, PlatformError, Schema, Scope } from "effect"
 import { Storage } from "../../src/services/Storage.ts"
+import * as LogFile from "../../src/services/storage/LogFile.ts"
 import * as LogFormat from "../../src/services/storage/LogFormat.ts"
 import { withoutRawJson } from "../protocol/withoutRawJson.ts"
 import * as LogRecorder from "./LogRecorder.ts"
@@ -185,6 +186,19 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       yield* log.sync
       assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2, 3])
       assert.strictEqual(log.length, 3)
+    })
+  )
+
+  it.effect("encodes the records of a replacement only when its effect runs", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const encoded: Array<number> = []
+      const counted = Schema.Int.check(Schema.makeFilter((record) => encoded.push(record) > 0))
+      const { log } = yield* LogFile.open(folder, "counted", counted)
+      const replace = log.replace([1, 2])
+      assert.deepStrictEqual(encoded, [])
+      yield* replace
+      assert.includeMembers(encoded, [1, 2])
     })
   )
 

@@ -90,11 +90,11 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     sync: Effect.flatMap(Ref.get(disk), ({ isDurable, upTo }) =>
       upTo === newest.current && isDurable ? Effect.void : commits.submit({ end: newest.current })
     ),
-    replace: (values) =>
-      commits.submit({
-        end: newest.current,
-        replacement: { texts: Array.from(values, encode), covers: newest.current }
-      }),
+    replace: (values) => {
+      // The records describe the log as it is now. Another fiber may append before the effect runs.
+      const [records, covers] = [Array.from(values), newest.current]
+      return Effect.suspend(() => commits.submit({ end: covers, replacement: { texts: records.map(encode), covers } }))
+    },
     get length() {
       const { length, upTo } = Ref.getUnsafe(disk)
       return length + newest.current.number - upTo.number
