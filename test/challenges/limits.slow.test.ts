@@ -74,7 +74,7 @@ describe("the owner of a replicated log", () => {
 })
 
 describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
-  it.effect("recognises a duplicate after 10,000 other sends", () =>
+  it.effect("recognises a duplicate after 10,000 other sends, and after 10,001", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer)
       yield* cluster.ask("n0", forward("once"))
@@ -85,6 +85,8 @@ describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
         assert.strictEqual(replies.at(-1)?.type, "forward_send_ok")
         yield* pass("1 second")
       }
+      assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
+      assert.strictEqual((yield* cluster.ask("n0", forward("one more"))).offset, 10_001)
       assert.strictEqual((yield* cluster.ask("n0", forward("once"))).offset, 0)
     })
   )

@@ -23,7 +23,7 @@ export interface State {
   readonly topics: Topics.Topics
   /**
    * The offset of every record, by the id of its send. No id is forgotten, because no limit is known for the delay of a
-   * duplicate. The records stay in memory too, so this costs a constant factor.
+   * duplicate. An id is added only together with its record, so there are never more ids than records.
    */
   readonly offsets: HashMap.HashMap<string, number>
 }

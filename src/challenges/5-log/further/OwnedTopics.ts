@@ -12,7 +12,10 @@ import * as Topics from "../Topics.ts"
 
 export interface OwnedTopics {
   readonly topics: Topics.Topics
-  /** The offset of every forwarded send, by its id. No id is forgotten, because a duplicate may arrive at any time. */
+  /**
+   * The offset of every forwarded send, by its id. No id is forgotten, because a duplicate may arrive at any time. An
+   * id is added only together with its record, so there are never more ids than records.
+   */
   readonly forwarded: HashMap.HashMap<string, number>
   /** The logs to which this node has appended since it started. Snapshots leave them out. */
   readonly continued: HashSet.HashSet<string>
