@@ -6,6 +6,7 @@ import { maxQueuedRequests } from "../protocol/Limits.ts"
 import type { Message } from "../protocol/Message.ts"
 import { type RpcError, TemporarilyUnavailable } from "../protocol/RpcError.ts"
 import * as Policy from "./Policy.ts"
+import { sleep, type Timers } from "./Timers.ts"
 
 export interface Backlog {
   /**
@@ -26,6 +27,7 @@ type State =
 
 /** Makes an empty backlog. */
 export const make = Effect.fnUntraced(function* (
+  timers: Timers["Service"],
   refuse: (request: Message, error: RpcError) => Effect.Effect<void>
 ): Effect.fn.Return<Backlog, never, Scope.Scope> {
   const timeout = yield* Policy.DurableTimeout
@@ -41,7 +43,8 @@ export const make = Effect.fnUntraced(function* (
     now._tag === "Holding" && Chunk.isNonEmpty(now.requests)
       ? [refuse(Chunk.headNonEmpty(now.requests), stillStarting()), holding(Chunk.tailNonEmpty(now.requests))]
       : [Effect.void, now]
-  ).pipe(Effect.uninterruptible, Effect.delay(timeout))
+  ).pipe(Effect.uninterruptible)
+  const expireLater = Effect.andThen(sleep(timers, "refuse a waiting request", timeout), expireOldest)
 
   const add: Backlog["add"] = (request) =>
     transition((now) => {
@@ -49,7 +52,7 @@ export const make = Effect.fnUntraced(function* (
         return [Effect.suspend(() => now.handle(request)), now]
       }
       return now.requests.length < maxQueuedRequests
-        ? [FiberSet.run(timeouts, expireOldest), holding(Chunk.append(now.requests, request))]
+        ? [FiberSet.run(timeouts, expireLater), holding(Chunk.append(now.requests, request))]
         : [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
     })
 

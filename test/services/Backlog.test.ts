@@ -3,12 +3,16 @@ import { Array, Effect, Fiber } from "effect"
 import { maxQueuedRequests } from "../../src/protocol/Limits.ts"
 import type { Message } from "../../src/protocol/Message.ts"
 import * as Backlog from "../../src/services/Backlog.ts"
+import { Timers } from "../../src/services/Timers.ts"
 import { pass, settle } from "./settle.ts"
 import { request } from "./TestStdio.ts"
 
 const makeBacklog = Effect.gen(function* () {
   const [refused, handled]: [Array<unknown>, Array<unknown>] = [[], []]
-  const backlog = yield* Backlog.make(({ body }, { code }) => Effect.sync(() => refused.push([body.msg_id, code])))
+  const timers = yield* Effect.provide(Timers, Timers.layer)
+  const backlog = yield* Backlog.make(timers, ({ body }, { code }) =>
+    Effect.sync(() => refused.push([body.msg_id, code]))
+  )
   const handle = ({ body }: Message) => Effect.asVoid(Effect.sync(() => handled.push(body.msg_id)))
   return { add: (id: number) => backlog.add(request(id)), drain: backlog.drain(handle), refused, handled }
 })

@@ -26,14 +26,14 @@ import { idGenerator } from "../../services/Incarnation.ts"
 import type { LinKv } from "../../services/Kv.ts"
 import { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
-import type { Timers } from "../../services/Timers.ts"
+import { sleep, Timers } from "../../services/Timers.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "./Poll.ts"
 import { Send } from "./Segment.ts"
 import { type StoredLog, StoredLogs } from "./StoredLog.ts"
 import * as Topics from "./Topics.ts"
 
-export const handlers: Layer.Layer<never, never, RpcServer | Node | Ownership | StoredLogs> = Kafka.toLayer(
+export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Ownership | StoredLogs> = Kafka.toLayer(
   Effect.gen(function* () {
     const node = yield* Node
     const ownerOf = yield* Ownership
@@ -116,6 +116,7 @@ const timeOut = (peer: NodeId): Effect.Effect<never, Timeout> =>
  * The first result counts. A peer that has failed to answer is not waited for again until it answers.
  */
 const makeAskOrFallBack = Effect.gen(function* () {
+  const timers = yield* Timers
   const duration = yield* Policy.DurableTimeout
   const silent = yield* Ref.make(HashSet.empty<NodeId>())
 
@@ -130,7 +131,7 @@ const makeAskOrFallBack = Effect.gen(function* () {
       const isSilent = HashSet.has(yield* Ref.get(silent), peer)
       return yield* Effect.raceFirst(
         Effect.catch(asked, () => fallBack),
-        isSilent ? fallBack : Effect.delay(fallBack, "1 second")
+        isSilent ? fallBack : Effect.andThen(sleep(timers, `fall back from ${peer}`, "1 second"), fallBack)
       )
     },
     (effect, peer) => Effect.timeoutOrElse(effect, { duration, orElse: () => timeOut(peer) })
