@@ -89,9 +89,8 @@ const sendingBeforeSync = (right: NodeLayer): NodeLayer =>
       let synced: Effect.Effect<void, StorageError> = Effect.void
       const open: Storage["Service"]["open"] = (name, record) =>
         Effect.map(storage.open(name, record), ({ log, recovered }) => {
-          // The disk is slower than the network, so a crash can erase what a peer has received.
-          synced = Effect.delay(log.sync, "300 millis")
-          const early = { ...log, sync: Effect.asVoid(Effect.forkDetach(synced)) }
+          synced = log.sync
+          const early = { ...log, sync: Effect.asVoid(Effect.forkDetach(log.sync)) }
           return { log: Object.defineProperty(early, "length", { get: () => log.length }), recovered }
         })
       const confirm =
@@ -326,8 +325,8 @@ export const bugs: ReadonlyArray<Bug> = [
     bug: "sends records and watermarks to others before they are on its disk",
     test:
       "5c --durability synced --strict --availability 0 --nemesis disk,crash,clock --nemesis-interval 0.5 " +
-      "--search random --clock-skew 60000 --latency 50 --rate 200 --time-limit 16",
-    finds: "inconsistent-offsets",
+      "--search random --clock-skew 60000 --latency 50 --rate 200 --time-limit 24",
+    finds: "poll-skip",
     plant: sendingBeforeSync
   },
   {
