@@ -2,9 +2,18 @@
 import type { Challenge, ConsistencyModel, Strategy } from "../../src/challenges/Challenge.ts"
 import { type Flags, official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
+import type { ServiceName } from "../../src/protocol/Services.ts"
 
 /** The fourteen challenges of Gossip Glomers. */
 export const officialChallenges: ReadonlyArray<Challenge> = challenges.filter(({ id }) => Object.hasOwn(official, id))
+
+/** The store that the task of a challenge asks for. */
+export const intendedStores: { readonly [id: string]: ServiceName } = {
+  "4": "seq-kv",
+  "5b": "lin-kv",
+  "5c": "lin-kv",
+  "pn-counter": "seq-kv"
+}
 
 /** The command-line arguments for these flags, without the workload. */
 export const flagArguments = (flags: Flags): ReadonlyArray<string> =>

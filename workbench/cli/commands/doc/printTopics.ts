@@ -3,12 +3,12 @@
  */
 import { Console, Effect, JsonSchema, Option, Predicate, Schema } from "effect"
 import type { Challenge } from "../../../../src/challenges/Challenge.ts"
-import { flagArguments } from "../../../plan/Challenges.ts"
+import { flagArguments, intendedStores } from "../../../plan/Challenges.ts"
 import { challenges, find } from "../../../../src/challenges/registry.ts"
 import { Init, MessageId } from "../../../../src/protocol/Message.ts"
 import type { AnyRpc } from "../../../../src/protocol/Rpc.ts"
 import { catalogue } from "../../../../src/protocol/RpcError.ts"
-import { type ServiceName, services } from "../../../../src/protocol/Services.ts"
+import { services } from "../../../../src/protocol/Services.ts"
 import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { list } from "../../../data/list.ts"
@@ -141,14 +141,6 @@ const errors: Topic = {
     "Codes from 1000 on are free for your own errors, which count as indefinite."
   ],
   calls: []
-}
-
-/** The store that the task of a challenge asks for. */
-const intendedStores: { readonly [id: string]: ServiceName } = {
-  "4": "seq-kv",
-  "5b": "lin-kv",
-  "5c": "lin-kv",
-  "pn-counter": "seq-kv"
 }
 
 /** The paragraphs about the services that a node of a challenge can use. */
