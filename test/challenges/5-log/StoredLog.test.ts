@@ -22,7 +22,7 @@ describe("StoredLog", () => {
     })
   )
 
-  it.effect("continues from what the store has after a reconnection, and stores a lost commit again", () =>
+  it.effect("continues from the segments in the store after a reconnection, and stores a lost commit again", () =>
     Effect.gen(function* () {
       let reconnections = 0
       const settings = Layer.succeed(Reconnections, () => reconnections)

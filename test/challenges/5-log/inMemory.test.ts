@@ -8,7 +8,7 @@ import * as TestCluster from "../../services/TestCluster.ts"
 const start = TestCluster.start(layer, { nodes: 1, durability: "synced" })
 
 describe("logs on a single node with a disk", () => {
-  it.effect("keep what was acknowledged before a crash, and continue after it", () =>
+  it.effect("keep acknowledged records and commits in a crash, and continue with the next offset", () =>
     Effect.gen(function* () {
       const cluster = yield* start
       yield* cluster.ask("n0", `{"type":"send","key":"k","msg":1e16}`)

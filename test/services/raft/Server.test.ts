@@ -178,7 +178,7 @@ describe("a follower", () => {
     assert.deepInclude(sent(receive(follower({ term: 6 }), n1, message))[0], { term: 6, round: 0 })
   })
 
-  it("keeps its later entries when a delayed message arrives, and commits only what that message confirms", () => {
+  it("keeps its later entries when a delayed message arrives, and commits only the entries that it confirms", () => {
     const server = follower()
     receive(server, n1, append({ entries: [entry(1, 1), entry(1, 2)] }))
     receive(server, n1, append({ entries: [entry(1, 1)], commit: 2 }))

@@ -2,7 +2,7 @@
  * The replicated state of `replicated`, as a fold: records at the offsets that their owners have assigned, and commits.
  * The items of a restarted node are applied after those of its earlier incarnations.
  */
-import { HashMap, HashSet, Schema, SchemaTransformation } from "effect"
+import { HashMap, HashSet, Option, Schema, SchemaTransformation } from "effect"
 import { isList, Json } from "../../../protocol/Json.ts"
 import { Offset, Offsets } from "../../../protocol/WorkloadCalls.ts"
 import * as CausalOrder from "../../../services/replication/CausalOrder.ts"
@@ -10,7 +10,10 @@ import * as Replicated from "../../../services/replication/Replicated.ts"
 import type { Origin } from "../../../services/replication/Replication.ts"
 import * as Topics from "../Topics.ts"
 
-export interface OwnedTopics {
+/** The logs, and the items that wait for items of an earlier incarnation. */
+export type State = CausalOrder.Causal<OwnedTopics, Item>
+
+interface OwnedTopics {
   readonly topics: Topics.Topics
   /**
    * The offset of every forwarded send, by its id. No id is forgotten, because a duplicate may arrive at any time. An
@@ -30,11 +33,41 @@ const Change = Schema.Union([
 type Change = typeof Change.Type
 
 /** A change, which disks and messages call `news`, and the items of its node's earlier incarnations that precede it. */
-const Caused = Schema.Struct({ after: CausalOrder.After, news: Change })
-type Caused = typeof Caused.Type
+const Item = Schema.Struct({ after: CausalOrder.After, news: Change })
+export type Item = typeof Item.Type
+
+/** A record for the log `key`. A send has an id if it was forwarded, because it may then arrive several times. */
+export interface Send {
+  readonly key: string
+  readonly record: Schema.Json
+  readonly id?: string
+}
+
+/**
+ * Returns the offset of a send, and the item that appends its record. A repeated send gets its first offset and no
+ * item. The first record that this incarnation appends to a log skips `gap` offsets.
+ */
+export const append = (
+  order: State,
+  log: Origin,
+  { id, key, record }: Send,
+  gap: number
+): Replicated.Decision<number, Item> => {
+  const { continued, forwarded, topics } = order.state
+  const known = id === undefined ? Option.none() : HashMap.get(forwarded, id)
+  if (Option.isSome(known)) {
+    return [known.value, Option.none()]
+  }
+  const offset = Topics.nextOffset(topics, key) + (HashSet.has(continued, key) ? 0 : gap)
+  return [offset, Option.some(itemOf(order, log, id === undefined ? [key, offset, record] : [key, offset, record, id]))]
+}
+
+/** The item that commits offsets. There is none if they are all committed already. */
+export const commit = (order: State, log: Origin, offsets: Offsets): Option.Option<Item> =>
+  Option.map(Topics.uncommitted(order.state.topics, offsets), (change) => itemOf(order, log, change))
 
 /** The item for a change that this node appends to its log now. */
-export const itemOf = (order: CausalOrder.Causal<OwnedTopics, Caused>, log: Origin, change: Change): Caused => ({
+const itemOf = (order: State, log: Origin, change: Change): Item => ({
   after: CausalOrder.causes(order, log).filter(([node]) => node === log.node),
   news: change
 })
@@ -60,12 +93,12 @@ const storedAs = <A, Short>(
   short.pipe(Schema.decodeTo(Schema.toType(schema), SchemaTransformation.transform(conversion)))
 
 /** Nearly every item has no causes, and is stored as its change alone. */
-const Item = Schema.Union([
+const StoredItem = Schema.Union([
   storedAs(Schema.Struct({ after: Schema.Tuple([]), news: Change }), Change, {
     decode: (news) => ({ after: [] as const, news }),
     encode: ({ news }) => news
   }),
-  Caused
+  Item
 ])
 
 /** An element of a snapshot. */
@@ -86,7 +119,7 @@ const Element = Schema.Union([
 type Element = typeof Element.Type
 
 /** An element of the causal order, which snapshots wrap in a list. */
-const OrderElement = storedAs(CausalOrder.Element(Caused), Schema.Tuple([CausalOrder.Element(Caused)]), {
+const OrderElement = storedAs(CausalOrder.Element(Item), Schema.Tuple([CausalOrder.Element(Item)]), {
   decode: ([element]) => element,
   encode: (element) => [element] as const
 })
@@ -97,9 +130,9 @@ const mergeElement = (state: OwnedTopics, element: Element): OwnedTopics =>
     : { ...state, forwarded: HashMap.set(state.forwarded, element.id, element.offset) }
 
 export const fold = Replicated.mergeable({
-  ...CausalOrder.ordered<OwnedTopics, Caused, Element>({
+  ...CausalOrder.ordered<OwnedTopics, Item, Element>({
     initial: { topics: Topics.empty, forwarded: HashMap.empty(), continued: HashSet.empty() },
-    item: Item,
+    item: StoredItem,
     apply: (state, { news }, { isOwn }) => applyChange(state, news, isOwn),
     element: Element,
     snapshot: ({ forwarded, topics }) => [

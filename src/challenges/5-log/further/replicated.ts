@@ -15,7 +15,7 @@
  * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
  * before its next batch, which is at most 50 ms later.
  */
-import { Effect, HashMap, HashSet, Layer, Option, Result, Schedule, Schema } from "effect"
+import { Effect, Layer, Option, Result, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
 import { type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
@@ -42,29 +42,8 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
     const ownerOf = yield* Ownership
     const nextId = yield* idGenerator
     const shared = yield* Replicated.gossip("log", OwnedTopics.fold, { outputCommit: true })
-    // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
-    const caughtUp = yield* Startup.begin(shared.caughtUp, "800 millis")
-    const canLoseRecords = (yield* Durability) !== "synced" && node.peers.length > 0
-
-    /** Appends a record to a log of this node, unless the log has the record of a forwarded send with this id. */
-    const append = Effect.fnUntraced(function* (key: string, record: Schema.Json, id?: string) {
-      yield* caughtUp
-      const restarts = yield* shared.restarts
-      return yield* shared.modifyOrFail((order, log) => {
-        const { continued, forwarded, topics } = order.state
-        const known = id === undefined ? Option.none() : HashMap.get(forwarded, id)
-        if (Option.isSome(known)) {
-          return Result.succeed([{ offset: known.value }, Option.none()])
-        }
-        if (canLoseRecords && log.unconfirmed >= maxUnconfirmed) {
-          return Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${maxUnconfirmed} records` }))
-        }
-        const offset = Topics.nextOffset(topics, key) + (HashSet.has(continued, key) ? 0 : restarts * maxUnconfirmed)
-        const change = id === undefined ? ([key, offset, record] as const) : ([key, offset, record, id] as const)
-        return Result.succeed([{ offset }, Option.some(OwnedTopics.itemOf(order, log, change))])
-      })
-    })
-    yield* node.handle(Forward, ({ key, msg, name }) => append(key, msg, name))
+    const append = yield* makeAppend(shared)
+    const topics = Effect.map(shared.get, ({ state }) => state.topics)
 
     const forward = Effect.fnUntraced(function* (key: string, msg: Schema.Json) {
       const call = node.call(Forward, ownerOf(key), { key, msg, name: yield* nextId })
@@ -73,19 +52,13 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
         Effect.catchTag("TemporarilyUnavailable", ({ text }) => Effect.fail(new Timeout({ text })))
       )
     })
+    yield* node.handle(Forward, ({ key, msg, name }) => append({ key, record: msg, id: name }))
 
     return {
-      send: ({ key, msg }) => (ownerOf(key) === node.id ? append(key, msg) : forward(key, msg)),
-      poll: ({ offsets }) => Effect.map(shared.get, ({ state }) => ({ msgs: Topics.poll(state.topics, offsets) })),
-      commit_offsets: ({ offsets }) =>
-        shared.modify((order, log) => [
-          {},
-          Option.map(Topics.uncommitted(order.state.topics, offsets), (change) =>
-            OwnedTopics.itemOf(order, log, change)
-          )
-        ]),
-      list_committed_offsets: ({ keys }) =>
-        Effect.map(shared.get, ({ state }) => ({ offsets: Topics.committed(state.topics, keys) }))
+      send: ({ key, msg }) => (ownerOf(key) === node.id ? append({ key, record: msg }) : forward(key, msg)),
+      poll: ({ offsets }) => Effect.map(topics, (known) => ({ msgs: Topics.poll(known, offsets) })),
+      commit_offsets: ({ offsets }) => shared.modify((state, log) => [{}, OwnedTopics.commit(state, log, offsets)]),
+      list_committed_offsets: ({ keys }) => Effect.map(topics, (known) => ({ offsets: Topics.committed(known, keys) }))
     }
   })
 )
@@ -95,6 +68,25 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage 
   Topology.layer(Topology.direct),
   Flush.layer(Flush.after("50 millis"))
 ])
+
+/** Returns the function with which an owner appends a record to one of its logs. */
+const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedTopics.State, OwnedTopics.Item>) {
+  const { peers } = yield* Node
+  const canLoseRecords = (yield* Durability) !== "synced" && peers.length > 0
+  // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
+  const caughtUp = yield* Startup.begin(shared.caughtUp, "800 millis")
+
+  return Effect.fnUntraced(function* (send: OwnedTopics.Send) {
+    yield* caughtUp
+    const gap = (yield* shared.restarts) * maxUnconfirmed
+    return yield* shared.modifyOrFail((state, log) => {
+      const [offset, item] = OwnedTopics.append(state, log, send, gap)
+      return Option.isSome(item) && canLoseRecords && log.unconfirmed >= maxUnconfirmed
+        ? Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${maxUnconfirmed} records` }))
+        : Result.succeed([{ offset }, item])
+    })
+  })
+})
 
 /** A forwarded send. `name` is its id. */
 const Forward = Rpc.make("forward_send", {

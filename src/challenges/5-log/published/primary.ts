@@ -15,9 +15,10 @@ import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import type { RpcError } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
-import { type Collection, type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
+import { Kafka, Offset, type Offsets } from "../../../protocol/WorkloadCalls.ts"
+import { type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
+import type { Entry } from "../OffsetTree.ts"
 import * as Poll from "../Poll.ts"
 
 /** Stores records in `lin-kv`, and committed offsets in the given store. */
@@ -27,82 +28,77 @@ export const layer = <Store extends LinKv | SeqKv>(
   Kafka.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
-      const primary = node.nodeIds[0]
-      const logs = (yield* LinKv).collection({ key: Key, value: Schema.Array(Json) })
-      const commits = (yield* commitStore).collection({ key: Key, value: Offset })
-      const updateLog = yield* makeUpdate(logs)
-      const updateCommit = yield* makeUpdate(commits)
+      const [primary] = node.nodeIds
+      const isPrimary = node.id === primary
+      const logs = yield* makeTable(yield* LinKv, "log", Schema.Array(Json))
+      const commits = yield* makeTable(yield* commitStore, "committed", Offset)
+
+      const append = Effect.fnUntraced(function* (key: string, record: Schema.Json) {
+        const records = yield* logs.update(key, (earlier = []) => [...earlier, record])
+        return { offset: records.length - 1 }
+      })
+
+      const commit = Effect.fnUntraced(function* (offsets: Offsets) {
+        yield* Effect.forEach(
+          Object.entries(offsets),
+          ([key, offset]) => commits.update(key, (committed = 0) => Math.max(committed, offset)),
+          { concurrency: "unbounded" }
+        )
+        return {}
+      })
 
       return {
-        send: (request) =>
-          node.id === primary
-            ? Effect.map(
-                updateLog(["log", request.key], (log = []) => [...log, request.msg]),
-                ({ length }) => ({ offset: length - 1 })
-              )
-            : node.call(Kafka.send, primary, request),
-        commit_offsets: (request) =>
-          node.id === primary
-            ? Effect.as(
-                Effect.forEach(
-                  Object.entries(request.offsets),
-                  ([key, offset]) => updateCommit(["committed", key], (committed = 0) => Math.max(committed, offset)),
-                  together
-                ),
-                {}
-              )
-            : node.call(Kafka.commit_offsets, primary, request),
-        poll: ({ offsets }) =>
-          Effect.map(readAll(logs, "log", Object.keys(offsets)), (read) => ({
-            msgs: Poll.limit(
-              read.map(([key, log]) => [key, log.map((record, i) => [i, record] as const).slice(offsets[key])])
-            )
-          })),
+        send: ({ key, msg }) => (isPrimary ? append(key, msg) : node.call(Kafka.send, primary, { key, msg })),
+        commit_offsets: ({ offsets }) =>
+          isPrimary ? commit(offsets) : node.call(Kafka.commit_offsets, primary, { offsets }),
+        poll: Effect.fnUntraced(function* ({ offsets }) {
+          const stored = yield* logs.readAll(Object.keys(offsets))
+          return { msgs: Poll.limit(stored.map(([key, records]) => [key, withOffsets(records).slice(offsets[key])])) }
+        }),
         list_committed_offsets: ({ keys }) =>
-          Effect.map(readAll(commits, "committed", keys), (read) => ({ offsets: Object.fromEntries(read) }))
+          Effect.map(commits.readAll(keys), (stored) => ({ offsets: Object.fromEntries(stored) }))
       }
     })
   )
 
-const Key = Schema.Tuple([Schema.Literals(["log", "committed"]), Schema.String])
+const withOffsets = (records: ReadonlyArray<Schema.Json>): ReadonlyArray<Entry> =>
+  records.map((record, offset) => [offset, record])
 
-/** The values that are stored, with their keys. */
-const readAll = <V>(values: Collection<typeof Key.Type, V>, kind: (typeof Key.Type)[0], keys: ReadonlyArray<string>) =>
-  Effect.map(
-    Effect.forEach(
-      keys,
-      (key) =>
-        Effect.map(
-          values.readOption([kind, key]),
-          Option.map((value) => [key, value] as const)
-        ),
-      together
-    ),
-    Array.getSomes
-  )
+/** One stored value for each log, which only the primary writes. */
+interface Table<V> {
+  /** Reads the values of several logs at once. Logs without a value are left out. */
+  readAll(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<readonly [key: string, value: V]>, RpcError>
+  /**
+   * Changes a value by compare-and-set from the last value that this node wrote, and returns the new value. It reads
+   * the value only if that fails, or after a restart.
+   */
+  update(key: string, change: (current?: V) => V): Effect.Effect<V, RpcError>
+}
 
-/**
- * Returns a function that updates a value by compare-and-set from the last value that this node wrote. It reads the
- * value only if that fails, as after a restart.
- */
-const makeUpdate = Effect.fnUntraced(function* <V>(values: Collection<typeof Key.Type, V>) {
+const makeTable = Effect.fnUntraced(function* <V>(
+  kv: Kv,
+  name: string,
+  value: Schema.Codec<V, Schema.Json>
+): Effect.fn.Return<Table<V>> {
+  const store = kv.collection({ key: Schema.Tuple([Schema.String, Schema.String]), value })
   const written = yield* Ref.make(HashMap.empty<string, V>())
-  return Effect.fnUntraced(function* (key: typeof Key.Type, next: (current?: V) => V): Effect.fn.Return<V, RpcError> {
-    const readAndUpdate = values.update(key, (current) => next(Option.getOrUndefined(current)))
-    const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key[1]), {
-      onNone: () => readAndUpdate,
-      onSome: (known) => {
-        const value = next(known)
-        return Effect.catchTag(
-          Effect.as(values.cas(key, known, value), value),
-          "PreconditionFailed",
-          () => readAndUpdate
-        )
-      }
-    })
-    yield* Ref.update(written, HashMap.set(key[1], stored))
-    return stored
-  })
-})
 
-const together = { concurrency: "unbounded" } as const
+  const read = Effect.fnUntraced(function* (key: string) {
+    return Option.map(yield* store.readOption([name, key]), (stored) => [key, stored] as const)
+  })
+  const compareAndSet = (key: string, from: V, to: V) => Effect.as(store.cas([name, key], from, to), to)
+
+  return {
+    readAll: (keys) => Effect.map(Effect.forEach(keys, read, { concurrency: "unbounded" }), Array.getSomes),
+    update: Effect.fnUntraced(function* (key, change) {
+      const readAndUpdate = store.update([name, key], (current) => change(Option.getOrUndefined(current)))
+      const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key), {
+        onNone: () => readAndUpdate,
+        onSome: (last) =>
+          Effect.catchTag(compareAndSet(key, last, change(last)), "PreconditionFailed", () => readAndUpdate)
+      })
+      yield* Ref.update(written, HashMap.set(key, stored))
+      return stored
+    })
+  }
+})
