@@ -6,8 +6,8 @@ import type { PageData } from "../../data/PageData.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 
 /**
- * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then those with
- * `--seeds 1..19`, which search for failures.
+ * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then runs with
+ * other seeds, which search for failures as `--seeds` does.
  */
 export const officialTests = 20
 

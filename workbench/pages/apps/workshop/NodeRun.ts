@@ -13,6 +13,7 @@ import { type Scenario, toCommand, withProgram } from "../../../plan/Scenario.ts
 import { planOf, scenarioOf, seedFlag } from "../../../plan/ScenarioPlan.ts"
 import type { TestPlan } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
+import { usualSeed } from "../../../plan/TestRequest.ts"
 import { failureOf, tryFuture } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
@@ -158,9 +159,8 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
   onPassed: (tests: number) => void = () => {},
   tests = officialTests
 ) {
-  for (let seed = 0; seed < tests; seed++) {
-    // The first test has the usual seed of its challenge.
-    const scenario: Scenario = { challenge, flags: { strict: "true", ...(seed > 0 && { seed: String(seed) }) } }
+  for (const [passed, seed] of (yield* officialSeeds(challenge)).slice(0, tests).entries()) {
+    const scenario: Scenario = { challenge, flags: { strict: "true", seed: String(seed) } }
     const test = function* (plan: TestPlan) {
       // Official tests are exempt from the limit of a run's size.
       const record = yield* execute(plan, { guard: calm })
@@ -169,13 +169,20 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
       const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
       return report.valid ? undefined : judgedOf({ challenge, flags }, plan, record, report)
     }
-    const failed = yield* planned({ scenario, program }, test, seed > 0)
+    const failed = yield* planned({ scenario, program }, test, passed > 0)
     if (failed !== undefined) {
       return failed
     }
-    onPassed(seed + 1)
+    onPassed(passed + 1)
   }
   return undefined
+})
+
+/** The seeds of the official tests: first the seed that `glomers test` takes, then the others from 0 upwards. */
+export const officialSeeds = Effect.fn("NodeRun.officialSeeds")(function* (challenge: string) {
+  const usual = usualSeed((yield* planOf({ challenge, flags: {} })).options)
+  const all = Array.from({ length: officialTests }, (_, seed) => seed)
+  return [...new Set([usual, ...all])].slice(0, officialTests)
 })
 
 /** Searches for the moment at which a run went wrong. If there is one, `run` has a strip that opens at that moment. */

@@ -37,6 +37,19 @@ describe("a visitor's program", () => {
   )
 })
 
+describe("the official tests", () => {
+  it.effect.each([
+    { challenge: "5b", first: [0, 1, 2, 3, 4] },
+    { challenge: "6b", first: [3, 0, 1, 2, 4] },
+    { challenge: "6c", first: [3, 0, 1, 2, 4] }
+  ])("of $challenge begin with the seed of the command line, and use each seed once", ({ challenge, first }) =>
+    Effect.gen(function* () {
+      const later = Array.from({ length: 15 }, (_, index) => 5 + index)
+      assert.deepStrictEqual(yield* NodeRun.officialSeeds(challenge), [...first, ...later])
+    })
+  )
+})
+
 describe("a scenario", () => {
   it.effect("is shrunk on request to the smallest scenario that fails in the same way", () =>
     Effect.gen(function* () {
