@@ -22,6 +22,7 @@ import {
   type Operation,
   pairs
 } from "../record/History.ts"
+import { isOutage, type Period, periods } from "../record/FaultsInForce.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
 import * as Integer from "../data/Integer.ts"
 import * as JepsenKeys from "../record/JepsenKeys.ts"
@@ -171,7 +172,7 @@ type Search = (
 const warnings = (history: History, wrong: ReadonlySet<Operation>, options: CheckOptions): ReadonlyArray<Anomaly> => {
   const operations = clientOperations(history).filter((operation) => !wrong.has(operation))
   const onlyGrows = operations.every((operation) => operation.type !== "invoke" || deltaOf(operation) >= 0)
-  const searches = [impossibleReads, ...(onlyGrows ? [setbacks] : []), disagreements]
+  const searches = [impossibleReads, ...(onlyGrows ? [setbacks(periods(history).filter(isOutage))] : []), disagreements]
   return [
     ...searches.flatMap((search) => Array.from(search(operations, pairs(history), options))),
     ...unansweredFinalReads(history, options)
@@ -197,29 +198,50 @@ const impossibleReads: Search = function* (operations, counterparts, options) {
   }
 }
 
-// A read must not return less than a read that ended before it began, whatever other reads returned in between.
-const setbacks: Search = (operations, counterparts, options) => {
-  const greatest = new Map<string, NumericRead>()
-  /** For each invocation, the greatest read of its node until then. */
-  const before = new Map<Operation | undefined, NumericRead | undefined>()
-  const anomalies = new Map<NumericRead, Anomaly>()
-  for (const read of operations.filter(({ f }) => f === "read")) {
-    const node = nodeName(read, options)
-    const highest = greatest.get(node)
-    if (read.type === "invoke") {
-      before.set(read, highest)
-    } else if (isNumericRead(read)) {
-      const invocation = counterparts.get(read)
-      const earlier = before.get(invocation)
-      if (earlier !== undefined && read.value < earlier.value && !anomalies.has(earlier)) {
-        const finding = { kind: "went-back", node, returned: read.value, before: earlier.value } as const
-        anomalies.set(earlier, found(finding, [earlier, invocation!, read]))
+/**
+ * A read must not return less than a read that ended before it began, whatever other reads returned in between. A node
+ * may have to learn the totals of its peers again after a restart, so reads are not compared across an outage.
+ */
+const setbacks =
+  (outages: ReadonlyArray<Period>): Search =>
+  (operations, counterparts, options) => {
+    /** Whether the node was down at any time between the beginning of an earlier read and the end of this one. */
+    const isAcross = (earlier: ClientOperation, read: ClientOperation) =>
+      outages.some(
+        ({ from, nodes, to = Infinity }) =>
+          from <= read.time &&
+          to >= (counterparts.get(earlier) ?? earlier).time &&
+          nodes.includes(nodeName(read, options))
+      )
+    const greatest = new Map<string, NumericRead>()
+    /** For each invocation, the greatest read of its node until then. */
+    const before = new Map<Operation | undefined, NumericRead | undefined>()
+    const anomalies = new Map<NumericRead, Anomaly>()
+    for (const read of operations.filter(({ f }) => f === "read")) {
+      const node = nodeName(read, options)
+      const highest = greatest.get(node)
+      if (read.type === "invoke") {
+        before.set(read, highest)
+      } else if (isNumericRead(read)) {
+        const invocation = counterparts.get(read)
+        const earlier = before.get(invocation)
+        if (
+          earlier !== undefined &&
+          read.value < earlier.value &&
+          !anomalies.has(earlier) &&
+          !isAcross(earlier, read)
+        ) {
+          const finding = { kind: "went-back", node, returned: read.value, before: earlier.value } as const
+          anomalies.set(earlier, found(finding, [earlier, invocation!, read]))
+        }
+        greatest.set(
+          node,
+          highest === undefined || read.value > highest.value || isAcross(highest, read) ? read : highest
+        )
       }
-      greatest.set(node, highest === undefined || read.value > highest.value ? read : highest)
     }
+    return anomalies.values()
   }
-  return anomalies.values()
-}
 
 type NumericRead = ClientOperation & { readonly value: number }
 

@@ -27,7 +27,7 @@ export const counter = {
   },
   "went-back": {
     headline: "The total went back.",
-    meaning: "A node returned less than before, though the counter only grows. A restart of the node is no excuse.",
+    meaning: "A node returned less than before, though the counter only grows and the node did not restart.",
     sentence: ({ before, node, returned }: Total & { before: number }) =>
       `${node} returned ${returned} after it had returned ${before}, though nothing was subtracted`,
     questions: ["Can a node answer from an older total than the one that it has returned before?"]

@@ -68,6 +68,13 @@ const add = (delta: number, outcome: "ok" | "info" | "fail" = "ok"): ReadonlyArr
   [0, outcome, "add", delta]
 ]
 
+const restart = (node: string): ReadonlyArray<TinyEntry> => [
+  ["nemesis", "info", "start-crash", null],
+  ["nemesis", "info", "start-crash", ["crashed", [node]]],
+  ["nemesis", "info", "stop-crash", null],
+  ["nemesis", "info", "stop-crash", ["restarted", [node]]]
+]
+
 const read = (process: number, value: unknown): ReadonlyArray<TinyEntry> => [
   [process, "invoke", "read"],
   [process, "ok", "read", value]
@@ -147,6 +154,15 @@ describe("Counter", () => {
     const entries = [...add(1), ...add(2), ...read(1, 3), ...read(2, 1), ...read(1, 1), ...finalRead(1, 3)]
     assert.deepStrictEqual(found(...entries), [["went-back", [5, 8, 9]]])
     assert.deepStrictEqual(found(...entries, ...add(-1, "fail")), [])
+  })
+
+  it("lets a node learn the total again after its own restart, but not decrease afterwards", () => {
+    const before = [...add(1), ...add(2), ...read(1, 3)]
+    assert.deepStrictEqual(found(...before, ...restart("n1"), ...read(1, 2)), [])
+    assert.deepStrictEqual(found(...before, ...restart("n0"), ...read(1, 2)), [["went-back", [5, 10, 11]]])
+    assert.deepStrictEqual(found(...before, ...restart("n1"), ...read(1, 2), ...read(1, 1)), [
+      ["went-back", [11, 12, 13]]
+    ])
   })
 
   it("does not compare overlapping reads of a node", () => {
