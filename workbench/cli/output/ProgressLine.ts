@@ -1,6 +1,6 @@
 /** Shows the progress of a command while it runs. */
 import { Clock, Console, Effect, Stdio, Stream, SubscriptionRef, Terminal } from "effect"
-import { sizeInWords } from "../../plan/TestReport.ts"
+import { counted } from "../../data/list.ts"
 import { notStarted, type Progress } from "../../run/TestProgram.ts"
 
 /** The initial progress value, and how to describe it. */
@@ -11,12 +11,14 @@ export interface Shown<in out P> {
   readonly isEager?: boolean
 }
 
+/** The faults of a run that is being shrunk are not counted: at first, each random latency is one of them. */
 export const ofTest: Shown<Progress> = {
   initial: notStarted,
   describe: ({ messages, operations, seconds, smallest }) =>
     smallest === undefined
       ? `${seconds.toFixed(1)} s, ${operations} operations, ${messages} messages`
-      : `shrinking: still fails with ${sizeInWords(smallest)} (${smallest.tried} tried)`
+      : `shrinking: still fails with ${counted(smallest.nodes, "node")} and ` +
+        `${counted(smallest.operations, "operation")} (${smallest.tried} tried)`
 }
 
 /**
