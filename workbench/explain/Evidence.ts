@@ -69,7 +69,7 @@ export interface Evidence extends Schema.Schema.Type<typeof Evidence> {}
 
 export type { Setting } from "./IndexedRun.ts"
 
-/** Selects the smallest proof of every kind of anomaly, explains it, and orders the proofs by size. */
+/** Selects the smallest proof of every kind of anomaly, explains it, and orders the proofs, mostly by size. */
 export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): ReadonlyArray<Evidence> => {
   if (anomalies.length === 0) {
     return []
@@ -79,8 +79,9 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
     return { ...explain(run, Causes.clearest(run, alike), true), count: alike.length }
   })
   // An anomaly without operations, such as "nothing was tested", is usually a consequence of the others.
-  const size = ({ operations }: Evidence) => (operations.length === 0 ? Number.MAX_SAFE_INTEGER : operations.length)
-  return proofs.toSorted((left, right) => size(left) - size(right))
+  const size = ({ operations }: Evidence) => operations.length || Number.MAX_SAFE_INTEGER
+  const place = (each: Evidence) => (Finding.description(each).leads?.(each.operations) ? 0 : size(each))
+  return proofs.toSorted((left, right) => place(left) - place(right))
 }
 
 /** The steps of some operations of a valid run, in the form of a proof in which nothing is wrong. */

@@ -1,6 +1,6 @@
 /**
- * Which servers can have known of a request, by Lamport's happens-before: a server can know of it once a chain of
- * messages has led there from its node. The content of the nodes' messages does not matter.
+ * Finds the servers that a request can have influenced, by Lamport's happens-before: those to which a chain of messages
+ * has led from the node that received the request. The content of the nodes' messages does not matter.
  */
 import { isClient } from "../record/isClient.ts"
 import type { Traced } from "../record/Trace.ts"
@@ -8,11 +8,11 @@ import type { Run } from "./IndexedRun.ts"
 
 export interface Reach {
   readonly request: Traced
-  /** The servers that can know of the request, each with the first message that can have told it. */
+  /** The servers that a chain of messages has reached, each with the message that reached it first. */
   readonly informed: ReadonlyMap<string, Traced>
-  /** The servers that can know of it without a disk, though a restart erases a node's memory. */
+  /** The servers that a chain has reached without crossing a restart, which erases a node's memory. */
   readonly remembering: ReadonlySet<string>
-  /** The messages between servers that can carry the news, whatever their fate. */
+  /** The messages that informed servers sent to other servers, whatever their fate. */
   readonly carriers: ReadonlySet<Traced>
   /** The carriers that arrived more than once. */
   readonly duplicated: ReadonlySet<Traced>

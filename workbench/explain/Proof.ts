@@ -96,7 +96,7 @@ const typeOf = ({ message }: Traced): string => message.body.type
 
 const inOrder = (all: ReadonlyArray<Traced>) => all.toSorted((left, right) => left.position - right.position)
 
-const isWrite = ({ workload: { added, rewritten, written } }: Run, { invocation }: Call): boolean =>
+export const isWrite = ({ workload: { added, rewritten, written } }: Run, { invocation }: Call): boolean =>
   (written ?? rewritten)?.(invocation)[0] !== undefined || added?.(invocation) !== undefined
 
 /** The operation that wrote the value which an anomaly is about. */

@@ -54,8 +54,9 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
 
   const rank = ({ answer, event }: Row) => Math.min(rankOf(event), answer ? rankOf(answer) : far)
   const room = isSmall ? 30 : 15
-  // Without a wrong answer, a crash of any node that was sent a write may be why the write is gone.
-  const concerned = new Set<string>((isOpenEnded ? wanted : requests).map(({ message }) => message.dest))
+  // A crash of a node that was sent a write may be why the write is gone.
+  const nearest = isOpenEnded ? wanted : wanted.filter((each) => rankOf({ traced: each }) <= near)
+  const concerned = new Set<string>([...requests, ...nearest].map(({ message }) => message.dest))
   /** Faults that are shown even if they lost no message that is shown. */
   const matters = ({ event }: Row) =>
     isSmall || (!isOfLinks(event) && (isWhole || event.fault!.nodes.some((node) => concerned.has(node))))
@@ -66,8 +67,8 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   let rows = fold(run, join(run, events), true, isRepeatable)
   if (!isSmall || !fits(rows)) {
     rows = rows.filter((row) => rank(row) < far)
-    const isIdle = (row: Row) => rank(row) > 2 && changesIn(run, row).length === 0
-    for (const mayFold of [isIdle, (row: Row) => rank(row) > 2, (row: Row) => rank(row) > 0]) {
+    const isIdle = (row: Row) => rank(row) > near && changesIn(run, row).length === 0
+    for (const mayFold of [isIdle, (row: Row) => rank(row) > near, (row: Row) => rank(row) > 0]) {
       rows = fits(rows) ? rows : fold(run, rows, false, mayFold)
     }
     const ranked = withoutIdle(rows).toSorted((left, right) => rank(left) - rank(right))
@@ -86,8 +87,8 @@ const isUntraceable = ({ cited, proof: { answer, calls }, reaches }: Subject): b
   answer !== undefined && reaches.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
 
 /**
- * The messages that are always shown. If a large run has no write to follow, they include the first message to the
- * answering node that was lost, and the last messages that reached it.
+ * The messages that are always shown and never folded. If a large run has no write to follow, they include the first
+ * message to the answering node that was lost, and the last messages that reached it.
  */
 const pinnedOf = (run: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
   const { trace } = run
@@ -99,7 +100,18 @@ const pinnedOf = (run: Run, { cited, proof, reaches }: Subject): ReadonlySet<Tra
   const arrived = news.filter(({ receivedAt = Infinity }) => receivedAt < answer!.position).slice(-3)
   const replies = requests.flatMap((each) => trace.replyTo(each) ?? [])
   const missed = isSmall ? [] : Stores.missedWrites(run, proof)
-  return new Set([...requests, ...replies, ...cited, ...missed, ...arrived, ...(lost ? [lost] : [])])
+  const lastCalls = proof.wrong.flatMap((each) => lastCallBefore(run, each))
+  return new Set([...requests, ...replies, ...lastCalls, ...cited, ...missed, ...arrived, ...(lost ? [lost] : [])])
+}
+
+/** The reply that a node received just before it answered a client, with its request. The node probably acted on it. */
+const lastCallBefore = ({ journal, trace }: Run, answer: Traced): ReadonlyArray<Traced> => {
+  const last = journal
+    .slice(trace.requestOf(answer)?.receivedAt ?? answer.position, answer.position)
+    .findLast(({ event, message }) => event === "recv" && message.dest === answer.message.src)
+  const reply = last && trace.byId(last.message.id)
+  const request = reply && trace.requestOf(reply)
+  return request === undefined ? [] : [request, reply!]
 }
 
 const shownAt = (each: Traced): number =>
@@ -173,6 +185,9 @@ const withoutNoise = (
 
 const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${contentOf(traced)}`
 
+/** The rank of the messages on the way of a write, and of those that a request of the proof causes. */
+const near = 2
+
 /** The rank of events that are too far from the proof to be shown if there is no room for all. */
 const far = 9
 
@@ -207,7 +222,7 @@ const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Trac
       ways.has(traced) ||
       (origin !== undefined && pinned.has(origin) && (concerned.has(src) || concerned.has(dest)))
     ) {
-      return 2
+      return near
     }
     const isNews = dest === reader && reaches.some(({ carriers }) => carriers.has(traced))
     return isNews || (isSmall && !Reactions.isQuiet(reaction)) ? 3 : isSmall ? 4 : far
@@ -295,7 +310,10 @@ const fold = (
   })
 }
 
-/** Rows are alike if their messages agree in ends, types and fates, and the same if also in content and origin. */
+/**
+ * Rows are alike if their messages agree in ends, kinds and fates, and in the kinds of their replies. They are the same
+ * if they also agree in content and origin.
+ */
 const signature = (run: Run, row: Row, isExact: boolean): string =>
   JSON.stringify(
     ownEvents(row).map(({ delay, isArrival, node, order, reaction, traced }) => [
@@ -305,12 +323,15 @@ const signature = (run: Run, row: Row, isExact: boolean): string =>
       traced && [
         [traced.message.src, traced.message.dest].map((end) => (isClient(end) ? "client" : end)),
         isExact && isArrival && originsOf(run)[traced.message.id]?.position,
-        isExact ? contentOf(traced) : traced.message.body.type,
+        isExact && contentOf(traced),
+        [traced, run.trace.replyTo(traced) ?? traced].map(kindOf),
         isArrival ? order === traced.receivedAt : run.trace.fateOf(traced).kind,
         Stores.newerThan(run, traced) !== undefined
       ]
     ])
   )
+
+const kindOf = ({ message: { body } }: Traced): unknown => (body.type === "error" ? body["code"] : body.type)
 
 /**
  * Keeps the faults that lost a message which is shown, and the faults that matter anyway. These must leave room for

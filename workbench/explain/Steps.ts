@@ -105,14 +105,25 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
       effect === "paused" && nodes.includes(node) && struckAt < time && time < to
   )
   const newer = Stores.newerThan(run, traced)
+  const setup = isArrival ? pendingSetup(run, node, order) : undefined
   return [
     !isArrival && !isClient(traced.message.dest) && whyNotThere(run, traced),
     isArrival === true && order !== traced.receivedAt && "DUPLICATE: arrives once more",
     isArrival === true && isPaused && `waits: ${node} is paused`,
+    setup !== undefined && `arrives while ${node} starts, before its ${setup.message.body.type}`,
     delay !== undefined && `DELAYED: takes ${Number(delay.toFixed(1))} ms`,
     newer !== undefined && `OUT OF DATE: the store has ${newer}`,
     isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && "NEVER ANSWERED"
   ].filter((note) => note !== false)
+}
+
+/** The last request of the setup, if a node has restarted and has not yet received that request. */
+const pendingSetup = ({ isSetup, trace }: Run, node: string, order: number): Traced | undefined => {
+  const own = trace.restarts.filter(({ message }) => message.dest === node)
+  const [restart, next] = [own.findLast((each) => each.position < order), own.find((each) => each.position > order)]
+  const isPending = (each: Traced) =>
+    each.message.dest === node && (each.receivedAt ?? -1) > order && each.position < (next?.position ?? Infinity)
+  return restart && trace.messages.findLast((each) => isPending(each) && isSetup(each))
 }
 
 const whyNotThere = ({ trace }: Run, traced: Traced): string => {

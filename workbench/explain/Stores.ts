@@ -9,12 +9,12 @@ import type { Traced } from "../record/Trace.ts"
 import * as Accesses from "../world/stores/Accesses.ts"
 import type { Change } from "./Explanation.ts"
 import { endOf, type Reason, type Run } from "./IndexedRun.ts"
-import type { Proof } from "./Proof.ts"
+import { isWrite, type Proof } from "./Proof.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
- * An old value that a node read during a wrong operation. Otherwise a write that replaced a write of the proof unseen,
- * or, if the proof names no write, as that of a counter does, any such write that can have had an effect on it.
+ * An old value that a node read during a wrong operation. Otherwise a write that replaced a write of the proof unseen.
+ * The proof of a counter names no write. Then any such write will do, but preferably one that replaced a client's.
  */
 export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   const { calls, changing } = proof
@@ -26,7 +26,9 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   const end = maxOf(calls.map(endOf))
   const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
   const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
-  return (related.find(({ newer }) => !same(newer.value, newer.last!.value)) ?? related[0])?.reason
+  const changed = related.filter(({ newer }) => !same(newer.value, newer.last!.value))
+  const writes = run.calls.filter((call) => isWrite(run, call))
+  return (changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? related[0])?.reason
 }
 
 /** The reads of a wrong operation that came too early for a write of the proof to the same key, with those writes. */

@@ -1,4 +1,5 @@
 /** The description of a kind of anomaly, and the phrases that descriptions share. */
+import type { History } from "../../record/History.ts"
 
 /**
  * The texts for one kind of anomaly. The parameter of `sentence` declares the facts of the kind.
@@ -11,6 +12,7 @@
  * - `isOfCluster`: the questions are about several nodes.
  * - `isUntested`: the anomaly only says that too few operations succeeded to test anything.
  * - `isRoot`: clients cannot use such a reply, so other anomalies follow from it.
+ * - `leads`: whether a case with this proof explains the other anomalies of its run, and is therefore shown first.
  * - `blames`: the replies that are wrong, instead of the reply at `entry` or the last reply.
  * - `calls`: the requests that show the anomaly, instead of those that the operations are named after.
  */
@@ -24,6 +26,7 @@ export interface Description<Facts = never> {
   readonly isOfCluster?: boolean
   readonly isUntested?: true
   readonly isRoot?: true
+  readonly leads?: (proof: History) => boolean
   readonly blames?: "all" | "none"
   readonly calls?: ReadonlyArray<string>
 }

@@ -86,6 +86,8 @@ export const logs = {
       "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
     ],
     isOfCluster: true,
+    // Once two sends have got the same offset, no poll of that log can be right.
+    leads: (proof) => proof.every(({ f }) => f === "send"),
     blames: "all"
   },
   duplicate: {

@@ -111,6 +111,8 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
       before = best()
       // With fewer faults, fewer nodes are involved.
       yield* fewerFaults(1)
+      // Most attempts with fewer nodes are in vain, and each takes long while the run is long.
+      yield* size().operations > slowOperations ? fewerOperations(1) : Effect.void
       yield* fewerNodes
       yield* attempt(FixedChoices.withTimes(best().options, best().record))
       yield* fewerOperations(1)
@@ -156,10 +158,11 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
   return shrunk
 })
 
-/** Thresholds: few faults, few operations, a readable run, a short run, and a run that needs only one seed. */
+/** Thresholds: few faults, few operations, and runs that are readable, slow, short, or need only one seed. */
 const fewFaults = 2
 const fewOperations = 4
 const readable = 12
+const slowOperations = 50
 const someOperations = 100
 const manyOperations = 1000
 

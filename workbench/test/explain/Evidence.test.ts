@@ -117,7 +117,21 @@ describe("the steps of a small run", () => {
     )
   })
 
-  it("show what a crash did to the disk", () => {
+  it("say that a message arrives after a restart and before the setup", () => {
+    const evidence = lose(({ fault, send }) => {
+      send("c7", "n1", { type: "init" })
+      fault("crash", ["crashed", ["n1"]], () => send("c8", "n1", { type: "init" }))
+      send("n0", "n1", news)
+      send("c9", "n1", { type: "topology" })
+      send("n0", "n1", { type: "hello" })
+    })
+    assert.deepStrictEqual(middle(evidence).slice(-2), [
+      "news 7 | arrives while n1 starts, before its topology",
+      "hello"
+    ])
+  })
+
+  it("show the data that a crash lost, and the files that it left on the disk", () => {
     const crash = {
       timeNanos: 22e9,
       files: [{ file: "log", lost: "unsynced" }],
@@ -155,6 +169,39 @@ describe("the steps of a large run", () => {
       ["n0 is cut off from n1", "the network heals"]
     )
     assert.match(EvidenceText.background(evidence), /^ Meanwhile n0 was cut off from n1 \(\S+ s to \S+ s\)\.$/)
+  })
+})
+
+/** The `cas` steps of a node that sends 40 of them before a wrong answer. `codeOf` gives the errors of the store. */
+const stepsWith = (codeOf: (from: number) => number | undefined, replyNanos: number) => {
+  const { call, explain, send } = script("g-counter")
+  const read = call(0, { type: "read" }, null, { value: 1 }, 1, {}, () => {
+    for (let from = 0; from < 40; from++) {
+      const reply = codeOf(from) === undefined ? { type: "cas_ok" } : { type: "error", code: codeOf(from) }
+      send("n0", "lin-kv", { type: "cas", key: "k", from, to: from + 1, msg_id: 100 + from }, true, replyNanos)
+      send("lin-kv", "n0", { ...reply, in_reply_to: 100 + from }, true, 0)
+    }
+  })
+  const { steps } = explain({ kind: "impossible-read", node: "n0", returned: 1 }, [read]).explanation!
+  return steps.flatMap(({ message, repeats, text }) =>
+    message?.type === "cas" ? `${/from=\d+/.exec(text)![0]} and ${repeats} more` : []
+  )
+}
+
+describe("calls that are folded", () => {
+  it.each([0, 1e9])("have replies of one kind, if these take %d ns", (replyNanos) => {
+    const steps = stepsWith((from) => ({ 5: 22, 9: 20 })[from], replyNanos)
+    assert.deepStrictEqual(steps, [
+      "from=0 and 36 more",
+      "from=5 and 0 more",
+      "from=9 and 0 more",
+      "from=39 and 0 more"
+    ])
+  })
+
+  it("do not include the last call before the wrong answer, even if it failed as the others did", () => {
+    const steps = stepsWith(() => 22, 0)
+    assert.deepStrictEqual(steps, ["from=0 and 38 more", "from=39 and 0 more"])
   })
 })
 

@@ -7,9 +7,9 @@ import { run } from "../cli/Process.ts"
 
 const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
 
-/** The output of `glomers test` with single spaces, for a challenge, a program and flags. */
+/** The output of `glomers test` with single spaces, for a challenge, a program and flags. `_` is a space in a flag. */
 const test = Effect.fnUntraced(function* (command: string, folder = fixtures) {
-  const [challenge, program, ...flags] = command.split(" ").map((word) => (word === '""' ? "" : word))
+  const [challenge, program, ...flags] = command.split(" ").map((word) => word.replace('""', "").replaceAll("_", " "))
   const own = ["--bin", `${folder}/${program}.mjs`, "--simulated", "--out", yield* temporaryDirectory]
   const { code, stderr, stdout } = yield* Effect.provide(run(["test", challenge!, ...own, ...flags]), Bundle.layer)
   assert.oneOf(code, [0, 1], stderr)
@@ -94,6 +94,37 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       omits: /lost|did not arrive|The missing/i
     },
     {
+      what: "the crash of a node on the way of a value, and the message that came before the topology",
+      command: "3c retry-forever --strict --seed 4 --no-shrink --interventions 6.67_crash_n1",
+      shows: [/── n1 crashes/, /── n1 starts again/, /tell 10 .*arrives while n1 starts, before its topology/],
+      omits: /smallest/
+    },
+    {
+      what: "that one operation and that crash are enough",
+      command: "3c retry-forever --strict --seed 4 --interventions 6.67_crash_n1",
+      shows: [/has 5 nodes, 1 operation and 1 fault/, /── n1 crashes/, /n0 → n1 tell 53 .*before its topology/],
+      omits: /cut off/
+    },
+    {
+      what: "the offset that two sends got, and not the polls that follow from it",
+      command: "5b log-copy --time-limit 3",
+      shows: [
+        /invalid\n inconsistent-offsets: Offset 0 of log "\d+" was given to several records/,
+        /has 2 nodes, 3 operations and no faults/,
+        /⇒ (offset=)?0 n0.logs\[\d+\] = /,
+        /In the whole run:\n inconsistent-offsets: .*\n duplicate: /
+      ],
+      omits: /✗.* poll/
+    },
+    {
+      what: "no anomaly for a durable counter that learns its peers' totals again after a restart",
+      command:
+        "4 durable-counter --strict --rate 100 --time-limit 5 --nemesis-interval 1 --availability 0 --nemesis crash " +
+        "--nemesis-targets one,all --seeds 1..3",
+      shows: [/3 of 3 valid/],
+      omits: /went-back/
+    },
+    {
       what: "the lost message that held a value as text, and the cut",
       command: `3b encoded ${cuts} -- sends-once text`,
       shows: [/── n0 is cut off from n1/, /tell "10" LOST: the link is cut/, /n1 cannot have known of step 2/],
@@ -154,16 +185,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
 
   it.effect("blames only a write that replaced another value", () =>
     Effect.gen(function* () {
-      let blamed = 0
-      for (const seed of [1, 2, 3, 4]) {
-        const output = yield* test(`4 same-write --time-limit 2 --no-shrink --seed ${seed}`)
-        for (const [, written, replaced] of output.matchAll(/wrote "n\d" = (\d+) to seq-kv over the (\d+)/g)) {
-          assert.notStrictEqual(written, replaced)
-          blamed++
-        }
+      const output = yield* test("4 same-write --time-limit 2 --no-shrink --seeds 1..4")
+      const blamed = [...output.matchAll(/wrote "(n\d)" = (\d+) to seq-kv over the (\d+) that (n\d)/g)]
+      assert.lengthOf(blamed, 4)
+      for (const [sentence, owner, written, replaced, writer] of blamed) {
+        // An addition is lost when a peer's backup replaces a higher sum of the key's owner.
+        assert.isTrue(writer === owner && Number(written) < Number(replaced), sentence)
       }
-      // This node also trusts stale reads, which are named first if the wrong answer rests on one.
-      assert.isAbove(blamed, 0)
     })
   )
 
