@@ -88,7 +88,7 @@ export const check = (
     ...changedTransactions(transactions),
     ...impossibleReads(transactions),
     ...tornTransactions(transactions, order),
-    ...lostAppends(transactions, options),
+    ...lostAppends(transactions),
     ...inTheEnd
   ]
   const [ambiguous] = requestedWriters(transactions).ambiguous

@@ -291,6 +291,7 @@ export const transactions = {
   "unread-write": {
     ...lostWrite,
     meaning: "A write was acknowledged, and is missing from reads that should contain it.",
+    // `isFinal` is false only in runs that were stored in format 2 or earlier.
     sentence: (facts: Read & { isFinal: boolean; count: number }, { T }) =>
       `${T(1)} ${wrote(facts)} and was acknowledged, but ` +
       (facts.isFinal

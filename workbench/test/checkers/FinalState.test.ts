@@ -146,19 +146,8 @@ describe("an acknowledged write", () => {
     assert.deepStrictEqual(lost([...visible, "0 begins w x 1", "0 crashes w x 1", "2 runs w x 2"], ends), [])
   })
 
-  it("is lost even without final reads if its own node shows later writes but not this write", () => {
-    const warnings = judged(registerHistory("0 runs w x 1", "1 runs w y 1", "0 runs r x _, r y 1", "1 runs r y 1"))
-    assert.deepStrictEqual(
-      warnings.map(({ message, name, operations }) => [name, message, indices(operations)]),
-      [
-        [
-          "lost-write",
-          "T1 (entry 1) wrote key x = 1 and was acknowledged, but no read returned it: T2 (entry 5) read null at the " +
-            "same node, which already had later writes.",
-          [1, 5]
-        ]
-      ]
-    )
+  it("is not called lost without final reads, even if its own node shows later writes but not this write", () => {
+    unlost("0 runs w x 1", "1 runs w z 1", "0 runs r x _, r z 1")
   })
 
   it("may be invisible for a while, and on other nodes", () => {

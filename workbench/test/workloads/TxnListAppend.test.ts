@@ -199,15 +199,8 @@ describe("TxnListAppend", () => {
     assert.deepStrictEqual(lost(registerHistory(...main, "0 runs r x 123")), [])
   })
 
-  it("warns of acknowledged appends that no list contains, though their node shows later ones", () => {
-    assert.deepStrictEqual(lost(registerHistory("0 runs append x 1", "1 runs append x 2", "0 runs r x 2")), [
-      [
-        "lost-write",
-        "T1 (entry 1) appended 1 to key x and was acknowledged, but no read returned it: T2 (entry 5) read [2] at the " +
-          "same node, which already had later writes.",
-        [1, 5]
-      ]
-    ])
+  it("does not call an append lost without final reads, since it may still follow the later appends of a list", () => {
+    assert.deepStrictEqual(lost(registerHistory("0 runs append x 1", "1 runs append x 2", "0 runs r x 2")), [])
     const concurrent = ["0 begins append x 1", "1 runs append x 2", "0 commits append x 1", "0 runs r x 2"]
     assert.deepStrictEqual(lost(registerHistory(...concurrent)), [])
   })

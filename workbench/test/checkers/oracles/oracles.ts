@@ -37,11 +37,7 @@ const transactions = (over: Objects, model: "serializable" | "strict-serializabl
     model === "snapshot-isolation"
       ? isSnapshotIsolated(history, over)
       : isSerializable(history, { over, realtime: model === "strict-serializable" }),
-  // Models allow reads of old values. A write that is never read again is reported all the same.
-  findings: findings(over === "lists" ? "txn-list-append" : "txn-rw-register", { consistencyModels: [model] }, [
-    ...general,
-    "lost-write"
-  ])
+  findings: findings(over === "lists" ? "txn-list-append" : "txn-rw-register", { consistencyModels: [model] }, general)
 })
 
 /** Runs operations concurrently, each in a process of its own. `answer` has the end of each. */
