@@ -84,7 +84,7 @@ layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
     })
   )
 
-  it.effect("begins its help with what glomers is and with its commands, and ends it with the global flags", () =>
+  it.effect("begins its help with a description of glomers and its commands, and ends it with the global flags", () =>
     Effect.map(invoke(["--help"]), ({ stdout }) => {
       const sections = stdout.trimEnd().split("\n\n")
       assert.match(sections[0]!, /Solutions to the Gossip Glomers challenges/)
