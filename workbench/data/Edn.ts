@@ -44,17 +44,36 @@ export const text = (value: unknown): string =>
  *
  * Keywords and symbols become their names, characters become strings, and lists and sets become arrays. Keys of maps
  * become strings, and tagged values such as `#jepsen.history.Op{…}` lose their tag. Ratios become numbers, and integers
- * of any size keep their value. Infinity and NaN are kept, although JSON does not have them.
+ * of any size keep their value. Infinity and NaN are kept, although JSON does not have them. JSON's `null` is read
+ * as `nil`.
  */
 export const parse = (text: string): unknown => read(text, plainNumber)
 
 /** Like {@link parse}, but also distinguishes `3` from `3.0`, see `ExactNumber.ts`. */
 export const parseExact = (text: string): unknown => read(text, exactNumber)
 
+/** A word or a map that EDN does not allow, and that was probably meant as another value. */
+export class Mistake extends SyntaxError {}
+
+/** The characters at which editors end a line, and thereby a comment, for a character class. */
+const lineEnds = String.raw`\n\r\u0085\u2028\u2029`
+
+const gap = String.raw`[\s,\u0085]*(?:;[^${lineEnds}]*(?![^${lineEnds}])[\s,\u0085]*)*`
+
+const blank = new RegExp(`^${gap}$`)
+
+/** Whether a text has only spaces, commas and comments. */
+export const isBlank = (text: string): boolean => blank.test(text)
+
+const firstKeyword = new RegExp(String.raw`^${gap}(?:\(|(?:\[${gap})?(?:#[\w.]+\s*)?\{${gap}:)`)
+
+/** Whether a text begins as only EDN can: with a list, or with a keyword in a map, which may be the first of a vector. */
+export const isRecognised = (text: string): boolean => firstKeyword.test(text)
+
 /** The next token, after spaces, commas and comments. */
 const ahead = new RegExp(
   [
-    String.raw`[\s,]*(?:;[^\n]*[\s,]*)*`,
+    gap,
     "(",
     [
       String.raw`#?"[^"\\]*(?:\\[^][^"\\]*)*"`,
@@ -106,7 +125,7 @@ const read = (text: string, numberOf: (digits: string) => unknown): unknown => {
       case "[":
         return items(token === "(" ? ")" : "]", value)
       case "{":
-        return Object.fromEntries(items("}", (key) => [keyText(value(key)), value(next())]))
+        return map()
       case "#":
         return token === "#{" ? items("}", value) : token.startsWith('#"') ? token.slice(2, -1) : tagged(token)
       case "\\":
@@ -116,6 +135,23 @@ const read = (text: string, numberOf: (digits: string) => unknown): unknown => {
       default:
         return numeric.test(token) ? numberOf(token) : symbol(token)
     }
+  }
+
+  const map = (): unknown => {
+    const keywords: Array<string> = []
+    const entries = items("}", (key) => {
+      if (key?.[0] === ":") {
+        keywords.push(key)
+      }
+      return [keyText(value(key)), value(next())]
+    })
+    const made: object = Object.fromEntries(entries)
+    const repeated =
+      Object.keys(made).length < entries.length ? keywords.find((key, at) => keywords.indexOf(key) < at) : undefined
+    if (repeated !== undefined) {
+      throw new Mistake(`a map has the key ${repeated} twice`)
+    }
+    return made
   }
 
   const tagged = (tag: string): unknown => {
@@ -132,7 +168,17 @@ const symbol = (token: string): unknown => {
     return constants.get(token)
   }
   const [, numerator, denominator] = /^([+-]?\d+)\/(\d+)$/.exec(token) ?? []
-  return numerator === undefined ? token : Number(numerator) / Number(denominator)
+  if (numerator !== undefined) {
+    return Number(numerator) / Number(denominator)
+  }
+  // Clojure prints the address of an object in hexadecimal.
+  if (/^(?!0x[\da-f]+$)[+-]?\d/.test(token)) {
+    throw new Mistake(`${token} is not a number`)
+  }
+  if (/[^\p{L}\p{M}\p{N}!-~]/u.test(token)) {
+    throw new Mistake(`${token} has a typographic or invisible character, and is not in plain quotes`)
+  }
+  return token
 }
 
 const unicode = (token: string) => (/^\\u.{4}$/.test(token) ? characterOf(token.slice(2), 16) : undefined)
@@ -150,6 +196,7 @@ const exactNumber = (digits: string): unknown => parseJson(digits.replace(/^\+|[
 
 const constants: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["nil", null],
+  ["null", null],
   ["true", true],
   ["false", false],
   ["##Inf", Number.POSITIVE_INFINITY],

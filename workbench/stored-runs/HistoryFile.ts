@@ -10,6 +10,7 @@ import * as Edn from "../data/Edn.ts"
 import { isDeep, isExactNumber, maxDepth, parse } from "../data/ExactNumber.ts"
 import { IntList } from "../data/IntList.ts"
 import { isInteger } from "../data/Integer.ts"
+import { nearest } from "../plan/nearest.ts"
 import { type History, Operation } from "../record/History.ts"
 import { LongLines, type SourceOf, type Take } from "./LineFile.ts"
 import * as LineFile from "./LineFile.ts"
@@ -92,7 +93,7 @@ export const loadWithLines = Effect.fn("HistoryFile.load")(
         return open === undefined ? Result.map(takeEntry(begun.text, begun.from), () => undefined) : nothing
       } else if (history.length === 0 && /^\s*[[(]/.test(text)) {
         list = { from: line, text }
-      } else if (!blankOrComment.test(text)) {
+      } else if (!Edn.isBlank(text)) {
         return takeEntry(text, line, repeated)
       }
       return nothing
@@ -132,8 +133,6 @@ export const loadWithLines = Effect.fn("HistoryFile.load")(
   (effect, file, _options: Options) => Effect.catchDefect(effect, (defect) => Effect.fail(problemOf(file)(defect)))
 )
 
-const blankOrComment = /^\s*(?:;|$)/
-
 /** The number of brackets that a text opens, less those that it closes. Strings and comments do not count. */
 const openBrackets = (text: string): number =>
   (text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|;.*|[()[\]{}]/g) ?? []).reduce(
@@ -152,13 +151,26 @@ const toUtf8 = (): Converter => {
   }
 }
 
-/** Converts carriage returns to line feeds if the first piece of a file has only carriage returns. */
+/** Converts every line end to a line feed. A file may mix them, and a comment must not hide the lines after it. */
 const toLineFeeds = (): Converter => {
   const [carriageReturn, lineFeed] = [0x0d, 0x0a]
-  let isNeeded: boolean | undefined
+  let previous = 0
   return (piece) => {
-    isNeeded ??= !piece.includes(lineFeed) && piece.subarray(0, -1).includes(carriageReturn)
-    return isNeeded ? piece.map((byte) => (byte === carriageReturn ? lineFeed : byte)) : piece
+    if (
+      previous !== carriageReturn &&
+      !Buffer.from(piece.buffer, piece.byteOffset, piece.length).includes(carriageReturn)
+    ) {
+      return piece
+    }
+    const converted = new Uint8Array(piece.length)
+    let length = 0
+    for (const byte of piece) {
+      if (byte !== lineFeed || previous !== carriageReturn) {
+        converted[length++] = byte === carriageReturn ? lineFeed : byte
+      }
+      previous = byte
+    }
+    return converted.subarray(0, length)
   }
 }
 
@@ -216,6 +228,10 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
   /** Adds an entry, or returns why it is invalid. The elements of `repeated` precede those in the entry's value. */
   const add = (entry: unknown, repeated?: Prefix): ReturnType<Take<string>> => {
     const place = history.length
+    const misspelt = misspeltValue(entry)
+    if (misspelt !== undefined) {
+      return Result.fail(`this entry has no value, but has the key ${excerpt(misspelt)}: did you mean value?`)
+    }
     first ??= Predicate.hasProperty(entry, "index") && entry.index === 1 ? 1 : 0
     const operation = completed(withRelativeTime(entry), place, first, onlyFunction)
     if (!isOperation(operation)) {
@@ -243,6 +259,12 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
   }
   return { history, add }
 }
+
+/** The key that probably stands for `value` in an entry without a value. */
+const misspeltValue = (entry: unknown): string | undefined =>
+  Predicate.isObject(entry) && !("value" in entry)
+    ? Object.keys(entry).find((key) => nearest(key.toLowerCase(), ["value"]) !== undefined)
+    : undefined
 
 const nothing = Result.succeed(undefined)
 
@@ -281,14 +303,19 @@ const isSameList = (one: unknown, other: unknown): boolean =>
   one.every((item, index) => item === other[index] || isSameList(item, other[index]))
 
 const parseText = (text: string, what: string, inEdn: string, inJson: string): Result.Result<unknown, Misfit> => {
-  const edn = isEdn(text)
+  const edn = Edn.isRecognised(text)
   const expected = `expected ${what} ${edn ? inEdn : inJson}`
   if (isDeep(text)) {
     return Result.fail({ problem: `${expected}, got one that is nested more than ${maxDepth} levels deep` })
   }
   return Result.try({
     try: () => (edn ? parseEdn(text) : parse(text)),
-    catch: () => (edn ? { problem: `${expected}, got ${excerpt(text)}` } : flawIn(text, expected))
+    catch: (error) => {
+      if (error instanceof Edn.Mistake) {
+        return { problem: excerpt(error.message) }
+      }
+      return edn ? { problem: `${expected}, got ${excerpt(text)}` } : flawIn(text, expected)
+    }
   })
 }
 
@@ -345,12 +372,6 @@ const integer = (value: unknown): unknown =>
 const isOperation = Schema.is(Operation)
 
 /**
- * Whether a text begins with an entry in EDN rather than JSON: its keys are keywords, or a record name precedes it. The
- * entry can be the first of a list.
- */
-const isEdn = (text: string): boolean => /^\s*(?:\(|\[?\s*(?:#[\w.]+\s*)?\{\s*:)/.test(text)
-
-/**
  * Parses an entry or a list of entries in EDN into our form. Keys lose their question mark, and of an exception only
  * its existence is kept. Throws if the text is not a single EDN value.
  */
@@ -362,9 +383,17 @@ const parseEdn = (text: string): unknown => {
 const inOurForm = (entry: unknown): unknown =>
   Predicate.isObject(entry)
     ? Object.fromEntries(
-        Object.entries(entry).map(([key, value]) => [key.replace(/\?$/, ""), key === "exception" ? true : value])
+        Object.entries(entry).map(([key, value]) => [keyInOurForm(key), key === "exception" ? true : value])
       )
     : entry
+
+const keyInOurForm = (key: string): string => {
+  // Commas are spaces in EDN, so `:time 12,750,100` has the key 750.
+  if (/^\d+$/.test(key)) {
+    throw new Edn.Mistake(`an entry has the key ${key}: write numbers without commas or spaces`)
+  }
+  return key.replace(/\?$/, "")
+}
 
 /**
  * An entry as a line for people, with the columns of Jepsen's `history.txt`: process, type, f, value and error.

@@ -54,6 +54,39 @@ layer(NodeServices.layer)("a history", (it) => {
       })
   )
 
+  const edn = [
+    "{:type :invoke, :f :broadcast, :value 1000, :time 12750100, :process 0}",
+    "{:type :ok, :f :broadcast, :value 1000, :process 0}",
+    "{:type :invoke, :f :read, :value nil, :process 0}",
+    "{:type :ok, :f :read, :value [], :process 0}"
+  ].join("\n")
+
+  it.effect.each([
+    ["a comment that ends with a carriage return", edn.replace(/\n(.*)\n(.*)$/, " ; now read\r$1\r$2")],
+    ["a comment that ends with a line separator", edn.replace(/\n(.*)$/, "\n; the reply\u2028$1")],
+    ["carriage returns, a comment and a last line feed", `; run 7\r${edn.replaceAll("\n", "\r")}\n`],
+    ["comments after its brackets", `[ ; run 7\n${edn.replaceAll("{", "{ ; an entry\n")}]`],
+    ["null for nil", edn.replace("nil", "null")]
+  ] as const)("in EDN is read whole with %s", ([, text]) =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* load(text), yield* load(edn))
+    })
+  )
+
+  it.effect.each([
+    ["1000", "1_000", ":1: 1_000 is not a number"],
+    ["1000", "1000\u200B", ":1: 1000? is not a number"],
+    ["[]", "[“a”]", ":4: “a” has a typographic or invisible character, and is not in plain quotes"],
+    ["12750100", "12,750,100", ":1: an entry has the key 750: write numbers without commas or spaces"],
+    ["[]", "[] :value [1000]", ":4: a map has the key :value twice"],
+    [":value []", ":Value []", ":4: this entry has no value, but has the key Value: did you mean value?"],
+    [":value []", ":vaule []", ":4: this entry has no value, but has the key vaule: did you mean value?"]
+  ] as const)("in EDN is refused with the line and the cause if %s is typed as %s", ([right, wrong, message]) =>
+    Effect.gen(function* () {
+      assert.strictEqual(yield* refusal([edn.replace(right, wrong)]), message)
+    })
+  )
+
   it.effect("is refused if a completion has another function than its invocation", () =>
     Effect.gen(function* () {
       assert.strictEqual(
