@@ -11,7 +11,7 @@ import { writersOf } from "./elle/Versions.ts"
 import type { ClientBinding } from "../record/History.ts"
 import { agree, finalReads, nodesOf } from "./FinalState.ts"
 
-/** Appends that are missing from all final reads of their key. A store usually loses many, so only the first is shown. */
+/** Appends that are missing from all final reads of their key. Only the first is shown, as there may be many. */
 export const lostAppends = (history: TransactionHistory): ReadonlyArray<Anomaly> => {
   const final = finalReads(history)
   if (final.size === 0) {

@@ -67,7 +67,7 @@ export const isBlank = (text: string): boolean => blank.test(text)
 
 const firstKeyword = new RegExp(String.raw`^${gap}(?:\(|(?:\[${gap})?(?:#[\w.]+\s*)?\{${gap}:)`)
 
-/** Whether a text begins as only EDN can: with a list, or with a keyword in a map, which may be the first of a vector. */
+/** Whether a text begins as only EDN can: with a list, or with a keyword in its first map. */
 export const isRecognised = (text: string): boolean => firstKeyword.test(text)
 
 /** The next token, after spaces, commas and comments. */
