@@ -14,7 +14,7 @@ import { type Call, calls, entries, type History, type Operation } from "../reco
 import * as JepsenKeys from "../record/JepsenKeys.ts"
 import { JepsenOperation } from "../record/JepsenKeys.ts"
 import { canonical, label, ValueIndex } from "../data/JsonValue.ts"
-import { linearize, type Outcome, type Possibility } from "./linearizability/Linearizability.ts"
+import { linearize, type SearchResult, type Possibility } from "./linearizability/Linearizability.ts"
 import { decisive } from "./linearizability/UniqueWrites.ts"
 import {
   type Content,
@@ -104,7 +104,7 @@ const judgeKeys = (
 }
 
 /** The outcome for a key. If it `isShort`, it was found from a few operations that contradict each other. */
-type Judgement = Outcome<Content, RegisterOperation> & {
+type Judgement = SearchResult<Content, RegisterOperation> & {
   readonly key: unknown
   /** The register contains the numbers of these values. */
   readonly values: ValueIndex

@@ -21,17 +21,12 @@ import * as Spread from "./Spread.ts"
 import * as Steps from "./Steps.ts"
 
 /** A fault with its duration, and the number of values that were lost in it. */
-const CountedFault = Schema.Struct({
+export const CountedFault = Schema.Struct({
   fault: Schema.String,
   from: Schema.Number,
   to: Schema.optionalKey(Schema.Number),
   count: Schema.Int
 })
-
-/** @deprecated An element of `causes`, which only old runs have. The cause of an anomaly is its `cause`. */
-export const Cause = CountedFault
-/** @deprecated */
-export interface Cause extends Schema.Schema.Type<typeof Cause> {}
 
 /** A value of a set, see `Spread`. Its `fate` is `everywhere` or `partial`; old runs have the others, and a `key`. */
 const Life = Schema.Struct({

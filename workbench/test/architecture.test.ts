@@ -108,6 +108,23 @@ describe("the sources", () => {
     )
   })
 
+  it("of the workbench declare at most one type for each of the words that are easily confused", () => {
+    // The folder `namespaces` keeps deprecated names.
+    const own = files.filter(({ path }) => /^workbench\/(?!exports\/namespaces\/)/.test(path))
+    const declared = own.flatMap(({ file, text }) =>
+      Array.from(
+        text.matchAll(/^(?:export )?(?:class|interface|type) (Cause|Cluster|Outcome|Scenario|Verdict)\b/gm),
+        ([, word]) => `${word}: ${file}`
+      )
+    )
+    assert.deepStrictEqual(declared.toSorted(), [
+      "Cause: checkers/findings/Cause.ts",
+      "Cluster: world/hosts/Cluster.ts",
+      "Scenario: plan/Scenario.ts",
+      "Verdict: checkers/Verdict.ts"
+    ])
+  })
+
   it("of the command line have no import cycles between folders", () => {
     const edges = imports.flatMap(({ file, target }) => {
       const [from, to] = [file, target].map((path) => /^cli\/((?:commands\/)?[\w-]+)\//.exec(path)?.[1])

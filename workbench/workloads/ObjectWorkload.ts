@@ -6,7 +6,7 @@
  */
 import type * as Verdict from "../checkers/Verdict.ts"
 import { found } from "../checkers/findings/Finding.ts"
-import { linearize, type Outcome } from "../checkers/linearizability/Linearizability.ts"
+import { linearize, type SearchResult } from "../checkers/linearizability/Linearizability.ts"
 import type { SequentialObject } from "../checkers/linearizability/SequentialObject.ts"
 import * as CustomWorkload from "./CustomWorkload.ts"
 import type { Generator, Invocation, Workload } from "./Workload.ts"
@@ -40,7 +40,7 @@ export const make = <State, Op extends CustomWorkload.CustomInvocation, Output>(
 /** Names the operation that fits nowhere, and for each possible state of the object the operation that led to it. */
 const explain = <State, Op extends CustomWorkload.CustomInvocation, Output>(
   name: string,
-  outcome: Outcome<State, CustomWorkload.CustomOperation<Op, Output>>
+  outcome: SearchResult<State, CustomWorkload.CustomOperation<Op, Output>>
 ): ReadonlyArray<Verdict.Anomaly> => {
   if (outcome.verdict === "linearizable") {
     return []

@@ -24,7 +24,7 @@ export interface Possibility<State, Operation> {
  *   ended before it can be ordered, and lead to the `possible` states.
  * - `unknown`: the search would have exceeded its memory.
  */
-export type Outcome<State, Operation> =
+export type SearchResult<State, Operation> =
   | { readonly verdict: "linearizable"; readonly order: ReadonlyArray<Operation> }
   | {
       readonly verdict: "not-linearizable"
@@ -34,14 +34,14 @@ export type Outcome<State, Operation> =
   | { readonly verdict: "unknown" }
 
 /**
- * Searches for an order. `maxBytes` limits the memory for configurations and thereby also the time. The outcome is the
+ * Searches for an order. `maxBytes` limits the memory for configurations and thereby also the time. The result is the
  * same on every machine.
  */
 export const linearize = <State, Input, Output, Operation extends ObjectOperation<Input, Output>>(
   object: SequentialObject<State, Input, Output>,
   operations: ReadonlyArray<Operation & ObjectOperation<Input, Output>>,
   { maxBytes = defaultMaxBytes }: { readonly maxBytes?: number } = {}
-): Outcome<State, Operation> => {
+): SearchResult<State, Operation> => {
   const certain = operations.filter(hasEnded).toSorted(byBeginning)
   const unended = operations.filter((operation) => !hasEnded(operation)).toSorted(byBeginning)
   const inputNumber = numbering<Input>()

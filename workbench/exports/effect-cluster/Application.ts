@@ -103,7 +103,7 @@ export interface Case {
 }
 
 /** How a program ended, and the case that repeats it. */
-export interface Outcome<A, E> {
+export interface FinishedRun<A, E> {
   readonly exit: Exit.Exit<A, E>
   readonly record: TestRecord
   readonly repeated: Required<Case>
@@ -126,7 +126,7 @@ export const run = <A, E, const Size extends number, A2, E2>(
   { faults: chosen, inputs: some, seed }: Case,
   program: (dataCentre: DataCentre<Size>) => Effect.Effect<A2, E2, A | Platform | Scope.Scope>,
   future: Seeds.Future = { fromNanos: Number.POSITIVE_INFINITY, seed }
-): Effect.Effect<Outcome<A2, E | E2 | NodeFailed>> =>
+): Effect.Effect<FinishedRun<A2, E | E2 | NodeFailed>> =>
   Effect.gen(function* () {
     const random: Seeds.Sources = Seeds.sourcesOf(seed, future, () => time.nowNanos(), false)
     const fibers = yield* FiberOrder.make(mode ?? "random", random)

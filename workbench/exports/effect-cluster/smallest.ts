@@ -2,7 +2,7 @@
 import { Cause, Clock, Effect, Exit, Option } from "effect"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import * as Shrink from "../../search/shrink/Shrink.ts"
-import type { Case, Outcome } from "./Application.ts"
+import type { Case, FinishedRun } from "./Application.ts"
 
 /** A case as text, such as `2: 10.004 stop n1 / 7`: its seed, its faults and its inputs. */
 export const print = ({ faults, inputs, seed }: Required<Case>): string =>
@@ -28,8 +28,8 @@ const atMostMillis = 20_000
  * with them when there are no faults, because the program may expect all inputs.
  */
 export const smallest = Effect.fn("smallest")(function* <A, E>(
-  first: Outcome<A, E>,
-  repeat: (chosen: Case) => Effect.Effect<Outcome<A, E>>
+  first: FinishedRun<A, E>,
+  repeat: (chosen: Case) => Effect.Effect<FinishedRun<A, E>>
 ) {
   const endMillis = (yield* Clock.currentTimeMillis) + atMostMillis
   let best = first

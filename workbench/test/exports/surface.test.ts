@@ -30,8 +30,10 @@ const surface: (
       } else if (all !== undefined) {
         const inside = (yield* surface(target)).replaceAll(/^(?=.)/gm, "  ")
         shown.push(`namespace ${all} {\n${inside}\n}`)
+      } else if (some === undefined) {
+        shown.push(yield* surface(target, names))
       } else {
-        const wanted = (some ?? "").split(",").map((name) => name.replace("type ", "").trim())
+        const wanted = some.split(",").map((name) => name.replace("type ", "").trim())
         shown.push(yield* surface(target, new Set(wanted.filter((name) => names?.has(name) ?? true))))
       }
     }

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
 import { TestClock } from "effect/testing"
 import * as Intervention from "../../../world/faults/Intervention.ts"
-import type { Case, Outcome } from "../../../exports/effect-cluster/Application.ts"
+import type { Case, FinishedRun } from "../../../exports/effect-cluster/Application.ts"
 import { parse, print, smallest } from "../../../exports/effect-cluster/smallest.ts"
 
 const record = { history: [], journal: [], originNanos: 0, logs: {} }
@@ -13,7 +13,7 @@ const program = (fails: (chosen: Required<Case>) => boolean) =>
     yield* TestClock.adjust("300 millis")
     const repeated = { faults: [], inputs: [], ...chosen }
     const exit = fails(repeated) ? Exit.fail(new Error("wrong")) : Exit.void
-    return { exit, record, repeated } satisfies Outcome<void, Error>
+    return { exit, record, repeated } satisfies FinishedRun<void, Error>
   })
 
 const faults = Option.getOrThrow(Intervention.parseAll("1 crash n0, 2 crash n1, 3 crash n2"))
