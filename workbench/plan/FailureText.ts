@@ -3,7 +3,7 @@ import { Duration } from "effect"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Evidence } from "../explain/Evidence.ts"
 import * as EvidenceText from "../explain/EvidenceText.ts"
-import { limitNames, number, title } from "./ReportTable.ts"
+import { missedLimit, title } from "./ReportTable.ts"
 import { idle, type RunFailed, problemsOf, smallestFolder, type TestReport, verdict } from "./TestReport.ts"
 import * as Text from "./Text.ts"
 
@@ -20,10 +20,10 @@ export const details = (report: TestReport, program: ReadonlyArray<string> = ["n
   const sections = [
     ...quiet(report),
     ...(faults === undefined ? [] : [`  faults: ${faults}.`]),
-    ...missed.map(({ id, limit, measured }) =>
+    ...missed.map((limit) =>
       [
-        `  limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`,
-        ...(id === explained?.id && traffic?.cause ? [Finding.explanation(traffic)] : [])
+        `  ${missedLimit(limit)}`,
+        ...(limit === explained && traffic?.cause ? [Finding.explanation(traffic)] : [])
       ].join(" ")
     ),
     ...problems(report, program),

@@ -55,6 +55,10 @@ export const figures = (report: Pick<TestReport, "limits" | "results" | "workloa
 export const keyFigures = (measured: Figures.Figures, limits: TestReport["limits"]): ReadonlyArray<Figure> =>
   allFigures(measured, limits).filter((figure): figure is Figure => figure.value !== undefined)
 
+/** The sentence about a limit that a run has missed. */
+export const missedLimit = ({ id, limit, measured }: Figures.LimitResult): string =>
+  `limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`
+
 /** A number to four decimal places, without trailing zeros. */
 export const number = (value: number | undefined): string =>
   value === undefined ? "-" : String(Number(value.toFixed(4)))

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import type * as Evidence from "../explain/Evidence.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, workloadNames, workloads } from "../workloads/Workloads.ts"
+import type { Limits } from "./Figures.ts"
 import * as InProcessTest from "./InProcessTest.ts"
 import { judgeWithEvidence } from "./judgeWithEvidence.ts"
 import type { Nodes } from "./Simulation.ts"
@@ -18,6 +19,8 @@ export interface Settings extends TestOptions.Settings {
   readonly workload: WorkloadName | AnyWorkload
   /** Whether warnings make a test invalid. False by default. */
   readonly strict?: boolean
+  /** Limits on the messages and latencies of a broadcast, as challenges 3d and 3e have them. None by default. */
+  readonly limits?: Limits | undefined
 }
 
 export interface JudgedTest {
@@ -33,7 +36,7 @@ export interface JudgedTest {
 /** Runs a test in simulated time. Fails with `NodeFailed` if a node ends or breaks the protocol. */
 export const run = Effect.fn("JudgedTest.run")(function* (
   nodes: Nodes,
-  { strict = false, workload: chosen, ...settings }: Settings
+  { limits, strict = false, workload: chosen, ...settings }: Settings
 ) {
   if (typeof chosen === "string" && !workloadNames.includes(chosen)) {
     return yield* Effect.die(new TypeError(`workload is ${chosen}, expected one of ${workloadNames.join(", ")}`))
@@ -42,6 +45,11 @@ export const run = Effect.fn("JudgedTest.run")(function* (
   const { nodeCount = TestOptions.defaults.nodeCount } = settings
   const options = TestOptions.make({ concurrency: nodeCount, ...settings })
   const record = yield* InProcessTest.run(nodes, workload, options)
-  const test: JudgedTest = { workload, options, record, ...judgeWithEvidence(workload, options, record, { strict }) }
+  const test: JudgedTest = {
+    workload,
+    options,
+    record,
+    ...judgeWithEvidence(workload, options, record, { limits, strict })
+  }
   return test
 })

@@ -1,8 +1,10 @@
 /** Reads Maelstrom's `jepsen.log`, which has the command line of a run, and says whether a node ended. */
 import { Effect, FileSystem, Option, Path, Record, Struct } from "effect"
+import { find as findChallenge } from "../../src/challenges/registry.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { textOf } from "../../src/services/Files.ts"
 import { CannotRun } from "../plan/CannotRun.ts"
+import { limitsUnderMaelstrom } from "../plan/Challenges.ts"
 import * as Arguments from "../plan/test-flags/Arguments.ts"
 import * as Flags from "../plan/test-flags/Flags.ts"
 import * as NodeFlags from "../plan/test-flags/NodeFlags.ts"
@@ -30,8 +32,7 @@ export const subject = Effect.fn("JepsenLog.subject")(function* (folder: string)
   const words = Option.getOrElse(yield* commandLine(yield* fileIn(folder)), () => [])
   const given = Arguments.values(words)
   const last = (name: string) => given.get(name)?.at(-1)
-  // Set if the nodes were ours, see `glomers maelstrom`.
-  const own = Arguments.plainNode(Arguments.operands(words, []).trailing)
+  const own = ownNode(words)
   const nodeCount = last("--node-count")
   return {
     challenge: own?.challenge ?? null,
@@ -41,6 +42,19 @@ export const subject = Effect.fn("JepsenLog.subject")(function* (folder: string)
     nemesis: last("--nemesis")?.split(",") ?? []
   }
 })
+
+/**
+ * The limits that `glomers maelstrom` applied to the run, if it is judged as this workload. The run of another program
+ * names no challenge, and its flags do not tell 3d from 3e, so it has no limits.
+ */
+export const limits = Effect.fn("JepsenLog.limits")(function* (folder: string, workload: string) {
+  const words = Option.getOrElse(yield* commandLine(yield* fileIn(folder)), () => [])
+  const challenge = findChallenge(ownNode(words)?.challenge ?? "")
+  return challenge?.workload === workload ? limitsUnderMaelstrom(challenge, words) : undefined
+})
+
+/** The challenge and the strategy of the nodes, if they were ours. */
+const ownNode = (words: ReadonlyArray<string>) => Arguments.plainNode(Arguments.operands(words, []).trailing)
 
 const commandLine = Effect.fnUntraced(
   function* (file: string) {

@@ -11,6 +11,7 @@ import type { TestOptions } from "../../run/TestOptions.ts"
 import type { TestRecord } from "../../run/TestProgram.ts"
 import { judgeBy } from "../../run/TestResult.ts"
 import * as HistoryOfWorkload from "../../stored-runs/HistoryOfWorkload.ts"
+import * as JepsenLog from "../../stored-runs/JepsenLog.ts"
 import * as MaelstromResults from "../../stored-runs/MaelstromResults.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
@@ -41,7 +42,7 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const options = optionsOf(stored?.options, settings, given)
   const strict = Option.getOrElse(given.strict ?? Option.none(), () => settings.strict)
   const net = yield* trafficOf(run, name)
-  const limits = stored?.workload === name ? limitsOf(stored.limits) : undefined
+  const limits = net === undefined ? undefined : yield* limitsFor(run, name)
 
   const messages = yield* Effect.cached(StoredRun.messages(run, history))
   const record = { history, originNanos: 0, logs: {}, ...observedOnly(stored) }
@@ -96,6 +97,12 @@ const trafficOf = Effect.fnUntraced(function* (run: StoredRun.StoredRun, workloa
   const { net } = run.report?.results ?? (Option.isSome(theirs) ? MaelstromResults.results(workload, theirs.value) : {})
   return net !== undefined && "servers" in net ? net : undefined
 })
+
+/** The limits by which a run was judged when it ended, if it is judged as the same workload. */
+const limitsFor = (run: StoredRun.StoredRun, workload: WorkloadName) =>
+  StoredRun.isOfMaelstrom(run)
+    ? JepsenLog.limits(run.folder, workload)
+    : Effect.succeed(run.report?.workload === workload ? limitsOf(run.report.limits) : undefined)
 
 /** The parts of a record that only the host of the nodes observed, and that the report has kept. */
 const observedOnly = (report: TestReport.TestReport | undefined): Pick<TestRecord, "complaints" | "stopped"> => {

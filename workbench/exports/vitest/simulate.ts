@@ -71,14 +71,17 @@ export const run = Effect.fnUntraced(function* (
     verdict: TestReport.verdict(report),
     isValid: false,
     again,
-    figures: ReportTable.keyFigures(figuresOf(workload, result.results), []),
+    figures: ReportTable.keyFigures(figuresOf(workload, result.results), result.limits),
     anomalies,
     warnings,
     options: judged.options,
     // As `glomers test` stores it, so that `glomers check` can read runs of Maelstrom's workloads.
     results: TestReport.toJsonOf(workload, report)
   })
-  const proofs = TestReport.problemsOf(report).flatMap(EvidenceText.lines)
+  const proofs = [
+    ...result.limits.filter(({ ok }) => !ok).map((missed) => `  ${ReportTable.missedLimit(missed)}`),
+    ...TestReport.problemsOf(report).flatMap(EvidenceText.lines)
+  ]
   const failsAgain = Effect.map(JudgedTest.run(nodes, settings), (other) => !other.result.valid)
   const switches = yield* Switches.explain(
     judged.options.fibers,

@@ -2,11 +2,13 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
+import { gunzipSync } from "node:zlib"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { Store } from "../../cli/commands/serve/Store.ts"
 import * as StoredRuns from "../../cli/commands/serve/StoredRuns.ts"
 import * as FailedTest from "../../exports/vitest/FailedTest.ts"
 import * as Simulate from "../../exports/vitest/simulate.ts"
+import { flagArguments } from "../../plan/Challenges.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import { workloadNames } from "../../workloads/Workloads.ts"
@@ -50,9 +52,10 @@ const assertVerdict = Effect.fnUntraced(function* (
   const grading = ["--simulated", "--seeds", "0..0", "--out", `${folder}/grades`]
   const [grade] = parsed((yield* glomers("grade", challenge, program, ...grading, ...flags)).stdout)
 
-  const { options, strict, workload } = (yield* StoredRun.repeatable(yield* StoredRun.open(`${store}/latest`))).plan
+  const { plan } = yield* StoredRun.repeatable(yield* StoredRun.open(`${store}/latest`))
+  const settings = { ...plan.options, limits: plan.limits ?? undefined, strict: plan.strict, workload: plan.workload }
   const context = { task: { name: "one verdict", file: { filepath: import.meta.filename } } }
-  const simulate = yield* Simulate.run({ program }, { ...options, strict, workload }, context).pipe(
+  const simulate = yield* Simulate.run({ program }, settings, context).pipe(
     Effect.matchEffect({ onSuccess: () => Effect.succeed("valid"), onFailure: () => verdictAt(`${folder}/it/latest`) }),
     Effect.provideService(FailedTest.Directory, `${folder}/it`)
   )
@@ -63,7 +66,8 @@ const assertVerdict = Effect.fnUntraced(function* (
     replay: verdictIn(replay.stdout),
     compare: parsed(compare.stdout).find(({ strategy }) => strategy === program).verdict,
     grade: grade.valid === 1 ? "valid" : yield* verdictAt(grade.report.replace(/\/report\.html$/, "")),
-    serve: yield* served(store)
+    serve: yield* served(store),
+    simulate
   }
   const what = `${program} ${flags.join(" ")}`
   assert.deepStrictEqual(
@@ -71,8 +75,6 @@ const assertVerdict = Effect.fnUntraced(function* (
     Object.fromEntries(Object.keys(verdicts).map((name) => [name, expected])) as any,
     what
   )
-  // A test of a library names no challenge, so it has no limits.
-  assert.strictEqual(simulate, expected === "over limit" ? "valid" : expected, what)
   const code = expected === "valid" ? 0 : 1
   assert.deepStrictEqual([test.code, check.code, replay.code], [code, code, code], what)
   assert.deepStrictEqual(findingsIn(check.stdout), findingsIn(test.stdout), what)
@@ -119,6 +121,32 @@ layer(NodeServices.layer, { excludeTestServices: true })(
 
     it.effect("give one verdict for a run over a limit", () =>
       assertVerdict("over limit", "3e", fixture("twice"), ["--time-limit", "1.5", "--recovery", "2"])
+    )
+
+    it.effect.each([
+      { expected: "over limit", more: "-- node 3e" },
+      { expected: "valid", more: "-- node 3d" },
+      { expected: "valid", more: "--rate 10 -- node 3e" },
+      { expected: "valid", more: "--bin ./other" }
+    ])("give the verdict of glomers maelstrom for a stored run of Maelstrom with $more", ({ expected, more }) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const store = yield* temporaryDirectory
+        const folder = `${store}/broadcast/run`
+        const official = flagArguments(challenges.find(({ id }) => id === "3e")!.flags).join(" ")
+        const recorded = `${import.meta.dirname}/../recorded/bc-ok-goA3d-1`
+        const results = gunzipSync(yield* fs.readFile(`${recorded}/results.edn.gz`)).toString()
+        yield* fs.makeDirectory(folder, { recursive: true })
+        yield* fs.copyFile(`${recorded}/history.jsonl.gz`, `${folder}/history.jsonl.gz`)
+        // 25 messages for each operation meet the limit of 3d, and miss the limit of 3e.
+        yield* fs.writeFileString(`${folder}/results.edn`, results.replace("3.7602525", "25.0"))
+        yield* fs.writeFileString(
+          `${folder}/jepsen.log`,
+          `Command line:\nlein run test -w broadcast ${official} ${more}\n`
+        )
+        const check = verdictIn((yield* invoke(["check", folder, "--json"])).stdout)
+        assert.deepStrictEqual([check, yield* served(store)], [expected, expected])
+      }).pipe(Effect.scoped)
     )
   }
 )

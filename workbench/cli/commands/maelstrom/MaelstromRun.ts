@@ -1,7 +1,7 @@
 /** Plans runs of Maelstrom, runs them, and reads the results. */
 import { Clock, Console, Effect, Fiber, FileSystem, Option, Path, Schedule, Stream, SubscriptionRef } from "effect"
 import { ChildProcess } from "effect/process"
-import { flagArguments } from "../../../plan/Challenges.ts"
+import { flagArguments, limitsUnderMaelstrom } from "../../../plan/Challenges.ts"
 import type { TestReport } from "../../../plan/TestReport.ts"
 import { build } from "../../../plan/Version.ts"
 import { checkLimits, figures, type Limits } from "../../../run/Figures.ts"
@@ -187,9 +187,9 @@ export const plans = Effect.fn("MaelstromPlan.plans")(function* (
     return yield* cannotRun(`${fixed} is set by the challenge; run Maelstrom itself to test something else`)
   }
   const chosen = yield* ChallengeLookup.choose(id, { "--strategy": strategy })
-  const isOfficial = !ofLoad.some((flag) => given.has(flag))
   return chosen.map(({ challenge, strategy }): MaelstromPlan => {
-    return { challenge, strategy, flags, limits: isOfficial ? challenge.limits : undefined }
+    const limits = limitsUnderMaelstrom(challenge, [...flagArguments(challenge.flags), ...flags])
+    return { challenge, strategy, flags, limits }
   })
 })
 
@@ -209,7 +209,3 @@ const commandLine = ({ challenge, flags, strategy }: MaelstromPlan, bin: string)
   "--strategy",
   strategy.name
 ]
-
-/** The flags that change the load or the network, for which the limits were set. */
-const ofLoad =
-  "--node-count --nodes --nodes-file --node -n --concurrency --rate --latency --latency-dist --nemesis".split(" ")

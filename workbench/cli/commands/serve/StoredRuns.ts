@@ -14,7 +14,7 @@ import { scenarioOf } from "../../../plan/ScenarioPlan.ts"
 import * as ReportTable from "../../../plan/ReportTable.ts"
 import { Nodes } from "../../../plan/TestPlan.ts"
 import * as TestReport from "../../../plan/TestReport.ts"
-import { LimitResult } from "../../../run/Figures.ts"
+import * as Figures from "../../../run/Figures.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
@@ -117,15 +117,21 @@ const read = Effect.fnUntraced(function* (
     return undefined
   }
   const ofMaelstrom = { ...unjudged, ...(yield* JepsenLog.subject(folder)) }
-  return Option.match(yield* MaelstromResults.load(folder), {
-    onNone: () => ofMaelstrom,
-    onSome: (written) => ({
-      ...ofMaelstrom,
-      verdict: MaelstromResults.verdict(written),
-      figures:
-        workload === null ? [] : figures({ workload, results: MaelstromResults.results(workload, written), limits: [] })
-    })
-  })
+  const written = yield* MaelstromResults.load(folder)
+  if (Option.isNone(written) || workload === null) {
+    return Option.isNone(written) ? ofMaelstrom : { ...ofMaelstrom, verdict: MaelstromResults.verdict(written.value) }
+  }
+  const results = MaelstromResults.results(workload, written.value)
+  const limits = Figures.checkLimits(
+    (yield* JepsenLog.limits(folder, workload)) ?? {},
+    Figures.figures(workload, results)
+  )
+  const valid = results.validity === true && limits.every(({ ok }) => ok)
+  return {
+    ...ofMaelstrom,
+    verdict: TestReport.verdict({ limits, results, valid }),
+    figures: figures({ workload, results, limits })
+  }
 })
 
 const figures = (report: Parameters<typeof ReportTable.figures>[0]) =>
@@ -144,7 +150,7 @@ const Summary = Schema.fromJsonString(
     valid: Schema.Boolean,
     strict: Schema.optionalKey(Schema.Boolean),
     results: Schema.optionalKey(MaelstromResults.Results),
-    limits: Schema.optionalKey(Schema.Array(LimitResult)),
+    limits: Schema.optionalKey(Schema.Array(Figures.LimitResult)),
     nodes: Schema.optionalKey(Nodes),
     anomalies: Found,
     warnings: Found,
