@@ -1,0 +1,50 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem, Layer } from "effect"
+import { readFileSync } from "node:fs"
+import { Bundle } from "../../../cli/Bundle.ts"
+import { temporaryDirectory } from "../../../cli/Printed.ts"
+import { run, start } from "../../../cli/Process.ts"
+import { browserPath, open } from "../../Browser.ts"
+
+/** A failed run of `counter-max.mjs` without its pages. Its cause is of a kind that is no longer found. */
+const released = `${import.meta.dirname}/../../../fixtures/released/runs/e12a08c5/g-counter`
+
+const anomalyIn = (folder: string) => JSON.parse(readFileSync(`${folder}/results.json`, "utf8")).anomalies[0]
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a run of e12a08c5", (it) => {
+  it.effect.skipIf(browserPath === undefined)("is served with its cause, its messages and its smallest run", () =>
+    Effect.gen(function* () {
+      const store = yield* temporaryDirectory
+      yield* (yield* FileSystem.FileSystem).copy(released, `${store}/g-counter/run`)
+      const server = yield* start(["serve", store, "--port", "0"])
+      const [url = ""] = (yield* server.line).split(" ")
+      const { complaints, page } = yield* open(`${url}/files/g-counter/run/report.html`, url)
+      const textOf = (selector: string) => Effect.promise(() => page.locator(selector).first().innerText())
+      const assertShown = Effect.fnUntraced(function* (folder: string) {
+        const { message, messages } = anomalyIn(folder)
+        assert.include(message, "That total lacks exactly the addition of 2 at n0")
+        assert.strictEqual((yield* textOf(".proof .lead")).trim(), message)
+        assert.strictEqual(yield* textOf(".problem p"), message)
+        assert.strictEqual(yield* Effect.promise(() => page.locator(".problem .life li").count()), messages.length)
+      })
+      yield* assertShown(released)
+      assert.match(yield* textOf(".script"), /n0 is asked: add 2\n.*n1 is asked: add 3/)
+      yield* Effect.promise(() => page.getByText("its report").click())
+      yield* Effect.promise(() => page.waitForURL(/smallest/))
+      yield* assertShown(`${released}/smallest`)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped)
+  )
+
+  it.effect("is replayed with the same anomaly, which then has steps", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      const { code, stderr } = yield* run(["replay", released, "--out", out])
+      assert.strictEqual(code, 1, stderr)
+      const { explanation, finding } = anomalyIn(`${out}/latest`)
+      assert.deepStrictEqual(finding, anomalyIn(released).finding)
+      assert.isNotEmpty(explanation.steps)
+    })
+  )
+})
