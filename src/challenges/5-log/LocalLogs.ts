@@ -4,7 +4,7 @@ import { isList } from "../../protocol/Json.ts"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import type { Offsets } from "../../protocol/WorkloadCalls.ts"
 import type { Storage } from "../../services/Storage.ts"
-import * as Journal from "../../services/storage/Journal.ts"
+import * as StateJournal from "../../services/storage/StateJournal.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Entry } from "./OffsetTree.ts"
 import * as Poll from "./Poll.ts"
@@ -52,7 +52,7 @@ export class LocalLogs extends Context.Service<
         ...[...logs].flatMap(([key, log]) => log.map(([, record]) => [key, record] as const)),
         ...[...committed].map(([key, offset]) => ({ [key]: offset }))
       ]
-      const journal = yield* Journal.open("log", Change, apply, compacted)
+      const journal = yield* StateJournal.open("log", Change, apply, compacted)
 
       /** Decides on a result and perhaps a change, which is applied and recorded. */
       const step = <A>(decide: () => readonly [A, Option.Option<Change>]): Effect.Effect<A, RpcError> =>

@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { Node } from "../Node.ts"
 import { Durability, type Storage } from "../Storage.ts"
-import * as Journal from "../storage/Journal.ts"
+import * as StateJournal from "../storage/StateJournal.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import * as Persistent from "./Persistent.ts"
 
@@ -28,7 +28,12 @@ export const open = Effect.fnUntraced(function* (
   }
   const { nodeIds } = yield* Node
   const isOurs = (change: Persistent.Change) => Persistent.isOfCluster(change, nodeIds)
-  const { journal, recovered } = yield* Journal.openCheckpointed(name, Persistent.Change, isOurs, requestCheckpoint)
+  const { journal, recovered } = yield* StateJournal.openCheckpointed(
+    name,
+    Persistent.Change,
+    isOurs,
+    requestCheckpoint
+  )
   const storage: StableStorage = {
     store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
     checkpoint: (changes) => Effect.sync(() => journal.checkpointUnsafe(changes)),

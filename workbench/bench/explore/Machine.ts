@@ -10,7 +10,7 @@ export interface Own<Event> {
 }
 
 /** The effects of an event. */
-export interface Outcome<Message, Fact> {
+export interface Transition<Message, Fact> {
   readonly sent: ReadonlyArray<{ readonly to: number; readonly message: Message }>
   /** Observations that must be consistent with the history. */
   readonly facts: ReadonlyArray<Fact>
@@ -30,7 +30,7 @@ export interface Machine<Node, Event, Message, Fact, History> {
   receive(from: number, message: Message): Event
 
   /** Applies an event with one of its possible outcomes, from 0. Changes the node in place. */
-  step(node: Node, event: Event, way: number): Outcome<Message, Fact>
+  step(node: Node, event: Event, way: number): Transition<Message, Fact>
 
   /** The possible next events at a node, besides messages. */
   own(node: Node): ReadonlyArray<Own<Event>>

@@ -6,7 +6,7 @@ import { Durability, Storage } from "../Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
 /** The journal of a strategy on a single node, as durable as `Durability` requires. */
-export interface Journal<A> {
+export interface StateJournal<A> {
   /**
    * Runs `decide`, which may change the state, and records the change that it returns. Both happen in one step, so the
    * journal has the changes in the order in which they were made.
@@ -22,7 +22,7 @@ export interface Journal<A> {
 }
 
 /** Records nothing. Everything is durable at once. */
-const inMemory: Journal<unknown> = {
+const inMemory: StateJournal<unknown> = {
   appendIf: (decide) => Effect.sync(() => decide()[0]),
   durable: Effect.void
 }
@@ -34,12 +34,12 @@ const inMemory: Journal<unknown> = {
  * `compacted` returns changes that build the current state from an empty one. They replace the journal whenever it has
  * doubled, so its size follows the state, not the history. The state must change only within `appendIf`.
  */
-export const open = Effect.fn("Journal.open")(function* <A>(
+export const open = Effect.fn("StateJournal.open")(function* <A>(
   name: string,
   change: Schema.Codec<A, Schema.Json>,
   redo: (change: A) => void,
   compacted?: () => ReadonlyArray<A>
-): Effect.fn.Return<Journal<A>, StorageError, Storage | Scope.Scope> {
+): Effect.fn.Return<StateJournal<A>, StorageError, Storage | Scope.Scope> {
   const durability = yield* Durability
   if (durability !== "synced") {
     return inMemory
@@ -103,7 +103,7 @@ export interface CheckpointedJournal<A> {
  * order. A checkpoint of the state periodically replaces the records. Fails if the disk fails, or if `isOurs` finds a
  * record of another cluster. After a checkpoint has failed, `renew` must start another with the current state.
  */
-export const openCheckpointed = Effect.fn("Journal.openCheckpointed")(function* <A>(
+export const openCheckpointed = Effect.fn("StateJournal.openCheckpointed")(function* <A>(
   name: string,
   record: Schema.Codec<A, Schema.Json>,
   isOurs: (record: A) => boolean,

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, MutableRef, Option, Schema } from "effect"
 import { Durability } from "../../../src/services/Storage.ts"
-import * as Journal from "../../../src/services/storage/Journal.ts"
+import * as StateJournal from "../../../src/services/storage/StateJournal.ts"
 import { settle } from "../settle.ts"
 import * as TestDisk from "../TestDisk.ts"
 
@@ -12,7 +12,7 @@ const openSum = Effect.fnUntraced(function* (disk: TestDisk.TestDisk) {
   const add = (delta: number) => MutableRef.updateAndGet(sum, (before) => before + delta)
   const services = yield* Layer.build(Layer.merge(disk.storage(), Layer.succeed(Durability, "synced")))
   const journal = yield* Effect.provide(
-    Journal.open("sum", Schema.Int, add, () => [sum.current]),
+    StateJournal.open("sum", Schema.Int, add, () => [sum.current]),
     services
   )
   return { journal, sum, add: (delta: number) => journal.appendIf(() => [add(delta), Option.some(delta)]) }
