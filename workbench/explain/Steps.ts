@@ -37,6 +37,7 @@ export const make = (
         fateNotes(run, event).map((note) => (event === row.answer ? `the reply: ${note}` : note))
       ),
       ...orderNotes(rows, row),
+      fault?.kind === "restart" && changes.length > 0 && startNote(rows, row),
       isIgnored(run, row) && `no change is seen in the variables of ${node}`,
       shown.length < changes.length && `and ${changes.length - shown.length} more changes`,
       ...(fault?.kind === "crash" ? fault.nodes.flatMap((name) => diskNotes(name, crashOf(run, name, time))) : []),
@@ -156,6 +157,14 @@ const orderNotes = (
       (event.traced === undefined || isClient(event.traced.message.src) || !Reactions.isQuiet(event.reaction))
   )
   return later >= 0 ? [`sent before step ${later + 1}`] : time - sent > 250e6 ? [`sent at ${seconds(sent)}`] : []
+}
+
+/** A node handles the messages that arrive during its start together with its setup, so their changes are merged. */
+const startNote = (rows: ReadonlyArray<Row>, { event: { node, order, reaction } }: Row): string | false => {
+  const early = rows.findIndex(
+    ({ event }) => event.isArrival && event.node === node && order < event.order && event.order < reaction!.position
+  )
+  return early >= 0 && `this includes the changes of step ${early + 1}`
 }
 
 /** Whether a node handled news from another node without changing a variable. A question need not change any. */

@@ -102,7 +102,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     {
       what: "that one operation and that crash are enough",
       command: "3c retry-forever --strict --seed 4 --interventions 6.67_crash_n1",
-      shows: [/has 5 nodes, 1 operation and 1 fault/, /── n1 crashes/, /n0 → n1 tell 53 .*before its topology/],
+      shows: [
+        /has 5 nodes, 1 operation and 1 fault/,
+        /── n1 crashes/,
+        /this includes the changes of step 7\n 7 .* tell 53 .*before its topology/
+      ],
       omits: /cut off/
     },
     {

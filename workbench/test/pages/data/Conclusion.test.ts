@@ -135,7 +135,7 @@ node.run()`
       )
       const copy = 'node.on("copy", (src, { key, msg }) => { (logs[key] ??= []).push(msg) })\nnode.run()'
       const { headline, steps } = yield* tell("5b", 1, copied.replace("node.run()", copy))
-      assert.strictEqual(headline[0]!.text, "The order has changed.")
+      assert.strictEqual(headline[0]!.text, "One offset, several records.")
       assert.notMatch(steps[0]!.text, /committed/)
     })
   )
