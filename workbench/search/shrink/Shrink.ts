@@ -94,6 +94,13 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
   const fewerOperations = (seeds: number) =>
     minimize(best().options.operations ?? [], (operations) => underSeeds({ ...best().options, operations }, seeds))
 
+  /** Removes operations only while the run is slow: once they are few, nodes are harder to remove. */
+  const faster = Effect.suspend(() =>
+    minimize(best().options.operations ?? [], (operations) =>
+      underSeeds({ ...best().options, operations }, size().operations > slowOperations ? 1 : 0)
+    )
+  )
+
   const smallerTransactions = Effect.gen(function* () {
     const script = best().options.operations ?? []
     const all = options.workload.microOperations === undefined ? [] : Simpler.microOperations(script)
@@ -111,8 +118,7 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
       before = best()
       // With fewer faults, fewer nodes are involved.
       yield* fewerFaults(1)
-      // Most attempts with fewer nodes are in vain, and each takes long while the run is long.
-      yield* size().operations > slowOperations ? fewerOperations(1) : Effect.void
+      yield* faster
       yield* fewerNodes
       yield* attempt(FixedChoices.withTimes(best().options, best().record))
       yield* fewerOperations(1)
