@@ -11,7 +11,7 @@ import * as Text from "../plan/Text.ts"
 import { latency, perSecond } from "./node/latency.ts"
 import { startAndEnd, type StartAndEnd } from "./node/startAndEnd.ts"
 import { absentSubjects, subjects, transactional } from "./node/subjects.ts"
-import { echo, throughput, transaction, withRequests } from "./node/throughput.ts"
+import { type Cost, echo, throughput, transaction, withRequests } from "./node/throughput.ts"
 import { summary } from "./Summary.ts"
 
 export const node = Command.make(
@@ -32,11 +32,11 @@ export const node = Command.make(
     const times = yield* withRequests(echo, requests, (file) =>
       takeTurns(runs, contestants, (subject) => throughput(subject, file, requests))
     )
-    const first = summary(times[0]!.map(Duration.toSeconds)).median
+    const first = summary(wallSeconds(times[0]!)).median
     yield* Console.log(`${requests} echo requests: whole process, file in, pipe out, ${runs} runs\n`)
     yield* Console.log(
       Text.table(
-        ["", "s: min/median/max", "requests/s", "times the first"],
+        ["", "s: min/median/max", "requests/s", "CPU s: min/median/max", "times the first"],
         times.map((times, i) => [contestants[i]!.name].concat(describeTimes(times, requests, first))).concat(absent)
       )
     )
@@ -44,12 +44,12 @@ export const node = Command.make(
     const [transactions] = yield* withRequests(transaction, requests, (file) =>
       takeTurns(runs, [transactional], (subject) => throughput(subject, file, requests))
     )
-    const { median } = summary(transactions!.map(Duration.toSeconds))
+    const { median } = summary(wallSeconds(transactions!))
     yield* Console.log(`\n${requests} transactions of a read and a write, in the same way\n`)
     yield* Console.log(
       Text.table(
-        ["", "s: min/median/max", "transactions/s"],
-        [[transactional.name, ...describeTimes(transactions!, requests, median).slice(0, 2)]]
+        ["", "s: min/median/max", "transactions/s", "CPU s: min/median/max"],
+        [[transactional.name, ...describeTimes(transactions!, requests, median).slice(0, 3)]]
       )
     )
 
@@ -95,11 +95,19 @@ const takeTurns = <Subject, A, E, R>(
     (rounds) => subjects.map((_, i) => rounds.map((results) => results[i]!))
   )
 
-const describeTimes = (times: ReadonlyArray<Duration.Duration>, requests: number, first: number) => {
-  const { max, median, min } = summary(times.map(Duration.toSeconds))
+const wallSeconds = (costs: ReadonlyArray<Cost>) => costs.map(({ duration }) => Duration.toSeconds(duration))
+
+const spread = (seconds: ReadonlyArray<number>): string => {
+  const { max, median, min } = summary(seconds)
+  return [min, median, max].map((time) => time.toFixed(2)).join("/")
+}
+
+const describeTimes = (costs: ReadonlyArray<Cost>, requests: number, first: number) => {
+  const { median } = summary(wallSeconds(costs))
   return [
-    [min, median, max].map((time) => time.toFixed(2)).join("/"),
+    spread(wallSeconds(costs)),
     (requests / median).toFixed(0),
+    spread(costs.map(({ cpuSeconds }) => cpuSeconds)),
     (median / first).toFixed(2)
   ]
 }

@@ -1,5 +1,5 @@
 /** How long a node takes for many requests, from the start of its process to its end. */
-import { Array, Effect, FileSystem, Schema } from "effect"
+import { Array, type Duration, Effect, FileSystem, Schema } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import type { Subject } from "./subjects.ts"
 
@@ -41,17 +41,30 @@ export const withRequests = Effect.fnUntraced(function* <A, E, R>(
   return yield* use(file)
 }, Effect.scoped)
 
+/** The time that a run took. Its CPU time depends far less on other work on the machine than its duration does. */
+export interface Cost {
+  readonly duration: Duration.Duration
+  readonly cpuSeconds: number
+}
+
 /**
  * Runs a node from a file into a pipe that `wc` reads, and makes sure that all replies are there. Its stderr is a pipe
  * that is read as well, as under Maelstrom.
  */
 export const throughput = Effect.fnUntraced(function* (subject: Subject, file: string, count: number) {
   const spawner = yield* ChildProcessSpawner.ChildProcessSpawner
-  const script = `{ "$@" < "$0" 2>&1 >&3 | cat > /dev/null; } 3>&1 | wc -l`
+  const script = `{ "$@" < "$0" 2>&1 >&3 | cat > /dev/null; } 3>&1 | wc -l; times`
   const [duration, output] = yield* Effect.timed(
     spawner.string(ChildProcess.make("sh", ["-c", script, file, subject.command, ...subject.args]))
   )
-  return Number(output) === count + 1
-    ? duration
-    : yield* new LostReplies({ subject: subject.name, count: Number(output) })
+  // `times` prints the user and system time of the shell, and then those of its children, such as `0m1.25s 0m0.10s`.
+  const [lines, _ofShell, ofChildren = ""] = output.trim().split("\n")
+  if (Number(lines) !== count + 1) {
+    return yield* new LostReplies({ subject: subject.name, count: Number(lines) })
+  }
+  const cpuSeconds = [...ofChildren.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
+    (sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds),
+    0
+  )
+  return { duration, cpuSeconds } satisfies Cost
 })
