@@ -1,6 +1,5 @@
 /**
- * `npm run bench -- shrink`: how small runs become that show the workbench's planted bugs, workload by workload. The
- * medians are in workbench/docs/measurements.md.
+ * `npm run bench -- shrink`: how small runs become that show the workbench's planted bugs, workload by workload.
  */
 import { Clock, Console, Duration, Effect } from "effect"
 import { Command } from "effect/cli"

@@ -1,6 +1,6 @@
 /**
- * `npm run soak`: every default strategy under every fault, with as many seeds as asked; prints the table of
- * workbench/docs/measurements.md. Then all states of small clusters, hostile input, and hosts that are cut off.
+ * `npm run soak`: every default strategy under every fault, with as many seeds as asked; prints a table of the
+ * valid runs. Then it tries all states of small clusters, hostile input, and hosts that are cut off.
  *
  * Each cell is one `glomers test` of the built program, with its official flags and what the column adds to them.
  */

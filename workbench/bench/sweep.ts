@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- sweep`: how fast workers run seeds on one core and on two, and how many ranges of seeds a second
- * the queue bears; prints the figures of workbench/docs/measurements.md.
+ * the queue bears.
  */
 import { spawn } from "node:child_process"
 import { loadavg } from "node:os"
