@@ -156,7 +156,7 @@ const faultiness = (history: History): ((from: number, to: number) => boolean) =
 }
 
 const counts = (operations: ReadonlyArray<ClientOperation>) => {
-  const count = (outcome: string): number => operations.filter(({ type }) => type === outcome).length
+  const count = (outcome: string): number => operations.reduce((sum, { type }) => sum + Number(type === outcome), 0)
   const [okCount, failCount, infoCount] = [count("ok"), count("fail"), count("info")]
   return { validity: okCount > 0, count: operations.length, okCount, failCount, infoCount }
 }

@@ -43,7 +43,10 @@ export const statistics = (journal: Journal, history: History): Statistics => {
     recv: clients.recv + servers.recv,
     chars: clients.chars + servers.chars
   }
-  const operations = history.filter(({ process, type }) => type === "invoke" && process !== "nemesis").length
+  const operations = history.reduce(
+    (sum, { process, type }) => sum + Number(type === "invoke" && process !== "nemesis"),
+    0
+  )
   return { all: traffic(all, operations), clients: traffic(clients), servers: traffic(servers, operations) }
 }
 

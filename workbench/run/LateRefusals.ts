@@ -7,7 +7,7 @@ import { fromBody } from "../../src/protocol/RpcError.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { index as indexed, type Setting } from "../explain/IndexedRun.ts"
 import { because } from "../checkers/findings/Finding.ts"
-import { type Call, calls, entries, type History, nodeName } from "../record/History.ts"
+import { type Call, calls, entries, type History, nodeName, type Operation } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
@@ -37,18 +37,18 @@ export const anomalies = (
 
 /** The operations that timed out and whose only reply was a definite error. */
 const find = (setting: Setting): ReadonlyArray<Call> => {
-  const unanswered = calls(setting.history).filter(
-    ({ completion }) => completion?.type === "info" && completion.error === "net-timeout"
-  )
-  if (unanswered.length === 0) {
+  if (!setting.history.some(isTimeout)) {
     return []
   }
+  const unanswered = calls(setting.history).filter(({ completion }) => completion && isTimeout(completion))
   const { requestsOf, trace } = indexed(setting)
   return unanswered.filter((call) => {
     const answers = requestsOf(call).slice(0, 1).flatMap(trace.repliesTo)
     return answers.length > 0 && answers.every(({ message: { body } }) => isDefinite(body))
   })
 }
+
+const isTimeout = ({ error, type }: Operation): boolean => type === "info" && error === "net-timeout"
 
 const isDefinite = (body: Body): boolean =>
   body.type === "error" && fromBody({ type: "error", text: "", code: Number(body["code"]) }).definite

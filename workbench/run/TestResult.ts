@@ -1,10 +1,11 @@
 /** Judges a test: Maelstrom's verdict and figures, the official limits, and warnings for a strict verdict. */
 import { Duration } from "effect"
+import { callsWhere } from "../checkers/callsWhere.ts"
 import { composite, type CompositeResults, type Net, refusals, unknownOutcomes } from "../checkers/Composite.ts"
 import type { Anomaly, CheckerResults } from "../checkers/Verdict.ts"
 import { unmatchedReplies } from "../world/clients/Replies.ts"
 import { found } from "../checkers/findings/Finding.ts"
-import { calls, entries, nodeName, type Call, type ClientBinding } from "../record/History.ts"
+import { entries, nodeName, type Call, type ClientBinding } from "../record/History.ts"
 import { statistics } from "../record/Statistics.ts"
 import type { Workload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
@@ -103,7 +104,7 @@ export const unanswered = (
   { complaints = {}, history, journal, originNanos }: TestRecord,
   binding: ClientBinding
 ): ReadonlyArray<Anomaly> => {
-  const unanswered = Map.groupBy(calls(history).filter(isUnanswered), ({ invocation }) => nodeName(invocation, binding))
+  const unanswered = Map.groupBy(callsWhere(history, isUnanswered), ({ invocation }) => nodeName(invocation, binding))
   return [
     ...unmatchedReplies(journal).map(({ node, text, timeNanos }) => {
       const call = unanswered.get(node)?.find((call) => isUnderWay(call, timeNanos - originNanos))

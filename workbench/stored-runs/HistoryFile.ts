@@ -246,7 +246,10 @@ const builder = ({ isExcerpt, onlyFunction }: Options) => {
       shareParts(operation.value, requestedReads)
       asked.set(operation.process, operation.value)
     } else {
-      shareParts(operation.value, answeredReads, asked.get(operation.process))
+      const request = asked.get(operation.process)
+      if (shareParts(operation.value, answeredReads, request)) {
+        Object.assign(operation, { value: request })
+      }
     }
     const next = operation.index === place ? operation : { ...operation, index: place }
     const list = Array.isArray(next.value) ? next.value : undefined
@@ -277,14 +280,14 @@ type LastParts = Map<unknown, unknown>
 
 /**
  * Makes equal micro-operations share one array, because a history has millions of them. Most of a reply repeats its
- * request, and most reads repeat the last read of their key.
+ * request, and most reads repeat the last read of their key. Returns whether the value repeats the whole request.
  */
-const shareParts = (value: unknown, lastReads: LastParts, request?: unknown): void => {
+const shareParts = (value: unknown, lastReads: LastParts, request?: unknown): boolean => {
   const parts: Array<unknown> = Array.isArray(value) ? value : []
   for (let index = 0; index < parts.length; index++) {
     const part = parts[index]
     if (!Array.isArray(part) || part.length !== 3) {
-      return
+      return false
     }
     const isRead = part[0] === "r"
     const known = isRead ? lastReads.get(part[1]) : Array.isArray(request) && request[index]
@@ -294,6 +297,7 @@ const shareParts = (value: unknown, lastReads: LastParts, request?: unknown): vo
       lastReads.set(part[1], part)
     }
   }
+  return isSameList(value, request)
 }
 
 const isSameList = (one: unknown, other: unknown): boolean =>

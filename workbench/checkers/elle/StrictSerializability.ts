@@ -6,6 +6,7 @@
  * The search is not trusted: the transactions are replayed in the order that it found.
  */
 import { Groups, IntList } from "../../data/IntList.ts"
+import { append } from "../../data/MultiMap.ts"
 import { firstIndex } from "../../data/Sorted.ts"
 import {
   endOf,
@@ -110,6 +111,8 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
   const writtenTo = (version: number): Array<number> => written[versions.first(version)]!
   /** All jobs before this index are scheduled. */
   let next = 0
+  /** The jobs that conflicts have put before a job. */
+  const predecessors = new Map<Job, Array<Job>>()
   /** The conflicts so far. The last remaining choice of each conflict is in force. */
   const lessons: Array<{ readonly choices: Array<Choice>; readonly length: number }> = []
 
@@ -126,7 +129,7 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
   }
 
   const obstacleTo = (job: Job): Obstacle | undefined => {
-    const first = job.predecessors?.find(({ place }) => place < 0)
+    const first = predecessors.get(job)?.find(({ place }) => place < 0)
     const missing = readsOf(job).find((version) => writtenTo(version).at(-1) !== version)
     if (first !== undefined || missing !== undefined) {
       return { job: first ?? writerOf[missing!] }
@@ -159,13 +162,14 @@ const serialOrder = (history: TransactionHistory): ReadonlyArray<Transaction> | 
     while (lessons.at(-1)?.choices.length === 0) {
       lessons.pop()
       const wrong = lessons.at(-1)?.choices.pop()
-      wrong?.hasty.predecessors?.pop()
+      if (wrong !== undefined) {
+        predecessors.get(wrong.hasty)?.pop()
+      }
     }
     const lesson = lessons.at(-1)
     if (lesson !== undefined) {
       const { first, hasty } = lesson.choices.at(-1)!
-      hasty.predecessors ??= []
-      hasty.predecessors.push(first)
+      append(predecessors, hasty, first)
       for (const job of order.splice(lesson.length)) {
         job.place = -1
         writesOf(job).forEach((version) => writtenTo(version).pop())
@@ -240,14 +244,12 @@ interface Choice {
  * A transaction to schedule. Times are indexes of history entries.
  *
  * - `due`: when the transaction or its first reader ended. It had taken place by then.
- * - `predecessors`: the jobs that conflicts have put before it.
  * - `rank`, `place`: its index among all jobs, and its index in the schedule or -1.
  */
 interface Job {
   readonly transaction: Transaction
   readonly due: number
   readonly rank: number
-  predecessors: Array<Job> | undefined
   place: number
 }
 
@@ -259,7 +261,7 @@ const jobsOf = (history: TransactionHistory): ReadonlyArray<Job> => {
   const observe = (transaction: Transaction | undefined, reader: Transaction): void => {
     if (transaction !== undefined && hasJob[transaction.index] === 0) {
       hasJob[transaction.index] = 1
-      jobs.push({ transaction, due: endOf(reader), rank: jobs.length, predecessors: undefined, place: -1 })
+      jobs.push({ transaction, due: endOf(reader), rank: jobs.length, place: -1 })
     }
   }
   for (const reader of history.committed) {
