@@ -60,8 +60,7 @@ export const missedLimit = ({ id, limit, measured }: Figures.LimitResult): strin
   `limit: ${limitNames[id]} is ${number(measured)}, expected below ${limit}.`
 
 /** A number to four decimal places, without trailing zeros. */
-export const number = (value: number | undefined): string =>
-  value === undefined ? "-" : String(Number(value.toFixed(4)))
+const number = (value: number | undefined): string => (value === undefined ? "-" : String(Number(value.toFixed(4))))
 
 const allFigures = (measured: Figures.Figures, limits: TestReport["limits"]) => {
   const { okFraction, serverMessagesPerOperation, stableLatencyMillis } = measured

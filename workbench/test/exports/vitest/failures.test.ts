@@ -1,6 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Cause, Effect, Exit, FileSystem, Layer, Schema, type Scope } from "effect"
+import { findStrategy } from "../../../../src/challenges/Challenge.ts"
+import { find } from "../../../../src/challenges/registry.ts"
 import manifest from "../../../../package.json" with { type: "json" }
 import { Counter, Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
@@ -42,6 +44,19 @@ const failureOf = Effect.fnUntraced(function* <E>(test: Effect.Effect<unknown, E
 }, Effect.provide(NodeServices.layer))
 
 describe("it.simulate", () => {
+  it.live("fails with the limit that a run has missed", () =>
+    Effect.gen(function* () {
+      const { layer } = findStrategy(find("3b")!, undefined)!
+      const limits = { serverMessagesPerOperation: 0, medianLatencyMillis: 5000, maximumLatencyMillis: 5000 }
+      const settings = { workload: "broadcast", nodeCount: 2, timeLimit: "2 seconds", limits, seed: "3" } as const
+      const { message } = yield* failureOf(simulate.run(layer, settings, context))
+      assert.match(
+        message,
+        /^broadcast, seed 3 is not valid\n {2}limit: server messages per operation is [\d.]+, expected below 0\.\n\n/
+      )
+    })
+  )
+
   it.live("fails with the proof, the command that repeats the seed, and the run's folder", () =>
     Effect.gen(function* () {
       const test = simulate.run(lonely, { workload: "g-counter", nodeCount: 2, seed: "3" }, context)
