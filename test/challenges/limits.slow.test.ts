@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Fiber } from "effect"
+import { Array, Effect, Fiber, Result } from "effect"
 import * as perNode from "../../src/challenges/4-counter/perNode.ts"
 import * as replicated from "../../src/challenges/5-log/further/replicated.ts"
 import * as sharded from "../../src/challenges/5-log/sharded.ts"
-import { maxQueuedRequests } from "../../src/protocol/Limits.ts"
+import { maxQueuedRequests, maxRequestLength } from "../../src/protocol/Limits.ts"
+import { encodeMessage } from "../../src/protocol/Line.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../services/replies.ts"
 import { pass, withTime } from "../services/settle.ts"
@@ -50,6 +51,20 @@ describe("while the store is silent", () => {
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
       assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
+    })
+  )
+})
+
+describe("a record whose segment does not fit into a message", () => {
+  it.effect("is refused, and does not block its log", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { nodes: 1 })
+      // The transport over stdio drops such a message.
+      yield* cluster.lose((message) => Result.isFailure(encodeMessage(message)))
+      // The request is within its limit, but each number grows to 21 digits, and a create carries its value twice.
+      const msg = `["${"m".repeat(maxRequestLength - 1_000)}"${",1e20".repeat(100)}]`
+      isError(yield* cluster.ask("n0", `{"type":"send","key":"k","msg":${msg}}`), 12, "too long")
+      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key: "k", msg: "next" }), { offset: 0 })
     })
   )
 })

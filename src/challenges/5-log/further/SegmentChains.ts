@@ -8,6 +8,9 @@
  * A compare-and-set that timed out may have been applied, and is not repeated: the append fails with that error, which
  * leaves its outcome unknown. A refused compare-and-set may have been applied too, if the network duplicated it. So
  * every record has an id, and a node looks for it before it appends the record again.
+ *
+ * A compare-and-set carries its segment twice. Once a segment has grown to half the length of a message, all further
+ * appends to its log are refused.
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
