@@ -20,9 +20,12 @@ export interface StoredTotal<A> {
 
 /**
  * The version of an incarnation's first total. The time is far above the number of writes. So the version is higher
- * than those of an earlier incarnation, even if the store has lost its last writes.
+ * than those of an earlier incarnation, even if the store has lost its last writes. It is rounded, because a
+ * `TestClock` may show a fraction of a millisecond.
  */
-export const firstVersion: Effect.Effect<number> = Clock.currentTimeMillis
+export const firstVersion: Effect.Effect<number> = Clock.clockWith((clock) =>
+  Effect.sync(() => Math.floor(clock.currentTimeMillisUnsafe()))
+)
 
 /** The schema of a stored total. */
 export const schema = <A>(total: Schema.Codec<A, Schema.Json>): Schema.Codec<StoredTotal<A>, Schema.Json> =>

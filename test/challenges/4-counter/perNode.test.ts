@@ -32,6 +32,15 @@ describe("a counter with one total per node", () => {
     })
   )
 
+  it.effect("starts on a clock that shows a fraction of a millisecond", () =>
+    Effect.gen(function* () {
+      yield* pass("1500 micros")
+      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
+      yield* cluster.call("n0", Counter.add, { delta: 5 })
+      assert.deepStrictEqual(yield* readAll(cluster), [5])
+    })
+  )
+
   it.effect("does not go back if the store returns an older total of a peer", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer)
