@@ -75,6 +75,9 @@ interface Table<V> {
   update(key: string, change: (current?: V) => V): Effect.Effect<V, RpcError>
 }
 
+/** The store has another value than the last one that this node wrote, or has lost that value. */
+const staleValue = ["PreconditionFailed", "KeyDoesNotExist"] as const
+
 const makeTable = Effect.fnUntraced(function* <V>(
   kv: Kv,
   name: string,
@@ -94,8 +97,7 @@ const makeTable = Effect.fnUntraced(function* <V>(
       const readAndUpdate = store.update([name, key], (current) => change(Option.getOrUndefined(current)))
       const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key), {
         onNone: () => readAndUpdate,
-        onSome: (last) =>
-          Effect.catchTag(compareAndSet(key, last, change(last)), "PreconditionFailed", () => readAndUpdate)
+        onSome: (last) => Effect.catchTag(compareAndSet(key, last, change(last)), staleValue, () => readAndUpdate)
       })
       yield* Ref.update(written, HashMap.set(key, stored))
       return stored
