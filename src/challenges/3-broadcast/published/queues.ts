@@ -4,8 +4,8 @@
  *
  * After algao1/gossip-glomers, 3b to 3e. An edge costs four messages in each period in which both of its nodes have new
  * values, however many values there are. A value waits at each hop, so it takes longer on the official grid than along
- * a tree. Nothing is lost in partitions. But a restarted node lacks all values that it had acknowledged, even if that
- * is a single value. A round trip that takes longer than 250 ms only repeats values.
+ * a tree. Nothing is lost in partitions. But a restarted node never gets back the values that it had acknowledged. A
+ * round trip that takes longer than 250 ms only repeats values.
  *
  * `limit` adds a second reason to send: the queue holds that many values. Under load this costs messages and saves
  * time.

@@ -10,7 +10,8 @@
  * until it is acknowledged. In the smallest run that fails, one node adds 4 and the acknowledgement is lost. The other
  * node counts another 4, and the store has 8. Partitions do the same.
  *
- * An addition costs 4n − 2 messages, and a read two.
+ * An addition costs 4n − 2 messages, and a read two. The design has no bounds: additions pile up while a peer or the
+ * store is silent.
  */
 import { Effect, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
 import * as Rpc from "../../../protocol/Rpc.ts"
