@@ -7,7 +7,7 @@ import type { Conclusion } from "../../data/Conclusion.ts"
 
 /**
  * The number of official tests that a program has to pass: the run of `glomers test --strict`, and then runs with
- * other seeds, which search for failures as `--seeds` does.
+ * other seeds, most of which search for failures as `--seeds` does.
  */
 export const officialTests = 20
 

@@ -169,7 +169,8 @@ export const confirm = Effect.fn("NodeRun.confirm")(function* (
       const flags = { ...scenario.flags, ...(plan.options.changePoints !== undefined && { search: "pct" }) }
       return report.valid ? undefined : judgedOf({ challenge, flags }, plan, record, report)
     }
-    const failed = yield* planned({ scenario, program }, test, passed > 0)
+    // The usual seed runs as on the command line, and seed 0 as in a link. Only the others search.
+    const failed = yield* planned({ scenario, program }, test, passed > 0 && seed > 0)
     if (failed !== undefined) {
       return failed
     }
