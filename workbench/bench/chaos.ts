@@ -38,6 +38,10 @@ class Anomalies extends Schema.TaggedError<Anomalies>()("Anomalies", {}) {
   override readonly message = "a cluster has lost writes, or has them twice"
 }
 
+/** An unanswered read proves no loss, so it is repeated. A node that never answers ends the bench with its error. */
+const untilAnswered = <A, E>(read: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  Effect.retry(read, { times: 60, schedule: Schedule.spaced("1 second") })
+
 interface Options {
   readonly clients: number
   readonly minutes: number
@@ -91,8 +95,7 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
     Effect.map(start(node), (process) => (processes[index] = process))
   )
   const compareAll = Effect.forEach(nodes, (node) =>
-    compare(client, node, written).pipe(
-      Effect.orElseSucceed(() => ({ lost: written.acknowledged.size, extra: 0 })),
+    untilAnswered(compare(client, node, written)).pipe(
       // Nodes may need some time to exchange the writes that they have missed.
       Effect.repeat({
         until: ({ extra, lost }) => lost + extra === 0,
@@ -176,7 +179,7 @@ const runCluster = Effect.fn("bench.chaos.cluster")(function* (
   yield* restartAll
   const differences = yield* compareAll
   const hasLong = yield* Effect.forEach(nodes, (node) =>
-    Effect.forEach(longIndexes, (index) => Effect.orElseSucceed(long!.has(client, node, index), () => false))
+    Effect.forEach(longIndexes, (index) => untilAnswered(long!.has(client, node, index)))
   )
   const fileSystem = yield* FileSystem.FileSystem
   const memory = yield* Effect.forEach(processes, ({ pid }) =>
