@@ -111,12 +111,18 @@ const renewIncarnation = (server: Server): void => {
   server.forwardedTo = undefined
 }
 
-/** Ends the pending commands that an installed snapshot includes. */
+/**
+ * Ends the pending commands that an installed snapshot includes, or may include. If a greater incarnation has replaced
+ * this node's session, the snapshot does not show which commands were applied. A repetition could apply one twice.
+ */
 export const onSnapshotInstalled = (server: Server): void => {
-  for (const [number, { request }] of server.pending) {
+  const isReplaced = server.incarnation < Sessions.incarnationOf(server.sessions, server.self)
+  for (const [number, { isSent, request }] of server.pending) {
     if (Sessions.isDone(server.sessions, request)) {
       server.pending.delete(number)
       emit(server, { _tag: "Fail", number, reason: "result lost" })
+    } else if (isReplaced && isSent) {
+      onGivenUp(server, number)
     }
   }
 }

@@ -75,7 +75,8 @@ export const onRequestVote = (server: Server, from: NodeId, request: RaftMessage
 export const onVote = (server: Server, from: NodeId, { isGranted, isPreVote, term }: RaftMessage.Of<"Vote">): void => {
   if (!isGranted) {
     observeTerm(server, term)
-  } else if (isPreVote && term === server.term + 1 && server.leader === undefined) {
+  } else if (isPreVote && term === server.term + 1 && server.leader === undefined && !hasLiveLeader(server)) {
+    // After a restart the leader is unknown, but its lease may still rely on this server.
     server.preVotes.add(from)
     campaignIfPromising(server)
   } else if (!isPreVote && term === server.term && server.role._tag === "Candidate") {

@@ -128,6 +128,14 @@ describe("elections", () => {
     assert.deepStrictEqual([isGranted(askAfterRestart(true)), isGranted(askAfterRestart(false))], [false, true])
   })
 
+  it("do not start for delayed pre-votes after a restart, if a leader may hold a lease", () => {
+    const server = follower({ term: 1 }, { hasLeases: true })
+    for (const peer of [n1, n2]) {
+      receive(server, peer, { _tag: "Vote", term: 2, isPreVote: true, isGranted: true }, 499)
+    }
+    assert.deepStrictEqual([server.term, server.vote], [1, null])
+  })
+
   it("start no new term before a majority has promised its votes", () => {
     const server = follower({ term: 3 })
     assert.deepStrictEqual(sent(fire(server, "election", 1_000)), [voteRequest(4, true), voteRequest(4, true)])
@@ -437,6 +445,18 @@ describe("a snapshot for a follower", () => {
     receive(server, n1, snapshotPart(200, 3))
     assert.deepInclude(sent(receive(server, n2, { ...snapshotPart(200, 0), term: 2 }))[0], { received: 3 })
     assert.deepInclude(sent(receive(server, n1, snapshotPart(200, 3)))[0], { term: 2, received: 0 })
+  })
+
+  it("ends a sent command as in doubt if an earlier incarnation has replaced the command's session", () => {
+    const server = follower()
+    receive(server, n1, append())
+    submit(server, 1)
+    // The clock was set back before the restart. A delayed command of incarnation 2 was applied last.
+    const sessions = [{ node: 0, incarnation: 2, floor: 1, applied: [1] }]
+    const part = snapshotPart(200, 0, 3)
+    const actions = receive(server, n1, { ...part, snapshot: { ...part.snapshot, sessions } })
+    assert.deepStrictEqual(only("Fail", actions), [{ _tag: "Fail", number: 1, reason: "in doubt" }])
+    assert.deepStrictEqual(sent(fire(server, "retry")), [])
   })
 
   it("is ignored if the follower has committed its last entry", () => {
