@@ -77,7 +77,8 @@ export const read = (bytes: Uint8Array): Result.Result<Contents, Damage> => {
   let goodBytes = 0
   let isSealed = false
   for (let next = frameFrom(bytes, 0); next !== undefined; next = frameFrom(bytes, next.end)) {
-    const found = records.length === 0 ? StoredFormat.of(next.records[0]) : Option.none()
+    const isFirst: boolean = format === undefined && records.length === 0
+    const found = isFirst ? StoredFormat.of(next.records[0]) : Option.none()
     format = Option.getOrElse(found, () => format)
     for (const record of Option.isSome(found) ? next.records.slice(1) : next.records) {
       records.push(record)

@@ -127,6 +127,13 @@ describe("LogFormat", () => {
     }
   })
 
+  it("does not take the first record after a lone header for another header", () => {
+    const record = { format: { name: "run", version: 1, since: "0.2.0" } }
+    const bytes = concat([LogFormat.file([LogFormat.header]), ...frames([[record]])])
+    const { format, records } = Result.getOrThrow(LogFormat.read(bytes))
+    assert.deepStrictEqual([format, records], [LogFormat.format, [record]])
+  })
+
   it("reports which record is damaged, and at which byte", () => {
     const parts = frames([[1, 2], [3], [4]])
     const bytes = concat(parts)
