@@ -62,7 +62,7 @@ export const open = Effect.fnUntraced(
       isListed: true
     })
     yield* seal(state)
-    // A crash in a simulation interrupts the node's operations.
+    // Seals a write that was interrupted after its sync. The exit is ignored: a simulated crash interrupts this too.
     yield* Effect.addFinalizer(() => Effect.exit(seal(state)))
 
     const writer: LogWriter = {
