@@ -23,7 +23,7 @@ export interface Application<A> {
 }
 
 export const make = <A, S>(
-  { deliver, item, retire, settle, snapshots }: Options<A, S>,
+  { deliver, item, placeholder, retire, settle, snapshots }: Options<A, S>,
   nodeIds: ReadonlyArray<NodeId>
 ): Application<A> => {
   const encode = Schema.encodeUnknownSync(item)
@@ -36,12 +36,19 @@ export const make = <A, S>(
   /** Items are decoded one by one, so a bad item does not keep the later items from the application. */
   const deliverAll = ({ first, items, log }: Extract<Action, { _tag: "Deliver" }>): ReadonlyArray<Action> => {
     const origin = originOf(log)
+    const skip = (reason: string): string => {
+      if (placeholder !== undefined) {
+        deliver(placeholder, origin)
+      }
+      return reason
+    }
     const deliverOne = (json: Schema.Json): unknown => {
       const decoded = decode(json)
-      return Exit.isSuccess(decoded) ? deliver(decoded.value, origin) : explain(Cause.squash(decoded.cause))
+      return Exit.isSuccess(decoded) ? deliver(decoded.value, origin) : skip(explain(Cause.squash(decoded.cause)))
     }
     return items.flatMap((json, index): ReadonlyArray<Action> => {
-      const reason = ReplicaLogs.isTombstone(json, log, first + index) ? "a node could not read it" : deliverOne(json)
+      const isTombstone = ReplicaLogs.isTombstone(json, log, first + index)
+      const reason = isTombstone ? skip("a node could not read it") : deliverOne(json)
       return typeof reason === "string"
         ? [{ _tag: "Log", level: "Warn", text: `Skipped an item of ${origin.node}`, details: [reason, json] }]
         : []

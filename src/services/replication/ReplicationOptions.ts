@@ -49,6 +49,8 @@ export interface Options<A, S = never> {
    * log in their order. Must not wait. A returned text is logged as the reason why the item was rejected.
    */
   readonly deliver: (item: A, origin: Origin) => unknown
+  /** Delivered in place of a peer's item that is skipped, for an application that counts the items of each log. */
+  readonly placeholder?: A
   /** Receives each item that this node appends, once the item has proved to match its schema. Must not wait. */
   readonly appended?: (item: A, origin: Origin) => void
   /** Without snapshots, all items are kept forever. */

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Option, Result, Schema } from "effect"
 import type { DurabilityLevel } from "../../../src/services/Durability.ts"
 import { Node } from "../../../src/services/Node.ts"
+import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
@@ -136,6 +137,54 @@ describe("a replicated fold", () => {
       yield* cluster.restart("n0")
       yield* withTime(at("n0").caughtUp)
       assert.deepStrictEqual(yield* at("n0").peek, [1])
+    })
+  )
+})
+
+describe("a fold in causal order", () => {
+  it.effect("goes on after an item that one node cannot read, although later items depend on that item", () =>
+    Effect.gen(function* () {
+      type Item = CausalOrder.Caused & { readonly number: number }
+      const foldOf = (id: string) =>
+        CausalOrder.ordered<Numbers, Item, number>({
+          initial: [],
+          item: Schema.Struct({ after: CausalOrder.After, number: id === "n2" ? Schema.Natural : Schema.Int }),
+          placeholder: { after: [], number: 0 },
+          apply: (all, { number }) => (number === 0 ? all : [...all, number]),
+          element: Schema.Int,
+          snapshot: set.snapshot,
+          merge: set.merge
+        })
+      const states = new Map<string, Replicated.Shared<CausalOrder.Causal<Numbers, Item>, Item>>()
+      const layerOf = (id: string) =>
+        Layer.effectDiscard(
+          Effect.map(Replicated.gossip("numbers", foldOf(id)), (state) => states.set(id, state))
+        ).pipe(Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.immediately)]))
+      yield* TestCluster.start(layerOf, { nodes: 3 })
+      const add = (id: string, number: number) =>
+        states
+          .get(id)!
+          .submit((causal, log) => [undefined, Option.some({ after: CausalOrder.causes(causal, log), number })])
+          .pipe(Effect.andThen(pass("2 seconds")))
+      yield* Effect.all([add("n0", -1), add("n1", 2), add("n0", 3)])
+      assert.deepStrictEqual((yield* states.get("n1")!.peek).state, [-1, 2, 3])
+      assert.deepStrictEqual((yield* states.get("n2")!.peek).state, [2, 3])
+    })
+  )
+})
+
+describe("a local fold", () => {
+  it.effect("does not apply an item that its journal refuses, so it shows nothing that a restart would lose", () =>
+    Effect.gen(function* () {
+      const states: Array<Replicated.Replicated<Numbers, number>> = []
+      const layer = Layer.effectDiscard(Effect.map(Replicated.local("numbers", set), (state) => states.push(state)))
+      const cluster = yield* TestCluster.start(layer, { nodes: 1, durability: "synced" })
+      const add = (number: number) => withTime(states[0]!.modify(() => [undefined, Option.some(number)]))
+      assert.isTrue(Exit.hasDies(yield* Effect.exit(add(0.5))))
+      yield* add(1)
+      assert.deepStrictEqual(yield* states[0]!.get, [1])
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* states[1]!.get, [1])
     })
   )
 })

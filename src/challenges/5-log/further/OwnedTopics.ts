@@ -133,6 +133,7 @@ export const fold = Replicated.mergeable({
   ...CausalOrder.ordered<OwnedTopics, Item, Element>({
     initial: { topics: Topics.empty, forwarded: HashMap.empty(), continued: HashSet.empty() },
     item: StoredItem,
+    placeholder: { after: [], news: {} },
     apply: (state, { news }, { isOwn }) => applyChange(state, news, isOwn),
     element: Element,
     snapshot: ({ forwarded, topics }) => [
