@@ -15,7 +15,7 @@
  */
 import { Effect, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
 import * as Rpc from "../../../protocol/Rpc.ts"
-import type { RpcError } from "../../../protocol/RpcError.ts"
+import { Crash, type RpcError } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { SeqKv } from "../../../services/Kv.ts"
@@ -53,7 +53,10 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           yield* Effect.forEach(node.peers, (peer) =>
             Effect.forkIn(Effect.ignore(node.call(Add, peer, { delta }, { schedule: untilAcknowledged })), scope)
           )
-          return yield* count(delta)
+          // The peers count the addition in any case, so an error must not be definite.
+          return yield* Effect.mapError(count(delta), (error) =>
+            error.definite ? new Crash({ text: error.text }) : error
+          )
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }

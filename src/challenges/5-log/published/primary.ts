@@ -13,7 +13,7 @@
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
-import type { RpcError } from "../../../protocol/RpcError.ts"
+import { Crash, type RpcError } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset, type Offsets } from "../../../protocol/WorkloadCalls.ts"
 import { type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
@@ -43,6 +43,9 @@ export const layer = <Store extends LinKv | SeqKv>(
           Object.entries(offsets),
           ([key, offset]) => commits.update(key, (committed = 0) => Math.max(committed, offset)),
           { concurrency: "unbounded" }
+        ).pipe(
+          // The store may have taken the other offsets, so the error must not be definite.
+          Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error))
         )
         return {}
       })
