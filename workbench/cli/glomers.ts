@@ -6,17 +6,13 @@
 import "effect/schema/SchemaJITCompiler/enable"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Stdio } from "effect"
-import { isMainThread } from "node:worker_threads"
-import { isNode } from "../plan/test-flags/Arguments.ts"
+import { parentPort, workerData } from "node:worker_threads"
 import * as CommandLine from "./CommandLine.ts"
-import * as Heap from "./process/Heap.ts"
 import { runMain } from "./process/runMain.ts"
 
-Stdio.Stdio.use(({ args }) => args).pipe(
-  // A node bounds its memory by its own limits, and must not pause for a debugger to attach.
-  Effect.flatMap((args) =>
-    isMainThread && !isNode(args) ? Heap.guarded(CommandLine.run(args)) : CommandLine.run(args)
-  ),
-  Effect.provide(NodeServices.layer),
-  runMain
-)
+// A thread receives no signals, so a command that continues on one is interrupted by a message, see `ThreadPool.ts`.
+if (workerData?.cleansUp === true) {
+  parentPort?.once("message", () => process.emit("SIGINT"))
+}
+
+Stdio.Stdio.use(({ args }) => args).pipe(Effect.flatMap(CommandLine.run), Effect.provide(NodeServices.layer), runMain)

@@ -162,6 +162,19 @@ export const messages = Effect.fn("StoredRun.messages")(function* (
       )
 })
 
+/** About how many bytes of memory the history and the messages of a run take. */
+export const sizeInMemory = Effect.fnUntraced(function* ({ folder, isSingleFile, names, path: given }: StoredRun) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const large = names.filter((name) => /^(history|messages)\.(jsonl|edn)/.test(name))
+  let bytes = 0
+  for (const file of isSingleFile ? [given] : large.map((name) => path.join(folder, name))) {
+    const { size } = yield* Effect.orElseSucceed(fileSystem.stat(file), () => ({ size: 0 }))
+    bytes += Number(size) * (/\.(gz|zst)$/.test(file) ? 100 : 10)
+  }
+  return bytes
+})
+
 /** The settings on which the verdict about a run depends. */
 export interface Settings {
   /** Any name, as Maelstrom has workloads that are not supported here. */

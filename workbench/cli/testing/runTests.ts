@@ -18,6 +18,7 @@ import { runSeeds, withSeeds } from "./runSeeds.ts"
 import * as TestInput from "./TestInput.ts"
 import type * as TestRequest from "../../plan/TestRequest.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
+import * as Heap from "../process/Heap.ts"
 
 /**
  * Runs the tests of a command line and prints the results. Fails with `Invalid` if any run is not valid. With
@@ -124,8 +125,12 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   /** Whether the details of a run have named its folder. */
   let isNamed = false
   for (const plan of plans) {
-    // Only on a thread of its own can a program that never waits be stopped.
-    const run = plan.nodes.kind === "guest" ? runOnThread : TestRun.run
+    // The threads of a pool have no connection to a cluster, so the whole command moves, and still ends its faults.
+    if (plan.nodes.kind === "cluster" && Heap.mayRunOutIn(plan)) {
+      return yield* Effect.mapError(ThreadPool.continueOnThread({ cleansUp: true }), CannotRun.because)
+    }
+    // Only on a thread of its own can a program that never waits be stopped, and a heap run out without an abort.
+    const run = plan.nodes.kind === "guest" || Heap.mayRunOutIn(plan) ? runOnThread : TestRun.run
     const test = json
       ? run(plan, output)
       : ProgressLine.showing(subject(plan), ProgressLine.ofTest, (progress) => run(plan, output, progress))

@@ -64,6 +64,8 @@ export interface ThreadPool {
     failure: Failure,
     future?: Future
   ) => Effect.Effect<typeof TriedFuture.Type, CannotRun>
+  /** Runs `RunPage.make` on a thread, for the run in a folder. */
+  readonly page: (folder: string, name: string) => Effect.Effect<Option.Option<string>, CannotRun>
 }
 
 /** Starts `size` threads, which end with the scope. */
@@ -119,7 +121,13 @@ const ofThreads = Effect.fn("ThreadPool.make")(function* (
     explore: (plan, bounds, progress) =>
       orCannotRun(call(plan, 1, ({ explore }) => resultOf(explore({ plan, bounds }), isExplored, progress))),
     future: (plan, failure, future) =>
-      orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) })))
+      orCannotRun(call(plan, 1, (client) => client.future({ plan, failure, ...(future && { future }) }))),
+    page: (folder, name) =>
+      Effect.flatMap(Pool.get(threads), ({ client, isOutOfMemory }) =>
+        Effect.catchIf(client.page({ folder, name }), isClientError, (error) =>
+          isOutOfMemory() ? Effect.fail(Heap.ranOut) : Effect.die(error)
+        )
+      ).pipe(Effect.scoped)
   }
 })
 
@@ -187,15 +195,26 @@ const ownFile = (): string => realpathSync(process.argv[1] ?? "")
 /**
  * Runs the command of this process on a thread, and exits with the thread's result. Fails if a node blocks the thread,
  * which could not even react to Ctrl-C itself, and with `CannotRun` if the thread's heap runs out.
+ *
+ * An interruption ends the thread at once, unless the command `cleansUp`. It is then interrupted too, and has five
+ * seconds to end.
  */
-export const continueOnThread = Effect.fnUntraced(function* (): Effect.fn.Return<never, CannotRun | NodeFailed> {
+export const continueOnThread = Effect.fnUntraced(function* ({
+  cleansUp = false,
+  readsInput = false
+}: {
+  readonly cleansUp?: boolean
+  readonly readsInput?: boolean
+}): Effect.fn.Return<never, CannotRun | NodeFailed> {
   const watched = newCounts()
   const worker = startThread({
     argv: process.argv.slice(2),
-    stdin: true,
-    workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY }
+    stdin: readsInput,
+    workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY, cleansUp }
   })
-  process.stdin.pipe(worker.stdin!)
+  if (readsInput) {
+    process.stdin.pipe(worker.stdin!)
+  }
   const ended = Effect.callback<never, CannotRun | NodeFailed>((resume) => {
     worker.on("error", (error) => {
       // The exit that follows an error has code 1, which would mean an invalid run.
@@ -214,7 +233,13 @@ export const continueOnThread = Effect.fnUntraced(function* (): Effect.fn.Return
     worker.removeAllListeners("exit")
     return worker.terminate()
   })
+  // The exit of the thread ends this process, and thereby the wait.
+  const interrupt = Effect.andThen(
+    Effect.sync(() => worker.postMessage("interrupt", [])),
+    Effect.sleep("5 seconds")
+  )
   return yield* Effect.raceFirst(ended, stuck({ watched, usage: usageOf(() => worker) })).pipe(
+    Effect.onInterrupt(() => (cleansUp ? interrupt : Effect.void)),
     Effect.ensuring(terminate)
   )
 })
@@ -350,5 +375,11 @@ const TryFuture = Rpc.make("future", {
   success: TriedFuture
 })
 
+const Page = Rpc.make("page", {
+  ...failing,
+  payload: { folder: Schema.String, name: Schema.String },
+  success: Schema.OptionFromNullOr(Schema.String)
+})
+
 /** The calls that a worker thread answers, one at a time. */
-export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture) {}
+export class TestRpcs extends RpcGroup.make(Run, Follow, Count, Explore, TryFuture, Page) {}

@@ -17,6 +17,7 @@ export const withoutThreads = (directory: string) =>
         ),
       count: unsupported,
       explore: unsupported,
-      future: unsupported
+      future: unsupported,
+      page: unsupported
     })
   )

@@ -11,12 +11,13 @@ import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import { nodeNames } from "../../command-flags/nodeNames.ts"
 import { judgeStored } from "../../inspecting/judgeStored.ts"
+import { openRun } from "../../inspecting/openRun.ts"
 import { remark } from "../../output/Output.ts"
 import type { parameters } from "./command.ts"
 
 /** Judges a history and prints the verdict. Fails with `Invalid` if it is not valid. */
 export const checkHistory = Effect.fn("checkHistory")(function* (input: Input<typeof parameters>) {
-  const run = yield* StoredRun.open(input.run)
+  const run = yield* openRun(input.run)
   const { report, settings } = yield* judgeStored(run, { ...input, nodeNames: yield* nodeNames(input) })
   const { assumed, key, lacking = "does not say with which flags it was run" } = settings
   yield* requireNoEndedNode(run)

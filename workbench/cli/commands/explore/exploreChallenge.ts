@@ -13,6 +13,7 @@ import { execute } from "../../../plan/execute.ts"
 import { counted } from "../../../plan/Text.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { runAndPrint } from "../../testing/runTests.ts"
+import * as Heap from "../../process/Heap.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
@@ -27,7 +28,8 @@ export const exploreChallenge = Effect.fn("exploreChallenge")(function* (input: 
   yield* prepareFolder(out)
   const { at, nodes, options } = yield* planOf(input)
   // A program that never waits blocks its thread, and JavaScript needs a thread with special flags.
-  const explore = nodes.kind === "guest" ? (yield* ThreadPool.make(1)).explore : explorePlan
+  const needsThread = nodes.kind === "guest" || Heap.mayRunOutIn(at(1))
+  const explore = needsThread ? (yield* ThreadPool.make(1)).explore : explorePlan
   let leftMillis = atMost * 1000
   let isCutOff = false
   const fewestWaits = Option.getOrElse(input.waits, () => 0)

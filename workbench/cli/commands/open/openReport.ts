@@ -8,6 +8,7 @@ import { showPage } from "../../output/showPage.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import { openRun } from "../../inspecting/openRun.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Creates the page if it does not exist. Fails with `CannotRun` if the folder has no run. */
@@ -26,7 +27,7 @@ const written = Effect.fnUntraced(function* (folder: string, run: string) {
   const fileSystem = yield* FileSystem.FileSystem
   const page = `${folder}/${fileName}`
   if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
-    const made = yield* Effect.mapError(RunPage.make(yield* StoredRun.open(folder), run), CannotRun.because)
+    const made = yield* Effect.mapError(RunPage.make(yield* openRun(folder), run), CannotRun.because)
     if (Option.isNone(made)) {
       return yield* cannotRun(`${run} has no ${fileName}, and this program was not built with one`)
     }
@@ -41,7 +42,7 @@ const drawn = Effect.fnUntraced(
   function* (folder: string) {
     const fileSystem = yield* FileSystem.FileSystem
     if (!(yield* fileSystem.exists(`${folder}/${Drawings.latencyFile}`))) {
-      const run = yield* StoredRun.open(folder)
+      const run = yield* openRun(folder)
       yield* run.report === undefined ? Effect.void : Drawings.write(folder, run.report, yield* StoredRun.history(run))
     }
   },

@@ -13,13 +13,14 @@ import { sinceThen } from "../../testing/replayRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
 import type { Input } from "../../command-flags/CommonFlags.ts"
 import type { parameters } from "./command.ts"
+import { openRun } from "../../inspecting/openRun.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
 
 /** Prints the answer as text, or as a line of JSON. If it is interrupted, prints the best answer so far. */
 export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, run: name }: Input<typeof parameters>) {
   const fileSystem = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const run = yield* StoredRun.open(name)
+  const run = yield* openRun(name, { cleansUp: true })
   if (StoredRun.isOfMaelstrom(run)) {
     return yield* cannotRun(`${name} is a run of Maelstrom, which has no seed to repeat it`)
   }

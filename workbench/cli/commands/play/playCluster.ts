@@ -43,7 +43,7 @@ export const playCluster = Effect.fn("playCluster")(
     const program = yield* ProgramFlags.nodesOf(bin, args, simulated)
     // A program that never waits blocks its thread, and JavaScript needs a thread with special flags.
     if (program.kind === "guest" && WorkerThreads.isMainThread) {
-      return yield* ThreadPool.continueOnThread()
+      return yield* ThreadPool.continueOnThread({ readsInput: true })
     }
     Guest.watched.counts = ThreadPool.ownCounts()
     const latencies = {

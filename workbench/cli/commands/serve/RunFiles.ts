@@ -11,6 +11,8 @@ import * as PageData from "../../../pages/data/PageData.ts"
 import { Refusal, Store } from "./Store.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
 import * as RunPage from "../../inspecting/RunPage.ts"
+import * as Heap from "../../process/Heap.ts"
+import * as ThreadPool from "../../threads/ThreadPool.ts"
 
 /**
  * - `/files/<path in the store>`: a file or a folder. A missing `report.html` of a run is made on demand.
@@ -72,7 +74,7 @@ const policy = [
 
 /** The report page of a run. If that fails, as after a node failure, shows the reason and the list of files. */
 const madeReport = Effect.fnUntraced(function* (asked: string, folder: string, name: string) {
-  const made = yield* Effect.result(Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)))
+  const made = yield* Effect.result(pageOf(folder, name))
   if (Result.isFailure(made)) {
     const why = made.failure.message.replaceAll(folder, () => name)
     return HttpServerResponse.setStatus(yield* listing(asked, folder, `There is no report: ${why}.`), 422)
@@ -81,6 +83,14 @@ const madeReport = Effect.fnUntraced(function* (asked: string, folder: string, n
     ? HttpServerResponse.html(made.success.value)
     : yield* Refusal.notFound("page of a run: the program is run from its sources")
 })
+
+/** A run that may exhaust the heap is loaded on a thread, so that the server survives it. */
+const pageOf = Effect.fnUntraced(function* (folder: string, name: string) {
+  const run = yield* StoredRun.open(folder)
+  return Heap.mayRunOut(yield* StoredRun.sizeInMemory(run))
+    ? yield* (yield* ThreadPool.make(1)).page(folder, name)
+    : yield* RunPage.make(run, name)
+}, Effect.scoped)
 
 const listing = Effect.fnUntraced(function* (asked: string, folder: string, note = "") {
   const names = yield* RunPage.names(folder)

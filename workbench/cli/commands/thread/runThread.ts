@@ -4,9 +4,11 @@ import { Effect, Stream, SubscriptionRef } from "effect"
 import { RpcServer } from "effect/rpc"
 import * as Guest from "../../../world/guests/Guest.ts"
 import { notStarted } from "../../../run/TestProgram.ts"
-import { cannotRun } from "../../../plan/CannotRun.ts"
+import { CannotRun, cannotRun } from "../../../plan/CannotRun.ts"
 import { tryFuture } from "../../../search/tryFuture.ts"
 import { explorePlan } from "../../../search/explorePlan.ts"
+import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as RunPage from "../../inspecting/RunPage.ts"
 import * as TestRun from "../../testing/TestRun.ts"
 import { withPrograms } from "../../testing/withPrograms.ts"
 import { countSeeds } from "../../../search/Tally.ts"
@@ -17,7 +19,9 @@ const handlers = TestRpcs.toLayer({
   follow: ({ output, plan }) => following(notStarted, (progress) => TestRun.run(plan, output, progress)),
   count: ({ plan, seeds }) => withPrograms({})(countSeeds(plan, seeds)),
   future: ({ failure, future, plan }) => withPrograms({})(tryFuture(plan, failure, future)),
-  explore: ({ bounds, plan }) => following(0, (progress) => withPrograms({})(explorePlan(plan, bounds, progress)))
+  explore: ({ bounds, plan }) => following(0, (progress) => withPrograms({})(explorePlan(plan, bounds, progress))),
+  page: ({ folder, name }) =>
+    Effect.flatMap(StoredRun.open(folder), (run) => RunPage.make(run, name)).pipe(Effect.mapError(CannotRun.because))
 })
 
 /** Streams the progress of an effect, followed by its result. */

@@ -5,7 +5,6 @@ import { ranOut } from "../../../cli/process/Heap.ts"
 import { Bundle } from "../Bundle.ts"
 import { temporaryDirectory } from "../Printed.ts"
 import { run, start } from "../Process.ts"
-import { withoutNotes } from "../withoutNotes.ts"
 
 const smallHeap = { NODE_OPTIONS: "--max-old-space-size=48" }
 
@@ -33,13 +32,14 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("ends serve with a message and exit code 2", () =>
+  it.effect("is named in place of a report by serve, which goes on", () =>
     Effect.gen(function* () {
       const server = yield* start(["serve", yield* largeStore, "--port", "0"], { env: smallHeap })
       const [url] = (yield* server.line).split(" ")
-      yield* Effect.flip(Effect.tryPromise(() => fetch(`${url}/files/echo/large/report.html`)))
-      const { code, stderr } = yield* server.ending
-      assert.deepStrictEqual([code, withoutNotes(stderr)], expected)
+      const report = yield* Effect.promise(() => fetch(`${url}/files/echo/large/report.html`))
+      assert.include(yield* Effect.promise(() => report.text()), "There is no report: the JavaScript heap ran out")
+      const runs = yield* Effect.promise(() => fetch(`${url}/api/runs`))
+      assert.deepStrictEqual([report.status, runs.status], [422, 200])
     })
   )
 })
