@@ -119,7 +119,14 @@ export const openCheckpointed = Effect.fn("StateJournal.openCheckpointed")(funct
   }
   const inBackground = yield* FiberSet.makeRuntime<never, void, StorageError>()
   const lastCheckpoint = MutableRef.make(inBackground(Effect.void))
-  const written = Effect.suspend(() => Fiber.join(lastCheckpoint.current))
+  /** Also waits for a checkpoint that begins meanwhile, because later records may depend on it. */
+  const written: Effect.Effect<void, StorageError> = Effect.suspend(() => {
+    const awaited = lastCheckpoint.current
+    return (
+      awaited.pollUnsafe() ??
+      Effect.flatMap(Fiber.join(awaited), () => (lastCheckpoint.current === awaited ? Effect.void : written))
+    )
+  })
 
   const journal: CheckpointedJournal<A> = {
     appendUnsafe: (record) => log.append(record),

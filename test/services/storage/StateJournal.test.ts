@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, MutableRef, Option, Schema } from "effect"
-import { Durability } from "../../../src/services/Storage.ts"
+import { Deferred, Effect, Fiber, Layer, Logger, MutableRef, Option, Schema } from "effect"
+import { Durability, Storage } from "../../../src/services/Storage.ts"
 import * as StateJournal from "../../../src/services/storage/StateJournal.ts"
+import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"
 import * as TestDisk from "../TestDisk.ts"
 
@@ -42,5 +43,36 @@ describe("the journal of a single node", () => {
       }
       assert.strictEqual((yield* openSum(disk)).sum.current, 17_000)
     })
+  )
+})
+
+describe("the journal of a replicated state machine", () => {
+  it.effect("syncs no record while a checkpoint that began during the sync may still fail", () =>
+    Effect.gen(function* () {
+      const [first, second] = [yield* Deferred.make<void>(), yield* Deferred.make<void, StorageError>()]
+      const outcomes = [Deferred.await(first), Deferred.await(second), Effect.void]
+      const done: Array<string> = []
+      const log = {
+        append: () => {},
+        length: 0,
+        replace: ([name]: Iterable<unknown>) =>
+          Effect.map(outcomes.shift()!, () => void done.push(`checkpoint ${String(name)}`)),
+        sync: Effect.sync(() => void done.push("sync"))
+      }
+      const renew: Effect.Effect<void> = Effect.sync(() => journal.checkpointUnsafe([3]))
+      const { journal } = yield* Effect.provideService(
+        StateJournal.openCheckpointed("state", Schema.Int, () => true, renew),
+        Storage,
+        { open: () => Effect.succeed({ log, recovered: [] }) }
+      )
+
+      journal.checkpointUnsafe([1])
+      const syncing = yield* Effect.forkChild(journal.sync, { startImmediately: true })
+      journal.checkpointUnsafe([2])
+      yield* Effect.andThen(Deferred.succeed(first, undefined), settle)
+      yield* Deferred.fail(second, new StorageError({ text: "the disk is full" }))
+      yield* Fiber.join(syncing)
+      assert.deepStrictEqual(done, ["checkpoint 1", "checkpoint 3", "sync"])
+    }).pipe(Effect.provide(Logger.layer([])))
   )
 })
