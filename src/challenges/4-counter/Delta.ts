@@ -6,16 +6,16 @@ import { Abort, MalformedRequest, type RpcError } from "../../protocol/RpcError.
 export type Kind = "grow-only" | "positive-negative"
 
 /** A total, or the reason why there is none. */
-export type Outcome = Result.Result<number, RpcError>
+export type Total = Result.Result<number, RpcError>
 
 /** Returns the delta. Fails with `MalformedRequest` if this kind of counter does not allow it. */
-export const validate = (kind: Kind, delta: number): Outcome =>
+export const validate = (kind: Kind, delta: number): Total =>
   kind === "grow-only" && delta < 0
     ? Result.fail(new MalformedRequest({ text: `delta: a grow-only counter cannot take ${delta}` }))
     : Result.succeed(delta)
 
 /** Returns the new total. Fails like {@link validate} and {@link exact}. */
-export const add = (kind: Kind, total: number | bigint, delta: number): Outcome =>
+export const add = (kind: Kind, total: number | bigint, delta: number): Total =>
   Result.flatMap(validate(kind, delta), () => exact(BigInt(total) + BigInt(delta)))
 
 /** Applies all valid additions in order. Returns the final total, and the outcome of each addition. */
@@ -23,18 +23,18 @@ export const addAll = (
   kind: Kind,
   total: number,
   deltas: ReadonlyArray<number>
-): readonly [total: number, outcomes: ReadonlyArray<Outcome>] =>
+): readonly [total: number, outcomes: ReadonlyArray<Total>] =>
   Array.mapAccum(deltas, total, (before, delta) => {
     const outcome = add(kind, before, delta)
     return [Result.getOrElse(outcome, () => before), outcome]
   })
 
 /** The sum of all totals. Fails like {@link exact}. */
-export const sum = (totals: ReadonlyArray<number>): Outcome =>
+export const sum = (totals: ReadonlyArray<number>): Total =>
   exact(totals.reduce((sum, total) => sum + BigInt(total), 0n))
 
 /** Converts a sum to a JSON number. Fails with `Abort` if the conversion would round. */
-export const exact = (sum: bigint): Outcome =>
+export const exact = (sum: bigint): Total =>
   Number.isSafeInteger(Number(sum))
     ? Result.succeed(Number(sum))
     : Result.fail(new Abort({ text: `${sum} is too large for an exact JSON number` }))

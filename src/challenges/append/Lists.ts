@@ -13,7 +13,7 @@ export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly l
 export type Transaction = ReadonlyArray<ListOperation>
 
 /** A transaction with the lists that it has read. It is refused if that reply would be too long to send. */
-export type Outcome = Result.Result<ReadonlyArray<CompletedListOperation>, MalformedRequest>
+export type Completion = Result.Result<ReadonlyArray<CompletedListOperation>, MalformedRequest>
 
 export const empty: Lists = HashMap.empty()
 
@@ -22,7 +22,7 @@ export const get = (lists: Lists, key: Schema.Json): Chunk.Chunk<Schema.Json> =>
   Option.match(HashMap.get(lists, keyOf(key)), { onNone: Chunk.empty, onSome: ({ list }) => list })
 
 /** Runs a transaction, in which each read sees the appends before it. A refused transaction changes nothing. */
-export const execute = (lists: Lists, txn: Transaction): readonly [Outcome, Lists] => {
+export const execute = (lists: Lists, txn: Transaction): readonly [Completion, Lists] => {
   const [next, seen] = Array.mapAccum(txn, lists, (before, operation) => [
     apply(before, operation),
     operation[0] === "r" ? get(before, operation[1]) : Chunk.empty()
@@ -36,7 +36,7 @@ export const apply = (lists: Lists, [f, key, element]: ListOperation): Lists =>
   f === "r" ? lists : HashMap.set(lists, keyOf(key), { key, list: Chunk.append(get(lists, key), element) })
 
 /** Fills in the reads of a transaction, given the list that each operation has seen. An empty list reads as null. */
-export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Outcome => {
+export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Completion => {
   // An element takes at least two characters, so this refuses the longest replies before it copies any list.
   if (2 * seen.reduce((sum, { length }) => sum + length, 0) > maxReplyLength) {
     return Result.fail(tooLong)

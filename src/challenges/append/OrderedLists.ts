@@ -19,7 +19,7 @@ export interface OrderedLists {
 }
 
 /** Fills in the reads of a transaction with the appends of the transactions before the position `horizon`. */
-export const read = ({ topics }: OrderedLists, txn: Lists.Transaction, horizon: number): Lists.Outcome => {
+export const read = ({ topics }: OrderedLists, txn: Lists.Transaction, horizon: number): Lists.Completion => {
   const names = txn.map(([f, key]) => (f === "r" ? canonicalText(key) : undefined))
   const listOf = (name: string | undefined) =>
     name === undefined ? [] : Topics.read(topics, name, horizon * maxAppends).map(([, element]) => element)

@@ -66,7 +66,7 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv | LwwKv> 
 const executeAll = (
   entries: ReadonlyArray<Lists.Entry>,
   txns: ReadonlyArray<Lists.Transaction>
-): { readonly outcomes: ReadonlyArray<Lists.Outcome>; readonly changed: ReadonlyArray<Lists.Entry> } => {
+): { readonly outcomes: ReadonlyArray<Lists.Completion>; readonly changed: ReadonlyArray<Lists.Entry> } => {
   const before = Lists.fromEntries(entries)
   const [after, outcomes] = Array.mapAccum(txns, before, (lists, txn) => {
     const [outcome, next] = Lists.execute(lists, txn)

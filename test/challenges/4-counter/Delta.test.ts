@@ -7,7 +7,7 @@ const max = Number.MAX_SAFE_INTEGER
 const add = flow(Delta.add, Effect.fromResult)
 const sum = flow(Delta.sum, Effect.fromResult)
 
-const errorOf = (outcome: Delta.Outcome) =>
+const errorOf = (outcome: Delta.Total) =>
   Effect.map(Effect.flip(Effect.fromResult(outcome)), ({ code, text }) => `${code} ${text}`)
 
 describe("Delta", () => {

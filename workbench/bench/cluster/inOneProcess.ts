@@ -7,7 +7,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as LocalClient from "../../cli/http/LocalClient.ts"
 import * as NodeProgram from "../../../src/services/NodeProgram.ts"
 import { Transport } from "../../../src/services/Transport.ts"
-import type { Cluster } from "./sends.ts"
+import type { Target } from "./sends.ts"
 
 /** Starts the nodes until the scope ends. */
 export const inOneProcess = Effect.gen(function* () {
@@ -42,5 +42,5 @@ export const inOneProcess = Effect.gen(function* () {
   return {
     send: (node, key, msg) => clients[node]!.call("send", { key, msg }),
     pids: [process.pid]
-  } satisfies Cluster
+  } satisfies Target
 })

@@ -6,7 +6,7 @@ import * as NatsNode from "../../nats/NatsNode.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { NatsServer } from "../../test/nats/NatsServer.ts"
-import type { Cluster } from "./sends.ts"
+import type { Target } from "./sends.ts"
 
 /** Starts the nodes until the scope ends. */
 export const onNats = Effect.gen(function* () {
@@ -27,5 +27,5 @@ export const onNats = Effect.gen(function* () {
   return {
     send: (node, key, msg) => client.call(Kafka.send, ids[node]!, { key, msg }),
     pids: [process.pid, ...pids, ...nodes.map(Number)]
-  } satisfies Cluster
+  } satisfies Target
 })

@@ -4,7 +4,7 @@ import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import { busyMillis } from "../sweep/busyMillis.ts"
 
 /** Three running nodes. */
-export interface Cluster {
+export interface Target {
   /** Appends a record to the log of a key by one of the nodes. */
   send(node: number, key: string, msg: number): Effect.Effect<unknown, RpcError>
   /** All processes, including the clients. */
@@ -21,7 +21,7 @@ export interface Round {
 }
 
 /** Many clients send one record after the other for some seconds, and then a single client for as long. */
-export const measure = Effect.fnUntraced(function* ({ pids, send }: Cluster, clients: number, seconds: number) {
+export const measure = Effect.fnUntraced(function* ({ pids, send }: Target, clients: number, seconds: number) {
   const { monotonicTimeNanosUnsafe } = yield* Clock.Clock
   const millis = () => Number(monotonicTimeNanosUnsafe()) / 1e6
 

@@ -37,7 +37,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | N
       const additions = yield* GroupCommit.bounded({
         run: Effect.fnUntraced(function* (deltas: ReadonlyArray<number>) {
           /** The outcome of each addition, by the name of the compare-and-set that would apply it. */
-          const outcomes = yield* Ref.make(HashMap.empty<string, ReadonlyArray<Delta.Outcome>>())
+          const outcomes = yield* Ref.make(HashMap.empty<string, ReadonlyArray<Delta.Total>>())
           const attempt = Effect.gen(function* () {
             const stored = yield* totals.readOption(key)
             const current = Option.getOrElse(stored, () => initial)
