@@ -85,6 +85,9 @@ done
 # What is run leaves its results in the folder that it is run in.
 cd "$home"
 
+# The stand-in reports these latencies, so the limits of 3e do not depend on the speed of this machine.
+export FAKE_MAELSTROM_LATENCIES=200,400
+
 for command in "workbench -- 1" "challenge-4" "challenge-4 -- --rate 10 --time-limit 1" "challenge-3e" "challenge-6"; do
   say "nix run .#$command"
   # shellcheck disable=SC2086
