@@ -210,6 +210,8 @@ export const continueOnThread = Effect.fnUntraced(function* ({
   const worker = startThread({
     argv: process.argv.slice(2),
     stdin: readsInput,
+    // Half of V8's default. Long histories then take less memory, and no more CPU time.
+    resourceLimits: { maxYoungGenerationSizeMb: 96 },
     workerData: { watched: watched.buffer, isTerminal: process.stdout.isTTY, cleansUp }
   })
   if (readsInput) {
