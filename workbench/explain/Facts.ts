@@ -96,10 +96,11 @@ const knowledge = (context: Context, reach: Reach, answer: Traced, what: string)
     )
     .map((row) => (row < 0 ? undefined : row))
   const { at, hasChanges } = Reactions.of(run)
+  const period = `${what} and the answer of ${node}`
   const parts = [
     direct.length > 0
-      ? `of the messages from ${from} to ${node}, ${tally(context, direct, answer)}.`
-      : `${from} sent nothing to ${node} itself.`,
+      ? `Of the messages that ${from} sent to ${node} between ${period}, ${tally(context, direct, answer)}.`
+      : `Between ${period}, ${from} sent nothing to ${node} itself.`,
     copies.length > 0 &&
       `${copies.length} ${copies.length > 1 ? "messages" : "message"} to ${node} arrived more than once (${steps(copies)}).`,
     through.length > 0 &&
@@ -112,7 +113,7 @@ const knowledge = (context: Context, reach: Reach, answer: Traced, what: string)
       ) &&
       `No change was seen in the variables of ${node} when ${arrived.length > 1 ? "they" : "it"} arrived.`
   ]
-  const text = `Between ${what} and the answer of ${node}, ${parts.filter(Boolean).join(" ")}`
+  const text = parts.filter(Boolean).join(" ")
   const exact = arrived.map(rowOf).find((row) => row !== undefined && !rows[row]!.isLoose)
   const lost = incoming.find((each) => rowOf(each) !== undefined && run.trace.fateOf(each).kind === "lost")
   return { kind: "reached", text, row: exact ?? (lost && rowOf(lost)) }

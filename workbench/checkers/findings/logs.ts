@@ -110,15 +110,15 @@ export const logs = {
       ({
         neighbour: `After one poll of ${log(facts)} the next${by(facts.process)} skipped ${some(facts)}`,
         poll: `Between two polls that returned records of ${log(facts)}, process ${facts.process} skipped ${some(facts)}`,
-        beginning: `After a seek to the beginning, process ${facts.process} began to read ${log(facts)} beyond ${some(facts)}`
+        beginning: `After a seek to the beginning, process ${facts.process} began to read ${log(facts)} and skipped ${some(facts)}`
       })[facts.after]
   },
   "commit-skip": {
     ...skip,
     meaning: "After an assign, the first poll of a log begins beyond every offset that a client can have committed.",
     sentence: (facts: Skip & { committed?: string | undefined }) =>
-      `After an assign, process ${facts.process} began to read ${log(facts)} beyond ${some(facts)}, though no client ` +
-      `had committed ${facts.committed === undefined ? "anything" : `more than offset ${facts.committed}`}`
+      `After an assign, process ${facts.process} began to read ${log(facts)} and skipped ${some(facts)}, though no client ` +
+      `had committed ${facts.committed === undefined ? "an offset" : `more than offset ${facts.committed}`} of that log`
   },
   "nonmonotonic-poll": {
     headline: "A log was read twice.",

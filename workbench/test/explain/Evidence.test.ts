@@ -61,7 +61,7 @@ describe("the facts about a write", () => {
     {
       what: "sent a message that arrived twice",
       between: ({ send }) => send("n0", "n1", news)(),
-      fact: "Between step 1 and the answer of n1, of the messages from n0 to n1, 1 arrived (step 3). 1 message to n1 arrived more than once (step 4)."
+      fact: "Of the messages that n0 sent to n1 between step 1 and the answer of n1, 1 arrived (step 3). 1 message to n1 arrived more than once (step 4)."
     },
     {
       what: "wrote to a store to which the reader only wrote",

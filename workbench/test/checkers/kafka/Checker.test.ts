@@ -557,8 +557,8 @@ describe("Kafka", () => {
       assertWarnings(verdict, ["commit-skip"])
       assert.strictEqual(
         verdict.warnings[0]!.message,
-        'After an assign, process 1 began to read log "k" beyond 2 and 3, though no client had committed more than ' +
-          "offset 0."
+        'After an assign, process 1 began to read log "k" and skipped 2 and 3, though no client had committed ' +
+          "more than offset 0 of that log."
       )
       assert.deepStrictEqual(
         verdict.warnings[0]!.operations.map(({ index }) => index),
