@@ -34,7 +34,10 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     {
       what: "gossip that is ignored in one step",
       command: "3b ignores-gossip --time-limit 3",
-      shows: [/n0 → n1 all \[0\] no change .*\n ↻ the same 17 more times/, /from n0 to n1, 18 arrived \(step 2\)/],
+      shows: [
+        /n0 → n1 all \[0\] no change .*\n ↻ the same 17 more times/,
+        /that n0 sent to n1 between step 1 and the answer of n1, 18 arrived \(step 2\)/
+      ],
       omits: /Every node had/
     },
     {
