@@ -6,6 +6,9 @@
 /** The characters in the JSON text of any message, such as a reply. */
 export const maxLineLength: number = 64 << 20
 
+/** The characters in the values that one message carries. The rest of its line is left for the message around them. */
+export const maxContentLength: number = maxLineLength - 1_024
+
 /**
  * The characters in a client's request. Its values still fit into a line when a node passes them on, even if each is a
  * number such as `1e20`, which grows to 21 digits.

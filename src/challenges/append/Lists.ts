@@ -2,10 +2,10 @@
 import { Array, Chunk, HashMap, Option, Result, Schema } from "effect"
 import { Json, type Key, keyOf } from "../../protocol/Json.ts"
 import { isLongerThan } from "../../protocol/JsonText.ts"
+import { maxContentLength } from "../../protocol/Limits.ts"
 import { MalformedRequest } from "../../protocol/RpcError.ts"
 import type { CompletedListOperation, ListOperation } from "../../protocol/WorkloadCalls.ts"
 import * as MessageBudget from "../../services/MessageBudget.ts"
-import { maxReplyLength } from "../6-transactions/Registers.ts"
 
 /** Keys are JSON, and are compared by content. */
 export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly list: Chunk.Chunk<Schema.Json> }>
@@ -38,17 +38,17 @@ export const apply = (lists: Lists, [f, key, element]: ListOperation): Lists =>
 /** Fills in the reads of a transaction, given the list that each operation has seen. An empty list reads as null. */
 export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Completion => {
   // An element takes at least two characters, so this refuses the longest replies before it copies any list.
-  if (2 * seen.reduce((sum, { length }) => sum + length, 0) > maxReplyLength) {
+  if (2 * seen.reduce((sum, { length }) => sum + length, 0) > maxContentLength) {
     return Result.fail(tooLong)
   }
   const completed = Array.zipWith(txn, seen, (operation, list): CompletedListOperation => {
     const [f, key] = operation
     return f === "r" ? [f, key, Chunk.isEmpty(list) ? null : Chunk.toReadonlyArray(list)] : operation
   })
-  return isLongerThan(completed, maxReplyLength) ? Result.fail(tooLong) : Result.succeed(completed)
+  return isLongerThan(completed, maxContentLength) ? Result.fail(tooLong) : Result.succeed(completed)
 }
 
-const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxReplyLength} characters` })
+const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxContentLength} characters` })
 
 /** A key, and its list or a part of its list. */
 export const Entry = Schema.Tuple([Json, Schema.Array(Json)])

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Order, Result, Schema } from "effect"
 import * as Registers from "../../../src/challenges/6-transactions/Registers.ts"
+import { maxContentLength } from "../../../src/protocol/Limits.ts"
 import { parseJson } from "../../../src/protocol/Json.ts"
 import type { MicroOperation } from "../../../src/protocol/WorkloadCalls.ts"
 
@@ -74,7 +75,7 @@ describe("Registers", () => {
     const reads = Array.from({ length: 63 }, () => ["r", 1, null] as const)
     const padded = (length: number) => [...reads, ["w", 2, "y".repeat(length)] as const]
     const withEmptyValues = JSON.stringify(padded(0).map(([f, key]) => [f, key, ""]))
-    const room = Registers.maxReplyLength - withEmptyValues.length - reads.length * (1 << 20)
+    const room = maxContentLength - withEmptyValues.length - reads.length * (1 << 20)
     assert.isTrue(Result.isSuccess(Registers.execute(registers, padded(room))))
     assert.match(Result.getOrThrow(Result.flip(Registers.execute(registers, padded(room + 1)))).text, /longer than/)
   })

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Chunk, Result } from "effect"
-import { maxReplyLength } from "../../../src/challenges/6-transactions/Registers.ts"
+import { maxContentLength } from "../../../src/protocol/Limits.ts"
 import * as Lists from "../../../src/challenges/append/Lists.ts"
 import * as OrderedLists from "../../../src/challenges/append/OrderedLists.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -33,7 +33,7 @@ describe("lists", () => {
   })
 
   it("fill a reply up to its limit, and no further", () => {
-    const longest = "x".repeat(maxReplyLength - `[["r",0,[""]]]`.length)
+    const longest = "x".repeat(maxContentLength - `[["r",0,[""]]]`.length)
     const fits = [longest, `${longest}x`].map((element) =>
       Result.isSuccess(Lists.execute(Lists.fromEntries([[0, [element]]]), [["r", 0, null]])[0])
     )
