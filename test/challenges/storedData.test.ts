@@ -1,6 +1,6 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem, Layer, Logger } from "effect"
 import { challenges } from "../../src/challenges/registry.ts"
 import { Durability } from "../../src/services/Storage.ts"
 import { Storage, StorageOfNode } from "../../src/services/Storage.ts"
@@ -18,6 +18,7 @@ const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {
   const node = yield* TestNode.start(strategy!.layer, {
     id: "n0",
     settings: Layer.mergeAll(
+      Logger.layer([]),
       Layer.succeed(Durability, "synced"),
       Layer.succeed(StorageOfNode, () => storage)
     )
