@@ -113,13 +113,13 @@ export const byPriorities = (
   const steps = Math.ceil(rate * Duration.toSeconds(timeLimit) * nodeCount)
   const changes = new Set(Array.from({ length: changePoints }, () => Draw.integerBelow(random, steps)))
   /** The priorities of all possible transitions. */
-  const priorities = new Map<string, number>()
+  const priorities = new Map<Transition, number>()
   let step = 0
 
   const draw = () => random.nextDoubleUnsafe()
   // With a single draw, most messages would arrive before the next operation begins.
   const priorityOf = (transition: Transition) =>
-    getOrInsert(priorities, nameOf(transition), () => (transition.what === "wait" ? Math.max(draw(), draw()) : draw()))
+    getOrInsert(priorities, transition, () => (transition.what === "wait" ? Math.max(draw(), draw()) : draw()))
   const first = (enabled: ReadonlyArray<Transition>) =>
     enabled.reduce((best, other) => (priorityOf(other) > priorityOf(best) ? other : best))
 
@@ -129,17 +129,17 @@ export const byPriorities = (
     const mayWait = waiting.size < Math.min(concurrency, maxWaiting) && nextNanos - sinceNanos <= maxHeldNanos
     const enabled = mayWait ? all : all.filter(({ what }) => what !== "wait")
     if (changes.has(step++)) {
-      priorities.set(nameOf(first(enabled)), -step)
+      priorities.set(first(enabled), -step)
     }
     const next = first(enabled)
-    priorities.delete(nameOf(next))
+    priorities.delete(next)
     return next
   })
 }
 
-/** A message in flight: the `nth` of its link. */
+/** A message in flight. */
 interface Pending {
-  readonly link: { readonly src: NodeId; readonly dest: NodeId; readonly nth: number }
+  readonly delivery: Extract<Transition, { readonly nth: number }>
   readonly deliver: () => void
   readonly isOfCall: boolean
 }
@@ -152,7 +152,12 @@ interface Moment extends Pick<ClusterInOrder<unknown>, "waiting"> {
   readonly calledNanos: number | undefined
 }
 
-/** An order that `choose` decides. If it returns undefined, the run ends with {@link Abandoned}. */
+const wait: Transition = { what: "wait" }
+
+/**
+ * An order that `choose` decides. If it returns undefined, the run ends with {@link Abandoned}. A delivery or a wait is
+ * the same object whenever it is offered.
+ */
 export const make = (
   bounds: Bounds,
   choose: (enabled: ReadonlyArray<Transition>, moment: Moment) => Transition | undefined
@@ -164,16 +169,15 @@ export const make = (
   let open: (Omit<ClusterInOrder<unknown>, "crash"> & { readonly crashes: Queue.Queue<NodeId> }) | undefined
   let calledNanos: number | undefined
 
-  const all = (what: "deliver" | "lose") => pending.map(({ link }): Transition => ({ what, ...link }))
   const crashable = () => (left.crashes > 0 ? open!.nodes.map((node) => ({ what: "crash" as const, node })) : [])
   const enabled = (): ReadonlyArray<Transition> =>
     pending.length === 0
       ? [{ what: "idle" }, ...crashable()]
       : [
-          ...all("deliver"),
-          ...(left.drops > 0 ? all("lose") : []),
+          ...pending.map(({ delivery }) => delivery),
+          ...(left.drops > 0 ? pending.map(({ delivery }) => ({ ...delivery, what: "lose" as const })) : []),
           ...crashable(),
-          ...(left.waits > 0 ? [{ what: "wait" as const }] : [])
+          ...(left.waits > 0 ? [wait] : [])
         ]
 
   /** Returns false if the transition lets time advance. */
@@ -185,7 +189,9 @@ export const make = (
       Queue.offerUnsafe(open!.crashes, transition.node)
     } else if ("nth" in transition) {
       const { dest, nth, src, what } = transition
-      const index = pending.findIndex(({ link }) => link.src === src && link.dest === dest && link.nth === nth)
+      const index = pending.findIndex(
+        ({ delivery }) => delivery.src === src && delivery.dest === dest && delivery.nth === nth
+      )
       const { deliver } = pending.splice(index, 1)[0]!
       if (what === "deliver") {
         deliver()
@@ -196,7 +202,7 @@ export const make = (
 
   return {
     carry: ({ dest, src }, deliver, isOfCall) =>
-      void pending.push({ link: { src, dest, nth: numberOf(src, dest) }, deliver, isOfCall }),
+      void pending.push({ delivery: { what: "deliver", src, dest, nth: numberOf(src, dest) }, deliver, isOfCall }),
 
     beforeTime: (nowNanos, nextNanos) => {
       calledNanos = pending.some(({ isOfCall }) => isOfCall) ? (calledNanos ?? nowNanos) : undefined
