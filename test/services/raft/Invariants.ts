@@ -1,5 +1,6 @@
 /** The invariants of Raft (figure 3.2 of Ongaro's thesis), checked after every step. */
-import { assert } from "@effect/vitest"
+// Vitest's assertions would take several times as long as the steps that they check.
+import assert from "node:assert"
 import type { Failure } from "../../../src/services/raft/RaftEvent.ts"
 import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
 import type { Server } from "../../../src/services/raft/ServerState.ts"
@@ -57,8 +58,8 @@ export const make = (size: number) => {
     onApply(index: number, command: string) {
       assert.strictEqual(command, applied[index] ?? command, `state machine safety: command ${index}`)
       if (applied[index] === undefined) {
-        assert.isFalse(everApplied.has(command), `${command} is applied once`)
-        assert.isFalse(refused.has(command), `${command} has failed definitely, so it is never applied`)
+        assert.ok(!everApplied.has(command), `${command} is applied once`)
+        assert.ok(!refused.has(command), `${command} has failed definitely, so it is never applied`)
         everApplied.add(command)
         applied[index] = command
       }
@@ -85,23 +86,23 @@ export const make = (size: number) => {
 
     after: (server: Server, before: Before, countOnDisks: (position: RaftLog.Position) => number) => {
       const { commit, log, role, settings, term } = server
-      assert.isAtLeast(term, before.term, "terms never go back")
+      assert.ok(term >= before.term, "terms never go back")
       checkLog(server)
       if (role._tag === "Leader") {
         assert.strictEqual(leaders.get(term) ?? settings.self, settings.self, `election safety: term ${term}`)
         leaders.set(term, settings.self)
         if (before.isLeader && before.term === term) {
-          assert.isTrue(RaftLog.has(log, before.last), "leader append-only")
+          assert.ok(RaftLog.has(log, before.last), "leader append-only")
         } else {
           checkCommitted(server, 1, `leader completeness, ${settings.self} in term ${term}`)
         }
       }
       for (let index = committed.length; index <= commit; index++) {
         const position = { index, term: RaftLog.termAt(log, index)! }
-        assert.isAbove(countOnDisks(position), size / 2, `entry ${index} is committed, and a majority has it on disk`)
+        assert.ok(countOnDisks(position) > size / 2, `entry ${index} is committed, and a majority has it on disk`)
         committed.push(position.term)
       }
-      assert.isTrue(
+      assert.ok(
         commit <= log.base.index || RaftLog.termAt(log, commit) === committed[commit],
         `state machine safety: entry ${commit}`
       )
