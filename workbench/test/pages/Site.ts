@@ -1,19 +1,21 @@
-/** The folder of the site, which is built once for all tests of a file. */
-import { assert } from "@effect/vitest"
-import { Context, Effect, FileSystem, Layer } from "effect"
-import { ChildProcess } from "effect/process"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Context, Effect, Layer } from "effect"
 import { join } from "node:path"
+import { once } from "../once.ts"
+import { run } from "../Sources.ts"
+import { sharedBrowser } from "./Browser.ts"
 
 const root = join(import.meta.dirname, "../../..")
 
-export class Site extends Context.Service<Site, string>()("workbench/test/pages/Site") {
-  static readonly layer = Layer.effect(
-    Site,
-    Effect.gen(function* () {
-      const site = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-      const build = yield* ChildProcess.make("node", [join(root, "tools/build/site.ts"), site], { stdout: "ignore" })
-      assert.strictEqual(yield* build.exitCode, 0)
-      return site
-    })
-  )
-}
+/** The folder of the site, which is built once for all files of a run of tests. */
+export class Site extends Context.Service<Site, string>()("workbench/test/pages/Site") {}
+
+// The build replaces its folder, which therefore cannot be the one that `once` locks.
+const build = once("pages", (folder) => run(root, "node", "tools/build/site.ts", join(folder, "site"))).pipe(
+  Effect.map((folder) => join(folder, "site"))
+)
+
+/** The services of tests that look at the site. */
+export const siteInBrowser = Layer.merge(Layer.effect(Site, build), sharedBrowser).pipe(
+  Layer.provideMerge(NodeServices.layer)
+)

@@ -1,12 +1,11 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
 import axe from "axe-core"
-import { Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem } from "effect"
 import { ChildProcess } from "effect/process"
 import { join } from "node:path"
 import { inject } from "vitest"
 import { browserPath, open } from "./Browser.ts"
-import { Site } from "./Site.ts"
+import { Site, siteInBrowser } from "./Site.ts"
 
 /** The violations that axe finds in the page of an address, for readers of light and of dark pages, and on a phone. */
 const violations = Effect.fnUntraced(function* (url: string, ready: string, pressed?: string) {
@@ -46,33 +45,31 @@ const violations = Effect.fnUntraced(function* (url: string, ready: string, pres
 })
 
 describe.skipIf(browserPath === undefined)("axe", () => {
-  layer(Site.layer.pipe(Layer.provideMerge(NodeServices.layer)), { excludeTestServices: true, timeout: "5 minutes" })(
-    (it) => {
-      it.effect.each([
-        { file: "index.html", ready: ".stage" },
-        { file: "index.html", ready: ".repair", pressed: "Repair it" },
-        { file: "workshop.html#3b", ready: ".cm-content" },
-        { file: "workshop.html#challenge=3b&strategy=flood&loss=0.3&time-limit=3", ready: ".watch .dark" },
-        { file: "workshop.html#3c", ready: ".cm-line[data-note]", pressed: "Run on five nodes" },
-        { file: "workshop.html#challenge=1&time-limit=3", ready: ".traffic", pressed: "The whole run" },
-        { file: "workbench/docs/course/broadcast.html", ready: ".run .strip" },
-        { file: "docs/4-counter.html", ready: "h1" }
-      ])("finds no violations in $file, $ready", ({ file, pressed, ready }) =>
-        Effect.gen(function* () {
-          assert.deepStrictEqual(yield* violations(`file://${yield* Site}/${file}`, ready, pressed), [])
-        }).pipe(Effect.scoped)
-      )
+  layer(siteInBrowser, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
+    it.effect.each([
+      { file: "index.html", ready: ".stage" },
+      { file: "index.html", ready: ".repair", pressed: "Repair it" },
+      { file: "workshop.html#3b", ready: ".cm-content" },
+      { file: "workshop.html#challenge=3b&strategy=flood&loss=0.3&time-limit=3", ready: ".watch .dark" },
+      { file: "workshop.html#3c", ready: ".cm-line[data-note]", pressed: "Run on five nodes" },
+      { file: "workshop.html#challenge=1&time-limit=3", ready: ".traffic", pressed: "The whole run" },
+      { file: "workbench/docs/course/broadcast.html", ready: ".run .strip" },
+      { file: "docs/4-counter.html", ready: "h1" }
+    ])("finds no violations in $file, $ready", ({ file, pressed, ready }) =>
+      Effect.gen(function* () {
+        assert.deepStrictEqual(yield* violations(`file://${yield* Site}/${file}`, ready, pressed), [])
+      }).pipe(Effect.scoped)
+    )
 
-      it.effect("finds no violations in the report of a failed run", () =>
-        Effect.gen(function* () {
-          const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
-          const args = ["test", "3b", "--strategy", "flood", "--loss", "0.2", "--time-limit", "5", "--out", out]
-          const run = yield* ChildProcess.make("node", [inject("executable"), ...args], { stdout: "ignore" })
-          assert.strictEqual(yield* run.exitCode, 1)
-          const url = `file://${join(out, "latest", "report.html")}`
-          assert.deepStrictEqual(yield* violations(url, ".uplot"), [])
-        }).pipe(Effect.scoped)
-      )
-    }
-  )
+    it.effect("finds no violations in the report of a failed run", () =>
+      Effect.gen(function* () {
+        const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+        const args = ["test", "3b", "--strategy", "flood", "--loss", "0.2", "--time-limit", "5", "--out", out]
+        const run = yield* ChildProcess.make("node", [inject("executable"), ...args], { stdout: "ignore" })
+        assert.strictEqual(yield* run.exitCode, 1)
+        const url = `file://${join(out, "latest", "report.html")}`
+        assert.deepStrictEqual(yield* violations(url, ".uplot"), [])
+      }).pipe(Effect.scoped)
+    )
+  })
 })

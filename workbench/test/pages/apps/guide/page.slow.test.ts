@@ -1,83 +1,76 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect } from "effect"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { browserPath, open } from "../../Browser.ts"
-import { Site } from "../../Site.ts"
+import { Site, siteInBrowser } from "../../Site.ts"
 
 describe.skipIf(browserPath === undefined)("the site", () => {
-  layer(Site.layer.pipe(Layer.provideMerge(NodeServices.layer)), { excludeTestServices: true, timeout: "5 minutes" })(
-    (it) => {
-      it.effect("shows in its guide how the programs of a page fail", () =>
-        Effect.gen(function* () {
-          const { complaints, page } = yield* open(
-            `file://${join(yield* Site, "workbench/docs/course/broadcast.html")}`
-          )
-          yield* Effect.promise(() => page.locator(".run figcaption").first().waitFor())
-          const says = yield* Effect.promise(() => page.locator(".run figcaption").allInnerTexts())
-          assert.deepStrictEqual(
-            says.map((text) => text.trim()),
-            ["One knows. One doesn’t.", "One knows. One doesn’t."]
-          )
-          const steps = yield* Effect.promise(() => page.locator(".run .is-open").allInnerTexts())
-          assert.match(steps[1]!, /LOST/)
-          assert.include(yield* Effect.promise(() => page.locator(".run .title").first().innerText()), "has 2 nodes")
-          assert.deepStrictEqual(complaints, [])
-        }).pipe(Effect.scoped)
-      )
+  layer(siteInBrowser, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
+    it.effect("shows in its guide how the programs of a page fail", () =>
+      Effect.gen(function* () {
+        const { complaints, page } = yield* open(`file://${join(yield* Site, "workbench/docs/course/broadcast.html")}`)
+        yield* Effect.promise(() => page.locator(".run figcaption").first().waitFor())
+        const says = yield* Effect.promise(() => page.locator(".run figcaption").allInnerTexts())
+        assert.deepStrictEqual(
+          says.map((text) => text.trim()),
+          ["One knows. One doesn’t.", "One knows. One doesn’t."]
+        )
+        const steps = yield* Effect.promise(() => page.locator(".run .is-open").allInnerTexts())
+        assert.match(steps[1]!, /LOST/)
+        assert.include(yield* Effect.promise(() => page.locator(".run .title").first().innerText()), "has 2 nodes")
+        assert.deepStrictEqual(complaints, [])
+      }).pipe(Effect.scoped)
+    )
 
-      it.effect("tells on its landing page how a value is lost, and how a timer repairs that", () =>
-        Effect.gen(function* () {
-          const { complaints, page } = yield* open(`file://${join(yield* Site, "index.html")}`)
-          yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }).then(() => page.reload()))
-          const headline = Effect.promise(async () => (await page.locator(".now").innerText()).trim())
-          assert.match(yield* headline, /^Four know\.\s+One doesn’t\.$/)
-          yield* Effect.promise(() => page.getByText("Repair it").click())
-          assert.strictEqual(yield* headline, "All five know.")
-          assert.deepStrictEqual(complaints, [])
-        }).pipe(Effect.scoped)
-      )
+    it.effect("tells on its landing page how a value is lost, and how a timer repairs that", () =>
+      Effect.gen(function* () {
+        const { complaints, page } = yield* open(`file://${join(yield* Site, "index.html")}`)
+        yield* Effect.promise(() => page.emulateMedia({ reducedMotion: "reduce" }).then(() => page.reload()))
+        const headline = Effect.promise(async () => (await page.locator(".now").innerText()).trim())
+        assert.match(yield* headline, /^Four know\.\s+One doesn’t\.$/)
+        yield* Effect.promise(() => page.getByText("Repair it").click())
+        assert.strictEqual(yield* headline, "All five know.")
+        assert.deepStrictEqual(complaints, [])
+      }).pipe(Effect.scoped)
+    )
 
-      it.effect("wraps the commands of its guide between arguments on a narrow phone", () =>
-        Effect.gen(function* () {
-          const { page } = yield* open(`file://${join(yield* Site, "docs/4-counter.html")}`)
-          yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
-          const command = page.locator("pre", { hasText: "--operations" })
-          const [excess, text] = yield* Effect.promise(() =>
-            command.evaluate((pre) => [pre.scrollWidth - pre.clientWidth, pre.innerText] as const)
-          )
-          assert.strictEqual(excess, 0)
-          // The command is copied as one line.
-          assert.match(text, /^npx glomers test 4 --strategy shared-cas .* # invalid$/)
-          const flag = command.getByText("--strategy shared-cas", { exact: true })
-          assert.strictEqual(yield* Effect.promise(() => flag.evaluate((each) => each.getClientRects().length)), 1)
-        }).pipe(Effect.scoped)
-      )
+    it.effect("wraps the commands of its guide between arguments on a narrow phone", () =>
+      Effect.gen(function* () {
+        const { page } = yield* open(`file://${join(yield* Site, "docs/4-counter.html")}`)
+        yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
+        const command = page.locator("pre", { hasText: "--operations" })
+        const [excess, text] = yield* Effect.promise(() =>
+          command.evaluate((pre) => [pre.scrollWidth - pre.clientWidth, pre.innerText] as const)
+        )
+        assert.strictEqual(excess, 0)
+        // The command is copied as one line.
+        assert.match(text, /^npx glomers test 4 --strategy shared-cas .* # invalid$/)
+        const flag = command.getByText("--strategy shared-cas", { exact: true })
+        assert.strictEqual(yield* Effect.promise(() => flag.evaluate((each) => each.getClientRects().length)), 1)
+      }).pipe(Effect.scoped)
+    )
 
-      it.effect("includes every page and picture that its pages link to", () =>
-        Effect.gen(function* () {
-          const site = yield* Site
-          const pages = readdirSync(site, { recursive: true, encoding: "utf8" }).filter((file) =>
-            file.endsWith(".html")
+    it.effect("includes every page and picture that its pages link to", () =>
+      Effect.gen(function* () {
+        const site = yield* Site
+        const pages = readdirSync(site, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".html"))
+        const targets = pages.flatMap((file) =>
+          // Only the workshop's header is checked, as scripts draw the rest.
+          Array.from(
+            readFileSync(join(site, file), "utf8")
+              .split("<script")[0]!
+              .matchAll(/ (?:href|src)="([^"#]+)/g)
           )
-          const targets = pages.flatMap((file) =>
-            // Only the workshop's header is checked, as scripts draw the rest.
-            Array.from(
-              readFileSync(join(site, file), "utf8")
-                .split("<script")[0]!
-                .matchAll(/ (?:href|src)="([^"#]+)/g)
-            )
-              .filter(([, target]) => !/^(https?|data):/.test(target!))
-              .map(([, target]) => join(site, dirname(file), target!))
-          )
-          assert.isAbove(targets.length, 500)
-          assert.deepStrictEqual(
-            targets.filter((target) => !existsSync(target)),
-            []
-          )
-        })
-      )
-    }
-  )
+            .filter(([, target]) => !/^(https?|data):/.test(target!))
+            .map(([, target]) => join(site, dirname(file), target!))
+        )
+        assert.isAbove(targets.length, 500)
+        assert.deepStrictEqual(
+          targets.filter((target) => !existsSync(target)),
+          []
+        )
+      })
+    )
+  })
 })
