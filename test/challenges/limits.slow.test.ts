@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Result } from "effect"
 import * as perNode from "../../src/challenges/4-counter/perNode.ts"
+import * as sharedCas from "../../src/challenges/4-counter/published/sharedCas.ts"
 import * as replicated from "../../src/challenges/5-log/further/replicated.ts"
 import * as sharded from "../../src/challenges/5-log/sharded.ts"
 import { maxQueuedRequests, maxRequestLength } from "../../src/protocol/Limits.ts"
@@ -51,6 +52,25 @@ describe("while the store is silent", () => {
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
       assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
+    })
+  )
+})
+
+describe("a counter in one shared key", () => {
+  it.effect.each(["seq-kv", "n1"])("keeps 10,000 additions for a silent %s, and refuses the next", (silent) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharedCas.layer("grow-only"), { nodes: silent === "n1" ? 2 : 1 })
+      const add = (delta: number) => cluster.node("n0").ask({ type: "add", delta })
+      yield* cluster.cut("n0", silent)
+      const waiting = yield* Effect.forkChild(
+        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
+      )
+      yield* pass("100 millis")
+      isError(yield* withTime(add(1_000_000), "100 millis"), 11, "already waiting")
+      // Only a silent store makes a node refuse the additions of its peers too.
+      const reply = yield* cluster.ask("n0", { type: "count", delta: 1 })
+      assert.strictEqual(reply.code, silent === "n1" ? undefined : 11)
+      assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ code }) => code !== 11))
     })
   )
 })

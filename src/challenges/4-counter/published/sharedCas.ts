@@ -10,12 +10,14 @@
  * until it is acknowledged. In the smallest run that fails, one node adds 4 and the acknowledgement is lost. The other
  * node counts another 4, and the store has 8. Partitions do the same.
  *
- * An addition costs 4n − 2 messages, and a read two. The design has no bounds: additions pile up while a peer or the
- * store is silent.
+ * An addition costs 4n − 2 messages, and a read two. The original has no bounds. Here, a node refuses additions while
+ * 10,000 of them wait for the store or for a peer, and a client waits for at most `Policy.DurableTimeout`.
  */
-import { Effect, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
+import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
+import { maxQueuedRequests } from "../../../protocol/Limits.ts"
+import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
-import { Crash, type RpcError } from "../../../protocol/RpcError.ts"
+import { Crash, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { SeqKv } from "../../../services/Kv.ts"
@@ -27,7 +29,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
   Counter.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
-      const scope = yield* Effect.scope
+      const timeout = yield* Policy.DurableTimeout
       const store = (yield* SeqKv).collection({ key: Schema.String, value: Schema.Int })
       yield* Policy.retryForever(
         Effect.catchTag(store.createIfNotExists(key, 0), "KeyAlreadyExists", () => Effect.void)
@@ -35,6 +37,10 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
 
       /** The sum of all additions that this node has received. */
       const sum = yield* SynchronizedRef.make(0)
+      /** A fiber for each addition that is not counted here yet, and for each that a peer has not acknowledged. */
+      const uncounted = yield* FiberSet.make<unknown, RpcError>()
+      const unacknowledged = yield* FiberSet.make<unknown, RpcError>()
+
       /** Counts one addition at a time. The sum grows even if the store does not answer. */
       const count = (delta: number) =>
         SynchronizedRef.modifyEffect(
@@ -44,19 +50,29 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
             const swap = Effect.catchTag(store.cas(key, known, next), "PreconditionFailed", () => Effect.void)
             return [yield* Effect.result(swap), next] as const
           })
-        ).pipe(Effect.flatMap(Effect.fromResult), Effect.as({}))
-      yield* node.handle(Add, ({ delta }) => count(delta))
+        ).pipe(
+          Effect.flatMap(Effect.fromResult),
+          // Other nodes count the addition in any case, so an error must not be definite.
+          Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error)),
+          Effect.as({}),
+          FiberSet.run(uncounted),
+          Effect.flatMap(Fiber.join)
+        )
+      yield* node.handle(Add, ({ delta }) => Effect.andThen(admit(uncounted), count(delta)))
+
+      const tell = (peer: NodeId, delta: number) =>
+        Effect.ignore(Policy.retry(node.call(Add, peer, { delta }, { schedule: untilAcknowledged }), whileRefused))
 
       return {
         add: Effect.fnUntraced(function* ({ delta }) {
           yield* Effect.fromResult(Delta.add(kind, yield* SynchronizedRef.get(sum), delta))
-          yield* Effect.forEach(node.peers, (peer) =>
-            Effect.forkIn(Effect.ignore(node.call(Add, peer, { delta }, { schedule: untilAcknowledged })), scope)
-          )
-          // The peers count the addition in any case, so an error must not be definite.
-          return yield* Effect.mapError(count(delta), (error) =>
-            error.definite ? new Crash({ text: error.text }) : error
-          )
+          yield* Effect.andThen(admit(uncounted), admit(unacknowledged))
+          const tellAll = Effect.forEach(node.peers, (peer) => tell(peer, delta), { concurrency: "unbounded" })
+          yield* FiberSet.run(unacknowledged, tellAll, { startImmediately: false })
+          return yield* Effect.timeoutOrElse(count(delta), {
+            duration: timeout,
+            orElse: () => Effect.fail(new Timeout({ text: "the store does not have the addition yet" }))
+          })
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }
@@ -70,3 +86,17 @@ const Add = Rpc.make("count", { request: { delta: Schema.Int } })
 
 /** A node sends an addition again if it has no acknowledgement after two seconds. */
 const untilAcknowledged = Schedule.spaced("2 seconds")
+
+/** A peer that refuses an addition has not counted it. */
+const whileRefused = untilAcknowledged.pipe(
+  Schedule.setInputType<RpcError>(),
+  Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
+)
+
+/** Fails if there is no room for a further addition among these. */
+const admit = (additions: FiberSet.FiberSet<unknown, RpcError>): Effect.Effect<void, TemporarilyUnavailable> =>
+  Effect.flatMap(FiberSet.size(additions), (size) =>
+    size < maxQueuedRequests
+      ? Effect.void
+      : Effect.fail(new TemporarilyUnavailable({ text: `${maxQueuedRequests} additions are already waiting` }))
+  )
