@@ -1,5 +1,5 @@
 /** A disk in memory, which loses in a crash what was not synced. */
-import { Effect, FileSystem, Layer } from "effect"
+import { Effect, FileSystem, Latch, Layer, PlatformError } from "effect"
 import { Storage } from "../../src/services/Storage.ts"
 import type { StorageError } from "../../src/services/storage/StorageError.ts"
 
@@ -14,6 +14,10 @@ export interface TestDisk {
   write(name: string, content: string | Uint8Array): void
   /** The bytes in all files. */
   size(): number
+  /** Decides what syncs do from now on, including those that hang at present. */
+  letSyncs(outcome: "succeed" | "hang" | "fail"): void
+  /** How many records were appended to any log, whether they have reached the disk or not. */
+  appended(): number
 }
 
 interface File {
@@ -23,14 +27,39 @@ interface File {
 
 export const make = (): TestDisk => {
   let files = new Map<string, File>()
+  let isFailing = false
+  let appended = 0
+  const answers = Latch.makeUnsafe(true)
+  // A sync takes a turn, so a node that does not wait for it replies first.
+  const beforeSync = Effect.flatMap(Effect.andThen(Effect.yieldNow, answers.await), () =>
+    isFailing ? Effect.fail(failure) : Effect.void
+  )
+  const counting = Effect.map(Storage, (storage) =>
+    Storage.of({
+      open: (name, record) =>
+        Effect.map(storage.open(name, record), ({ log, recovered }) => ({
+          recovered,
+          log: Object.assign(Object.create(log), { append: (value: any) => void (appended++, log.append(value)) })
+        }))
+    })
+  )
   return {
-    storage: () => Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystemOf(files))),
+    storage: () =>
+      Layer.effect(Storage, counting).pipe(
+        Layer.provide(Storage.layer(folder)),
+        Layer.provide(Layer.succeed(FileSystem.FileSystem, fileSystemOf(files, beforeSync)))
+      ),
     crash: () => {
       files = new Map([...files].map(([path, { synced }]) => [path, fileOf(synced)]))
     },
     read: (name) => files.get(`${folder}/${name}`)?.bytes.toString() ?? "",
     write: (name, content) => void files.set(`${folder}/${name}`, fileOf(Buffer.from(content))),
-    size: () => [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
+    size: () => [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0),
+    letSyncs: (outcome) => {
+      isFailing = outcome === "fail"
+      void (outcome === "hang" ? answers.closeUnsafe() : answers.openUnsafe())
+    },
+    appended: () => appended
   }
 }
 
@@ -38,7 +67,9 @@ const folder = "disk"
 
 const fileOf = (bytes: Buffer): File => ({ bytes, synced: bytes })
 
-const fileSystemOf = (files: Map<string, File>) =>
+const failure = PlatformError.systemError({ _tag: "Unknown", module: "FileSystem", method: "sync" })
+
+const fileSystemOf = (files: Map<string, File>, beforeSync: Effect.Effect<void, PlatformError.PlatformError>) =>
   FileSystem.makeNoop({
     makeDirectory: () => Effect.void,
     readFile: (path) => Effect.sync(() => files.get(path)!.bytes),
@@ -50,9 +81,8 @@ const fileSystemOf = (files: Map<string, File>) =>
         const handle: Pick<FileSystem.File, "sync" | "truncate" | "writeAll"> = {
           writeAll: (bytes) => Effect.sync(() => void (file.bytes = Buffer.concat([file.bytes, bytes]))),
           truncate: (length) => Effect.sync(() => void (file.bytes = file.bytes.subarray(0, Number(length)))),
-          // A sync takes a turn, so a node that does not wait for it replies first.
           sync: Effect.andThen(
-            Effect.yieldNow,
+            beforeSync,
             Effect.sync(() => void (file.synced = file.bytes))
           )
         }

@@ -11,6 +11,8 @@ export interface StableStorage {
   store(change: Persistent.Change): Effect.Effect<void>
   /** Replaces all records, and does not wait for the disk. */
   checkpoint(changes: ReadonlyArray<Persistent.Change>): Effect.Effect<void>
+  /** Whether the disk keeps up, see `Backpressure`. */
+  hasRoomUnsafe(): boolean
   /** Completes when all records are on the disk. It is undefined if there is no disk to wait for. */
   readonly sync: Effect.Effect<void, StorageError> | undefined
 }
@@ -24,7 +26,7 @@ export const open = Effect.fnUntraced(function* (
   requestCheckpoint: Effect.Effect<void>
 ): Effect.fn.Return<readonly [StableStorage, Persistent.Persistent], StorageError, Node | Storage | Scope.Scope> {
   if ((yield* Durability) !== "synced") {
-    return [{ store: () => Effect.void, checkpoint: () => Effect.void, sync: undefined }, Persistent.initial()]
+    return [none, Persistent.initial()]
   }
   const { nodeIds } = yield* Node
   const isOurs = (change: Persistent.Change) => Persistent.isOfCluster(change, nodeIds)
@@ -37,6 +39,7 @@ export const open = Effect.fnUntraced(function* (
   const storage: StableStorage = {
     store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
     checkpoint: (changes) => Effect.sync(() => journal.checkpointUnsafe(changes)),
+    hasRoomUnsafe: journal.hasRoomUnsafe,
     sync: journal.sync
   }
   const state = Persistent.recover(recovered)
@@ -46,3 +49,10 @@ export const open = Effect.fnUntraced(function* (
   }
   return [storage, state]
 })
+
+const none: StableStorage = {
+  store: () => Effect.void,
+  checkpoint: () => Effect.void,
+  hasRoomUnsafe: () => true,
+  sync: undefined
+}

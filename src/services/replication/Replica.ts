@@ -242,6 +242,10 @@ export const version = (replica: Replica): VersionVector =>
 export const restarts = ({ logs, own, self }: Replica): number =>
   logs.all.filter(({ node }, position) => node === self && !own.includes(position)).length
 
+/** The earliest incarnation of any node that this replica knows of. */
+export const since = ({ logs }: Replica): Incarnation =>
+  logs.all.reduce((earliest, { incarnation }) => Math.min(earliest, incarnation), Infinity)
+
 /** How many items this replica keeps. `reduce` skips the holes between items that arrived early. */
 export const retained = ({ logs }: Replica): number =>
   logs.all.reduce((sum, { items }) => items.reduce((count: number) => count + 1, sum), 0)

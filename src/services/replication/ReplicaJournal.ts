@@ -17,6 +17,8 @@ export interface ReplicaJournal {
   readonly recovered: Recovered | undefined
   /** Records the items of a step, once the application has applied them. The disk is written in the background. */
   record(event: Replica.Event, actions: ReadonlyArray<Replica.Action>): void
+  /** Whether the disk keeps up, see `Backpressure`. */
+  hasRoomUnsafe(): boolean
   /** Completes once every step recorded so far is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -27,7 +29,12 @@ export interface Recovered extends Omit<Extract<Replica.Event, { _tag: "Started"
 }
 
 /** The journal of a node without a disk. */
-export const none: ReplicaJournal = { recovered: undefined, record: () => {}, sync: Effect.void }
+export const none: ReplicaJournal = {
+  recovered: undefined,
+  record: () => {},
+  hasRoomUnsafe: () => true,
+  sync: Effect.void
+}
 
 /** Opens the journal of the log called `name`, until the scope closes. */
 export const open = Effect.fnUntraced(function* (
@@ -87,6 +94,7 @@ export const open = Effect.fnUntraced(function* (
         checkpoint()
       }
     },
+    hasRoomUnsafe: journal.hasRoomUnsafe,
     sync: journal.sync
   }
 })

@@ -46,6 +46,8 @@ export interface ReplicaShell<A> {
   /** How many of this node's items a peer has. */
   readonly confirmed: HighWaterMark.HighWaterMark
   readonly caughtUp: Deferred.Deferred<void>
+  /** Whether the disk keeps up, see `Backpressure`. While it does not, the shell drops the messages of peers. */
+  hasRoomUnsafe(): boolean
   /** Completes once every step so far is on the disk, if the node has a journal. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -208,17 +210,19 @@ export const make = Effect.fnUntraced(function* <A, S>(
     dispatch
   })
 
-  const { recovered } = journal
+  const { hasRoomUnsafe, recovered, sync } = journal
   if (recovered !== undefined) {
     application.merge(recovered.elements)
     yield* hasOutputCommit ? Deferred.succeed(caughtUp, undefined) : Effect.void
   }
   // The replica takes its first step before any message, but can receive the replies to the messages of that step.
   const started = handle({ _tag: "Started", includes: recovered?.includes ?? [], runs: recovered?.runs ?? [] })
-  yield* node.receive(gossip, (message, { src }) => dispatch({ _tag: "Received", src, message }))
+  yield* node.receive(gossip, (message, { src }) =>
+    hasRoomUnsafe() ? dispatch({ _tag: "Received", src, message }) : Effect.void
+  )
   yield* run(() => [undefined, started])
 
-  return { replica, origin, dispatch, appendIf, confirmed, caughtUp, sync: journal.sync }
+  return { replica, origin, dispatch, appendIf, confirmed, caughtUp, hasRoomUnsafe, sync }
 })
 
 type Send = Extract<Replica.Action, { _tag: "Send" }>

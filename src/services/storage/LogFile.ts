@@ -70,9 +70,13 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     yield* Ref.set(disk, { upTo: later(upTo, end), length: length + texts.length, isDurable: true })
   })
 
+  /** The last sync that waits for the next batch. */
+  const queued = MutableRef.make<QueuedSync | undefined>(undefined)
+
   // The only writer of the file.
   const commits = yield* GroupCommit.make({
     run: Effect.fnUntraced(function* (batch: ReadonlyArray<Request>) {
+      MutableRef.set(queued, undefined)
       const replacement = batch.findLast((request) => request.replacement !== undefined)?.replacement
       if (replacement !== undefined) {
         yield* replace(replacement)
@@ -82,13 +86,21 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     }, Effect.mapError(StorageError.because))
   })
 
+  /** Syncs of the same records share a request, so reads do not fill the queue while the disk hangs. */
+  const syncUpTo = (end: Appended): Effect.Effect<void, StorageError> => {
+    if (queued.current?.end !== end) {
+      MutableRef.set(queued, { end, done: commits.submitUnsafe({ end }) })
+    }
+    return queued.current!.done
+  }
+
   const log: StorageLog<A> = {
     append: (value) => {
       const appended = { number: newest.current.number + 1, text: encode(value), next: undefined }
       MutableRef.getAndSet(newest, appended).next = appended
     },
     sync: Effect.flatMap(Ref.get(disk), ({ isDurable, upTo }) =>
-      upTo === newest.current && isDurable ? Effect.void : commits.submit({ end: newest.current })
+      upTo === newest.current && isDurable ? Effect.void : syncUpTo(newest.current)
     ),
     replace: (values) => {
       // The records describe the log as it is now. Another fiber may append before the effect runs.
@@ -127,6 +139,12 @@ interface OnDisk {
 interface Request {
   readonly end: Appended
   readonly replacement?: Replacement
+}
+
+/** A request without a replacement, and the effect that waits for its result. */
+interface QueuedSync {
+  readonly end: Appended
+  readonly done: Effect.Effect<void, StorageError>
 }
 
 /** The records that take the place of all up to `covers`. */

@@ -3,6 +3,7 @@ import { Effect, Fiber, FiberSet, MutableRef, Option, type Schema, type Scope } 
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "../Storage.ts"
+import * as Backpressure from "./Backpressure.ts"
 import { StorageError } from "./StorageError.ts"
 
 /** The journal of a strategy on a single node, as durable as `Durability` requires. */
@@ -12,6 +13,9 @@ export interface StateJournal<A> {
    * journal has the changes in the order in which they were made.
    */
   appendIf<B>(decide: () => readonly [result: B, change: Option.Option<A>]): Effect.Effect<B>
+
+  /** Whether the disk keeps up, see `Backpressure`. If it does not, `decide` should refuse a change. */
+  hasRoomUnsafe(): boolean
 
   /**
    * Completes when all recorded changes are as durable as `Durability` requires. A request that made a change, or whose
@@ -24,6 +28,7 @@ export interface StateJournal<A> {
 /** Records nothing. Everything is durable at once. */
 const inMemory: StateJournal<unknown> = {
   appendIf: (decide) => Effect.sync(() => decide()[0]),
+  hasRoomUnsafe: () => true,
   durable: Effect.void
 }
 
@@ -47,6 +52,7 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
   const { log, recovered } = yield* (yield* Storage).open(name, change)
   recovered.forEach(redo)
   const durably = yield* Policy.durably(durability)
+  const backpressure = yield* Backpressure.make(log.sync)
   const inBackground = yield* FiberSet.makeRuntime()
   const compactAbove = MutableRef.make(minLength)
 
@@ -66,11 +72,13 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
         const [result, change] = decide()
         if (Option.isSome(change)) {
           log.append(change.value)
+          backpressure.countUnsafe()
           compactIfLong()
         }
         return result
       }),
-    durable: durably(log.sync)
+    hasRoomUnsafe: backpressure.hasRoomUnsafe,
+    durable: durably(backpressure.sync)
   }
 })
 
@@ -93,6 +101,9 @@ export interface CheckpointedJournal<A> {
 
   /** Whether the journal has more than this many records, and the last checkpoint is on the disk. */
   isLongerThan(length: number): boolean
+
+  /** Whether the disk keeps up, see `Backpressure`. If it does not, the machine should be given no input. */
+  hasRoomUnsafe(): boolean
 
   /** Completes when everything appended or checkpointed before is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
@@ -128,15 +139,21 @@ export const openCheckpointed = Effect.fn("StateJournal.openCheckpointed")(funct
     )
   })
 
+  const writtenOrRenewed = Effect.catch(written, () => Effect.andThen(renew, written))
+  const backpressure = yield* Backpressure.make(Effect.andThen(writtenOrRenewed, log.sync))
+
   const journal: CheckpointedJournal<A> = {
-    appendUnsafe: (record) => log.append(record),
-    checkpointUnsafe: (records) =>
-      void MutableRef.set(lastCheckpoint, inBackground(Effect.tapError(log.replace(records), logFailedCheckpoint))),
+    appendUnsafe: (record) => {
+      log.append(record)
+      backpressure.countUnsafe()
+    },
+    checkpointUnsafe: (records) => {
+      MutableRef.set(lastCheckpoint, inBackground(Effect.tapError(log.replace(records), logFailedCheckpoint)))
+      backpressure.countUnsafe()
+    },
     isLongerThan: (length) => lastCheckpoint.current.pollUnsafe()?._tag === "Success" && log.length > length,
-    sync: Effect.andThen(
-      Effect.catch(written, () => Effect.andThen(renew, written)),
-      log.sync
-    )
+    hasRoomUnsafe: backpressure.hasRoomUnsafe,
+    sync: backpressure.sync
   }
   return { journal, recovered }
 })

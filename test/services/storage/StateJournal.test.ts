@@ -44,6 +44,27 @@ describe("the journal of a single node", () => {
       assert.strictEqual((yield* openSum(disk)).sum.current, 17_000)
     })
   )
+
+  it.effect.each(["hang", "fail"] as const)(
+    "has room for 100,000 changes while syncs %s, and again afterwards",
+    (fault) =>
+      Effect.gen(function* () {
+        const disk = TestDisk.make()
+        const { add, journal } = yield* openSum(disk)
+        disk.letSyncs(fault)
+        yield* Effect.replicateEffect(add(1), 99_999, { discard: true })
+        assert.isTrue(journal.hasRoomUnsafe())
+        yield* Effect.andThen(add(1), settle)
+        assert.isFalse(journal.hasRoomUnsafe())
+
+        // No request waits for the disk, so the journal has to write by itself.
+        yield* settle
+        disk.letSyncs("succeed")
+        journal.hasRoomUnsafe()
+        yield* settle
+        assert.isTrue(journal.hasRoomUnsafe())
+      }).pipe(Effect.provide(Logger.layer([])))
+  )
 })
 
 describe("the journal of a replicated state machine", () => {

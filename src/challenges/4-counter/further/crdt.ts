@@ -45,6 +45,7 @@ const handlers = (kind: Delta.Kind): Layer.Layer<never, StorageError, RpcServer 
       const durable = (yield* Durability) === "memory" ? Effect.void : Effect.andThen(publish, totals.durable)
 
       const add = Effect.fnUntraced(function* (sum: bigint, delta: number) {
+        yield* totals.admit
         const own = LogTotals.totalOf(yield* totals.peek, yield* totals.origin) + sum
         yield* Effect.fromResult(Delta.add(kind, own, delta))
         return sum + BigInt(delta)
