@@ -12,8 +12,6 @@ export interface OrderedTopics {
   /** All records that have arrived. Only those below the horizon of `order` may be shown. */
   readonly topics: Topics.Topics
   readonly order: LamportOrder.LamportOrder
-  /** The earliest incarnation of any node, which dates the cluster. Infinite while none is known. */
-  readonly since: Incarnation
 }
 
 /** An item of a node's log: a record with its key and tick, a watermark, or committed offsets. */
@@ -21,8 +19,8 @@ const Item = Schema.Union([Schema.Tuple([Schema.String, LamportOrder.Tick, Json]
 export type Item = typeof Item.Type
 
 /**
- * An element of a snapshot: a record with its key and offset, a watermark (stored as `promise`), committed offsets, or
- * `since`.
+ * An element of a snapshot: a record with its key and offset, a watermark (stored as `promise`), or committed offsets.
+ * A stored journal may also have `since`, which is ignored.
  */
 const Element = Schema.Union([
   Schema.Tuple([Schema.String, Offset, Json]),
@@ -33,36 +31,29 @@ const Element = Schema.Union([
 type Element = typeof Element.Type
 
 export const fold = (nodeIds: ReadonlyArray<NodeId>): Mergeable<OrderedTopics, Item, Element> => ({
-  initial: { topics: Topics.empty, order: LamportOrder.initial, since: Infinity },
+  initial: { topics: Topics.empty, order: LamportOrder.initial },
 
   item: Item,
-  apply: ({ order, since: known, topics }, item, log) => {
-    const since = Math.min(known, log.incarnation)
+  apply: ({ order, topics }, item, log) => {
     if (isList(item)) {
       const [key, tick, record] = item
       return {
         topics: Topics.put(topics, key, LamportOrder.position(nodeIds, log.node, tick), record),
-        order: LamportOrder.observe(order, log, tick + 1),
-        since
+        order: LamportOrder.observe(order, log, tick + 1)
       }
     }
     return typeof item === "number"
-      ? { topics, order: LamportOrder.observe(order, log, item), since }
-      : { topics: Topics.commit(topics, item), order, since }
+      ? { topics, order: LamportOrder.observe(order, log, item) }
+      : { topics: Topics.commit(topics, item), order }
   },
-  settle: ({ order, since, topics }, logs) => ({
-    topics,
-    order: LamportOrder.settle(order, logs),
-    since: Math.min(since, ...logs.map(({ incarnation }) => incarnation))
-  }),
+  settle: ({ order, topics }, logs) => ({ topics, order: LamportOrder.settle(order, logs) }),
   // A node without records of its own still has to send its watermark, or the horizon would stop.
   atFlush: { isWanted: ({ order }, log) => LamportOrder.isWatermarkDue(order, log), make: ({ order }) => order.clock },
 
   element: Element,
-  snapshot: ({ order, since, topics }) => [
+  snapshot: ({ order, topics }) => [
     ...Topics.snapshot(topics).map((element) => (isList(element) ? element : { committed: element })),
-    ...LamportOrder.snapshot(order).map((watermark) => ({ promise: watermark })),
-    ...(Number.isFinite(since) ? [{ since }] : [])
+    ...LamportOrder.snapshot(order).map((watermark) => ({ promise: watermark }))
   ],
   merge: (state, elements) => elements.reduce(mergeElement, state)
 })
@@ -72,7 +63,7 @@ const mergeElement = (state: OrderedTopics, element: Element): OrderedTopics => 
     return { ...state, order: LamportOrder.merge(state.order, element.promise) }
   }
   if ("since" in element) {
-    return { ...state, since: Math.min(state.since, element.since) }
+    return state
   }
   return { ...state, topics: Topics.merge(state.topics, isList(element) ? element : element.committed) }
 }

@@ -18,13 +18,10 @@
  * - With `memory`, the records and commits that a node had not sent when it crashed: those of the last 50 ms, or of the
  *   whole time in which it was cut off. If all reachable nodes have crashed too, logs start again at 0.
  */
-import { Clock, Effect, Layer, Option, Result, Schedule, type Schema } from "effect"
-import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import { Effect, Layer, Option, Result } from "effect"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { Kafka } from "../../protocol/WorkloadCalls.ts"
-import { Durability } from "../../services/Durability.ts"
 import { Node } from "../../services/Node.ts"
-import * as Policy from "../../services/Policy.ts"
 import * as Flush from "../../services/replication/Flush.ts"
 import * as Replicated from "../../services/replication/Replicated.ts"
 import * as Topology from "../../services/replication/Topology.ts"
@@ -39,27 +36,20 @@ import * as Topics from "./Topics.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
-    const { id, nodeIds, peers } = yield* Node
+    const { id, nodeIds } = yield* Node
     const state = yield* Replicated.gossip("log", OrderedTopics.fold(nodeIds), { outputCommit: true })
     const caughtUp = yield* Startup.begin(state.caughtUp)
     // Before the node answers `init`, if possible: a partition may begin as soon as all nodes have answered.
     yield* Effect.ignore(caughtUp)
-    /** A node with a disk keeps its clock in a crash, and a single node loses its whole log anyway. */
-    const reliesOnTime = (yield* Durability) !== "synced" && peers.length > 0
-
-    const append = Effect.fnUntraced(function* (key: string, record: Schema.Json) {
-      const now = yield* Clock.currentTimeMillis
-      return yield* state.modifyOrFail(({ order, since: known }, log) => {
-        const since = Math.min(known, log.incarnation)
-        const tick = Math.max(order.clock, Ticks.first(since, log.incarnation))
-        return reliesOnTime && Ticks.isTooEarly(since, tick, now)
-          ? Result.fail(new TemporarilyUnavailable({ text: `more than ${Ticks.perMilli} records a millisecond` }))
-          : Result.succeed([{ offset: LamportOrder.position(nodeIds, id, tick) }, Option.some([key, tick, record])])
-      })
-    })
+    const atNextTick = yield* Ticks.make(state)
 
     return {
-      send: ({ key, msg }) => Effect.andThen(caughtUp, Policy.retry(append(key, msg), whileTooEarly)),
+      send: Effect.fnUntraced(function* ({ key, msg }) {
+        yield* caughtUp
+        return yield* atNextTick((tick) =>
+          Result.succeed([{ offset: LamportOrder.position(nodeIds, id, tick) }, Option.some([key, tick, msg])])
+        )
+      }),
       poll: Effect.fnUntraced(function* ({ offsets }) {
         const { order, topics } = yield* state.get
         return { msgs: Topics.poll(topics, offsets, LamportOrder.horizon(order, nodeIds, yield* state.origin)) }
@@ -77,10 +67,3 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage 
   Topology.layer(Topology.directOrStar),
   Flush.layer(Flush.after("50 millis"))
 ])
-
-/** A send that is too early waits for its tick, for about two seconds at most. */
-const whileTooEarly = Schedule.exponential("1 millis").pipe(
-  Schedule.upTo({ times: 11 }),
-  Schedule.setInputType<RpcError>(),
-  Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
-)

@@ -31,6 +31,10 @@ export const read = ({ topics }: OrderedLists, txn: Lists.Transaction, horizon: 
   )
 }
 
+/** The highest tick at which an incarnation may begin. Offsets are safe integers up to twice that tick. */
+export const maxFirstTick = (nodeIds: ReadonlyArray<NodeId>): number =>
+  Math.floor(Number.MAX_SAFE_INTEGER / maxAppends / nodeIds.length / 2)
+
 /** The appends of a transaction: keys and elements in order. */
 const Appends = Schema.Array(Schema.Tuple([Json, Json]))
 type Appends = typeof Appends.Type

@@ -1,12 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect } from "effect"
+import { Array, Clock, Effect, Layer } from "effect"
 import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
 import { append, availableAppend } from "../../../src/challenges/append/challenge.ts"
+import { layer } from "../../../src/challenges/append/leaderless.ts"
 import { maxAppends } from "../../../src/protocol/Limits.ts"
 import { fnv1a } from "../../../src/services/replication/hash.ts"
 import { storedLog } from "../../services/raft/storedLog.ts"
 import { isError } from "../../services/replies.ts"
-import { withTime } from "../../services/settle.ts"
+import { pass, withTime } from "../../services/settle.ts"
 import * as TestCluster from "../../services/TestCluster.ts"
 
 const strategies = { ...append.strategies, ...availableAppend.strategies }
@@ -122,6 +123,14 @@ describe.each(Object.keys(append.strategies))("strictly serializable lists: %s",
   )
 })
 
+const centuryAhead = Layer.effect(
+  Clock.Clock,
+  Effect.map(Clock.Clock, (clock) => ({
+    ...clock,
+    currentTimeMillis: Effect.map(clock.currentTimeMillis, (millis) => millis + Date.UTC(2070, 0))
+  }))
+)
+
 describe("totally available lists", () => {
   it.effect("accept the maximum number of appends in a transaction, refuse one more, and lose none", () =>
     Effect.gen(function* () {
@@ -158,6 +167,42 @@ describe("totally available lists", () => {
       yield* run("n1", ["append", "x", 3])
       yield* converge(3_000)
       assert.deepStrictEqual([yield* read("n0", "x"), yield* read("n1", "x")], [[[1, 2, 3]], [[1, 2, 3]]])
+    })
+  )
+
+  it.effect.each(["memory", "replicated"] as const)(
+    "keep the appends that a restarted node could not reach, and put its new ones after them: %s",
+    (durability) =>
+      Effect.gen(function* () {
+        const { cluster, converge, read, run } = yield* start("leaderless", { durability })
+        yield* converge(2_000)
+        // Only n1 receives the old append, and the restarted node reaches only n2.
+        yield* cluster.isolate("n2")
+        yield* run("n0", ["append", "x", "old"])
+        yield* converge()
+        yield* cluster.crash("n0")
+        yield* cluster.heal
+        yield* cluster.isolate("n1")
+        yield* cluster.restart("n0")
+        yield* run("n0", ["append", "x", "new"])
+        yield* cluster.heal
+        yield* converge(10_000)
+        for (const id of cluster.nodeIds) {
+          assert.deepStrictEqual(yield* read(id, "x"), [["old", "new"]])
+        }
+      })
+  )
+
+  it.effect("keep all appends of a transaction whose node has a clock that is a century ahead", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start((id) => Layer.provide(layer, id === "n0" ? centuryAhead : Layer.empty), {
+        nodes: 3
+      })
+      const elements = Array.range(1, 10)
+      yield* cluster.ask("n0", { type: "txn", txn: elements.map((element) => ["append", "x", element]) })
+      yield* pass("1 second")
+      const { txn } = yield* cluster.ask("n1", { type: "txn", txn: [["r", "x", null]] })
+      assert.deepStrictEqual(txn, [["r", "x", elements]])
     })
   )
 })
