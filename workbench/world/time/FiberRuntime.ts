@@ -111,13 +111,16 @@ const stackOf = (program: Program): Stack => trace(program).stacks[1] ?? []
 const stackBelow = (callee: (...args: never) => unknown): Stack => {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder = { stack: "" }
-  // Vitest's own formatter applies source maps, which is slow.
-  Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: maxFrames })
+  Object.assign(Error, { prepareStackTrace: positions, stackTraceLimit: maxFrames })
   Error.captureStackTrace(holder, callee)
   const frames = holder.stack.split("\n").filter((line) => /:\d+/.test(line))
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   return frames
 }
+
+/** The formatters of Node and Vitest also look up names and source maps, which is slow. */
+const positions = (_error: Error, sites: ReadonlyArray<NodeJS.CallSite>): string =>
+  sites.map((site) => `${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`).join("\n")
 
 /** Enough for the schedulers that call each other, Effect's run loop, and the function that started the fiber. */
 const maxFrames = 16
