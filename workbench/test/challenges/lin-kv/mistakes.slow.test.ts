@@ -29,16 +29,16 @@ const workload: AnyWorkload = {
 
 /**
  * The mistakes that show without a crash at the worst moment, and how they show: to the checker, or to a server's own
- * invariants. For the others see `test/services/raft`.
+ * invariants. For the others see `test/services/raft`. The search begins with a seed that is known to show the mistake.
  */
 const visible = [
-  ["a read from a stale leader", "fits nowhere"],
-  ["a log that is not truncated on conflict", "fits nowhere"],
-  ["an answer before commit", "Broken invariant: a committed entry is never replaced"]
+  ["a read from a stale leader", "fits nowhere", 5],
+  ["a log that is not truncated on conflict", "fits nowhere", 37],
+  ["an answer before commit", "Broken invariant: a committed entry is never replaced", 5]
 ] as const
 
 describe("a store over a Raft with a planted bug", () => {
-  for (const [mistake, reason] of visible) {
+  for (const [mistake, reason, firstSeed] of visible) {
     it.effect(`is found to be wrong within 50 seeds: ${mistake}`, () =>
       Effect.gen(function* () {
         const layer = linKv.strategies["raft"]!.layer.pipe(
@@ -49,7 +49,7 @@ describe("a store over a Raft with a planted bug", () => {
             Effect.map(({ problems }) => problems.some((problem) => problem.includes(reason))),
             Effect.catchTag("NodeFailed", ({ text }) => Effect.succeed(text.includes(reason)))
           )
-        const seeds = Array.from({ length: 50 }, (_, index) => index + 1)
+        const seeds = Array.from({ length: 50 }, (_, index) => ((firstSeed - 1 + index) % 50) + 1)
         assert.isTrue(Option.isSome(yield* Effect.findFirst(seeds, isFound)))
       })
     )
