@@ -36,29 +36,34 @@ const quick = [
   "examples/!(account|bank).test.ts"
 ]
 
-/** The examples for Effect's cluster, which simulate a data centre with a database. */
-const clusterExamples = "examples/{account,bank}.test.ts"
+/** The tests of the package, and the examples for Effect's cluster. They import `glomers`, which needs Vite's alias. */
+const exported = ["workbench/test/exports/**/*.test.ts", "examples/{account,bank}.test.ts"]
 
-/** The projects of `npm run test:all`. */
+/** Lets Node load the files itself. Vite turns every import into a getter, which slows a simulation by 10 to 20 %. */
+const experimental = { viteModuleRunner: false, nodeLoader: false }
+
+/** The projects of `npm run test:all`. Vitest starts them in this order, by name, so the last files are short ones. */
 const longProjects = [
-  {
-    name: "workbench",
-    include: ["workbench/test/**/*.test.ts", clusterExamples],
-    exclude: [slow, sweeps, ...quick, ...processes]
-  },
-  { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
-  { name: "slow", include: [slow], globalSetup },
   { name: "docs", include: [docs], globalSetup },
+  { name: "exports", include: exported, globalSetup },
   // The tests of the services again, with random orders of fibers. The excluded ones start processes or no fibers.
   {
     name: "fibers",
     include: ["test/services/**/*.test.ts"],
     exclude: ["test/services/storage/**", "test/services/{raft/invariants,replication/Step}.test.ts", slow],
     setupFiles: ["workbench/exports/fibers.ts"],
-    repeats: Number(process.env["SEEDS"] ?? 3)
+    repeats: Number(process.env["SEEDS"] ?? 3),
+    experimental
   },
-  // Node loads these files itself. Vite turns every import into a getter, which costs a fifth of the time.
-  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup, experimental: { viteModuleRunner: false } }
+  { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
+  { name: "slow", include: [slow], exclude: exported, globalSetup, experimental },
+  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup, experimental },
+  {
+    name: "workbench",
+    include: ["workbench/test/**/*.test.ts"],
+    exclude: [slow, sweeps, ...quick, ...processes, ...exported],
+    experimental
+  }
 ]
 
 /** The project of `npm test`: tests that run within one process, in seconds. */

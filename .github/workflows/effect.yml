@@ -27,7 +27,8 @@ jobs:
           npm install --no-save --no-audit --no-fund
           effect@latest @effect/platform-node@latest @effect/vitest@latest vitest@latest
       - run: >-
-          npx vitest run --project unit --project workbench --project slow examples workbench/test/exports/vitest/runners
+          npx vitest run --project unit --project exports --project workbench examples
+          workbench/test/exports/vitest/runners
           workbench/test/exports/vitest/fibers workbench/test/exports/vitest/setup workbench/test/world/time/FiberRuntime
       - run: tools/testFibersOnOldest.sh
         if: ${{ !cancelled() }}
