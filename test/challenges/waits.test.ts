@@ -1,0 +1,72 @@
+/** Every strategy answers every request before Maelstrom's clients give up, whatever has stopped answering. */
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect } from "effect"
+import type { WorkloadName } from "../../src/challenges/Official.ts"
+import { challenges } from "../../src/challenges/registry.ts"
+import type { TestBody } from "../../src/services/Transport.ts"
+import { pass } from "../services/settle.ts"
+import * as TestCluster from "../services/TestCluster.ts"
+
+const counter = () => [{ type: "add", delta: 1 }, { type: "read" }]
+
+const transactions = (write: string) => (n: number) => [
+  { type: "txn", txn: [[write, n, n]] },
+  { type: "txn", txn: [["r", n, null]] }
+]
+
+/** One request of each kind, for the number `n`. */
+const requestsOf: Record<WorkloadName, (n: number) => ReadonlyArray<TestBody>> = {
+  echo: (n) => [{ type: "echo", echo: n }],
+  "unique-ids": () => [{ type: "generate" }],
+  broadcast: (n) => [{ type: "broadcast", message: n }, { type: "read" }],
+  "g-counter": counter,
+  "pn-counter": counter,
+  "g-set": (n) => [{ type: "add", element: n }, { type: "read" }],
+  kafka: (n) => [
+    { type: "send", key: `k${n}`, msg: n },
+    { type: "poll", offsets: { [`k${n}`]: 0 } },
+    { type: "commit_offsets", offsets: { [`k${n}`]: 0 } },
+    { type: "list_committed_offsets", keys: [`k${n}`] }
+  ],
+  "lin-kv": (n) => [
+    { type: "write", key: n, value: n },
+    { type: "cas", key: n, from: n, to: 0, create_if_not_exists: true },
+    { type: "read", key: n }
+  ],
+  "txn-list-append": transactions("append"),
+  "txn-rw-register": transactions("w")
+}
+
+const strategies = Array.dedupeWith(
+  challenges.flatMap(({ id, strategies, workload }) =>
+    Object.entries(strategies).map(([name, { layer }]) => ({ id, name, layer, workload }))
+  ),
+  (one, other) => one.layer === other.layer
+)
+
+const isStore = (name: string) => !/^n\d$/.test(name)
+
+describe.each([
+  { fault: "peers and stores are silent", durability: "replicated", isLost: () => true },
+  { fault: "stores are silent and disks hang", durability: "synced", isLost: isStore }
+] as const)("while $fault", ({ durability, isLost }) => {
+  it.effect.each(strategies)("$name of $id answers every request within five seconds", ({ layer, workload }) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { durability })
+      // Raft elects its leader meanwhile.
+      yield* pass("500 millis")
+      yield* cluster.lose(({ dest }) => isLost(dest))
+      cluster.nodeIds.forEach((id) => cluster.disk(id).letSyncs("hang"))
+
+      const waiting = new Set<readonly [string, TestBody]>(
+        Array.cartesian(cluster.nodeIds, [1, 2].flatMap(requestsOf[workload]))
+      )
+      for (const request of waiting) {
+        const ask = cluster.node(request[0]).ask(request[1])
+        yield* Effect.forkChild(Effect.map(ask, () => waiting.delete(request)))
+      }
+      yield* Effect.replicateEffect(pass("1 second"), 5)
+      assert.deepStrictEqual([...waiting], [])
+    })
+  )
+})
