@@ -35,7 +35,8 @@ export const make = Effect.fnUntraced(function* (
     arm: Effect.fnUntraced(function* ({ anew, timer }) {
       const running = HashMap.get(yield* Ref.get(started), timer)
       const next = anew || Option.isNone(running) ? yield* restart(timer) : running.value
-      yield* alarms.set(timer, yield* next(clock.currentTimeMillisUnsafe(), undefined), fire(timer))
+      const delay = yield* next(clock.currentTimeMillisUnsafe(), undefined)
+      yield* alarms.set(timer, Duration.max(delay, minDelay), fire(timer))
     }),
 
     flush: Effect.fnUntraced(function* ({ as, news }) {
@@ -52,6 +53,9 @@ export const make = Effect.fnUntraced(function* (
     })
   }
 })
+
+/** A timer that fires arms itself again, so without a delay it would fire for ever, and no message could arrive. */
+const minDelay = Duration.millis(1)
 
 /** No schedule ends: a replica that stopped asking would never receive its lost items. */
 const scheduleOf = (timer: Timer, repair: RepairPolicy.RepairPolicy): Schedule.Schedule<unknown> => {

@@ -110,6 +110,19 @@ describe("Replication", () => {
     )
   )
 
+  it.effect("repairs a loss although its policy asks again without a delay", () =>
+    Cluster.run({ size: 2, repair: { ...RepairPolicy.standard, gapAfter: Duration.zero } }, (cluster) =>
+      Effect.gen(function* () {
+        yield* cluster.cut([0], [1])
+        yield* cluster.append(0, 1)
+        yield* Effect.andThen(pass("10 millis"), cluster.heal)
+        yield* cluster.append(0, 2)
+        yield* Effect.sleep("100 millis")
+        assert.deepStrictEqual(Cluster.deliveredOf(cluster.replicas[1]!, "n0"), [1, 2])
+      })
+    )
+  )
+
   it.effect("appends nothing when `append` is called, and one item each time that its effect runs", () =>
     Cluster.run({ size: 2 }, ({ replicas }) =>
       Effect.gen(function* () {
