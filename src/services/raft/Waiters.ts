@@ -1,5 +1,5 @@
 /** The clients that wait for a server, by the numbers of their requests. The set is bounded, and every wait ends. */
-import { Deferred, type Duration, Effect, Exit, HashMap, Option, Ref, Semaphore } from "effect"
+import { Array, Deferred, type Duration, Effect, Exit, HashMap, Option, Order, Ref, Semaphore } from "effect"
 import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 
@@ -8,6 +8,8 @@ export interface Waiters<A> {
   wait(request: Request): Effect.Effect<A, RpcError>
   /** Answers a request, if its client still waits. */
   complete(number: number, answer: Exit.Exit<A, RpcError>): Effect.Effect<void>
+  /** Answers the requests with these numbers and all between them, in order. Most of them may have given up. */
+  completeRange(first: number, last: number, answer: Exit.Exit<A, RpcError>): Effect.Effect<void>
   failAll(error: RpcError): Effect.Effect<void>
 }
 
@@ -55,6 +57,16 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
         ({ number }, exit) => (Exit.hasInterrupts(exit) ? request.giveUp(number) : Effect.void)
       ),
     complete,
+    completeRange: (first, last, exit) => {
+      const completeAll = (numbers: ReadonlyArray<number>) =>
+        Effect.forEach(numbers, (number) => complete(number, exit), { discard: true })
+      // After a long partition, the range has a number for every request that has arrived in all that time.
+      return last - first < maxQueuedRequests
+        ? completeAll(Array.range(first, last))
+        : Effect.flatMap(Ref.get(answers), (waiting) =>
+            completeAll(Array.sort(HashMap.keys(waiting), Order.Number).filter((n) => first <= n && n <= last))
+          )
+    },
     failAll: (error) =>
       Effect.flatMap(Ref.get(answers), (waiting) =>
         Effect.forEach(HashMap.keys(waiting), (number) => complete(number, Exit.fail(error)), { discard: true })

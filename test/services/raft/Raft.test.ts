@@ -4,6 +4,7 @@ import { maxJsonDepth, maxLineLength, maxQueuedRequests } from "../../../src/pro
 import { Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as Raft from "../../../src/services/raft/Raft.ts"
+import * as Server from "../../../src/services/raft/Server.ts"
 import { Storage } from "../../../src/services/Storage.ts"
 import type { StorageLog } from "../../../src/services/storage/LogFile.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
@@ -54,6 +55,12 @@ const inBackground = <A>(effect: Effect.Effect<A>) => Effect.forkChild(effect, {
 const nested = (levels: number) => JSON.parse("[".repeat(levels) + "]".repeat(levels))
 
 const typesOf = (cluster: TestCluster.TestCluster) => cluster.sent.map(({ body }) => body.type)
+
+/** A server that releases reads as if 2^32 earlier ones had been waiting too. */
+const afterManyReads: typeof Server.step = (...input) =>
+  Server.step(...input).map((action) =>
+    action._tag === "Readable" ? { _tag: "Readable", first: -(2 ** 32), last: action.last } : action
+  )
 
 /** Tests of a limit take seconds, so the project `fibers` does not repeat them. */
 const once = { repeats: 0 }
@@ -203,6 +210,14 @@ describe("the clients that wait at a node", () => {
         assert.isUndefined(next.pollUnsafe())
       }),
     once
+  )
+
+  it.effect("get their reads answered after a partition in which billions of reads have given up", () =>
+    Effect.gen(function* () {
+      const { upToDate } = yield* start({ around: Effect.provideService(Raft.StepOfServer, afterManyReads) })
+      const reads = Effect.all([upToDate("n1"), upToDate("n1")], { concurrency: 2 })
+      assert.deepStrictEqual(yield* withTime(reads), ["ok", "ok"])
+    })
   )
 })
 
