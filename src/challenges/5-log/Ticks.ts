@@ -6,7 +6,8 @@
  * time is saved up, so the limit applies to the average rate, and allows bursts.
  *
  * Not guaranteed: unique ticks after a crash if a wall clock was set back, or is more than a second ahead of the
- * others. Such a clock does not stop the cluster.
+ * others. Such a clock does not stop the cluster. Ticks also start again at 0 if all reachable nodes have crashed too,
+ * because none of them knows `since`.
  */
 import { Clock, Effect, Result, Schedule } from "effect"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
