@@ -32,3 +32,9 @@ export const maxAppends: number = 1_000
 
 /** The requests that wait in one queue, such as for a store that does not answer. */
 export const maxQueuedRequests: number = 10_000
+
+/** The requests whose handlers wait, for whatever reason. It leaves room for a full queue and a batch of that size. */
+export const maxWaitingRequests: number = 2 * maxQueuedRequests
+
+/** The calls that one request has in flight, if it needs a call for each of its keys. */
+export const maxCallsOfRequest: number = 1_000

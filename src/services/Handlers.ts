@@ -1,13 +1,20 @@
 /** Server side of a node: dispatches messages to their handlers and answers with the result. */
 import { Cause, Effect, Exit, FiberSet, Option, Ref, Schema, type Scope } from "effect"
 import { isLongerThan } from "../protocol/JsonText.ts"
-import { maxLineLength } from "../protocol/Limits.ts"
+import { maxLineLength, maxWaitingRequests } from "../protocol/Limits.ts"
 import * as Line from "../protocol/Line.ts"
 import type { Message } from "../protocol/Message.ts"
 import type { AnyOneWay, Receiver } from "../protocol/OneWay.ts"
 import { encoder, type Payload, toJson } from "../protocol/Payload.ts"
 import type { AnyRpc } from "../protocol/Rpc.ts"
-import { Crash, MalformedRequest, NotSupported, type RpcError, toBody } from "../protocol/RpcError.ts"
+import {
+  Crash,
+  MalformedRequest,
+  NotSupported,
+  type RpcError,
+  TemporarilyUnavailable,
+  toBody
+} from "../protocol/RpcError.ts"
 import type { Handler } from "../protocol/Rpcs.ts"
 import { explain } from "../protocol/Text.ts"
 import * as Tracing from "./Tracing.ts"
@@ -26,7 +33,8 @@ export interface Handlers {
 
   /**
    * Starts the handler of a message with the call, as a transport expects, and does not wait for it. The returned
-   * effect does what remains, such as refusing a type without a handler. It is usually `Effect.void`.
+   * effect does what remains, such as refusing a type without a handler. It is usually `Effect.void`. While 20,000
+   * handlers are running, a further request is refused with `TemporarilyUnavailable`.
    */
   dispatchUnsafe(message: Message): Effect.Effect<void>
 
@@ -43,6 +51,8 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Handlers, never, Scope.Scope> {
   const running = yield* FiberSet.make<unknown, unknown>()
   const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
+  /** A timeout ends each wait, but only a count bounds how many requests arrive until then. */
+  const isFull = () => running.state._tag === "Open" && running.state.backing.size >= maxWaitingRequests
 
   /** Runs `handler` for each message of a type, and then `finish`, which is not interrupted. */
   const register = Effect.fnUntraced(function* <A, Env>(
@@ -52,7 +62,7 @@ export const make = Effect.fnUntraced(function* (
   ) {
     const runFork = Effect.runForkWith(yield* Effect.context<Env>())
     const start = (message: Message): Effect.Effect<void> => {
-      const work = handler(message)
+      const work = isFull() && !isOneWay ? overloaded : handler(message)
       // Most handlers do not suspend. `Effect.succeed` needs no fiber, and a fiber that has ended needs no tracking.
       if (Exit.isExit(work)) {
         return finish(message, work as Exit.Exit<A, RpcError>)
@@ -99,6 +109,10 @@ export const make = Effect.fnUntraced(function* (
     interruptAll: FiberSet.clear(running)
   }
 })
+
+const overloaded = Effect.failSync(
+  () => new TemporarilyUnavailable({ text: `${maxWaitingRequests} requests are already waiting` })
+)
 
 /** How the messages of one type are handled. */
 interface Route {

@@ -20,8 +20,9 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
    *
    * Incoming chunks may end anywhere, even within a character. Lines have up to 64 Mi characters. A line that is not a
    * message is logged and dropped. Messages that wait while stdout is busy are written together. When too many wait,
-   * stdin is not read until there is room again. Closing the layer's scope writes the waiting messages first, unless
-   * stdout accepts nothing for `Policy.OutputGrace`.
+   * stdin is not read until there is room again, and senders wait too. If 10,000 senders wait behind 16 Mi characters,
+   * a further message is lost, unless it is a reply. Closing the layer's scope writes the waiting messages first,
+   * unless stdout accepts nothing for `Policy.OutputGrace`.
    */
   static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(Transport, StdioTransport.make)
 

@@ -4,7 +4,8 @@ import * as perNode from "../../src/challenges/4-counter/perNode.ts"
 import * as sharedCas from "../../src/challenges/4-counter/published/sharedCas.ts"
 import * as replicated from "../../src/challenges/5-log/further/replicated.ts"
 import * as sharded from "../../src/challenges/5-log/sharded.ts"
-import { maxQueuedRequests, maxRequestLength } from "../../src/protocol/Limits.ts"
+import { find } from "../../src/challenges/registry.ts"
+import { maxCallsOfRequest, maxQueuedRequests, maxRequestLength } from "../../src/protocol/Limits.ts"
 import { encodeMessage } from "../../src/protocol/Line.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../services/replies.ts"
@@ -52,6 +53,23 @@ describe("while the store is silent", () => {
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
       assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
+    })
+  )
+
+  it.effect.each([
+    { strategy: "cas", type: "poll" },
+    { strategy: "primary", type: "poll" },
+    { strategy: "primary", type: "commit_offsets" }
+  ])("a $type of $strategy asks for 1,000 of its keys at a time", ({ strategy, type }) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(find("5b")!.strategies[strategy]!.layer, { nodes: 1 })
+      const offsets = Object.fromEntries(Array.makeBy(maxCallsOfRequest + 1, (index) => [`k${index}`, 0]))
+      yield* cluster.isolate("lin-kv")
+      const reply = yield* Effect.forkChild(cluster.node("n0").ask({ type, offsets }))
+      yield* pass(0)
+      assert.strictEqual(cluster.sent.length, maxCallsOfRequest)
+      yield* cluster.heal
+      assert.strictEqual((yield* withTime(Fiber.join(reply))).type, `${type}_ok`)
     })
   )
 })

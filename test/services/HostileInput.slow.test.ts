@@ -1,18 +1,21 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Layer, Ref, Schema, Sink, Stdio, Stream } from "effect"
+import { Array, Deferred, Duration, Effect, Fiber, Layer, Ref, Schema, Sink, Stdio, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { parseJson } from "../../src/protocol/Json.ts"
+import { maxQueuedRequests, maxWaitingRequests } from "../../src/protocol/Limits.ts"
 import type { Body } from "../../src/protocol/Message.ts"
 import { Echo } from "../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as NodeProgram from "../../src/services/NodeProgram.ts"
+import * as Policy from "../../src/services/Policy.ts"
 import { Transport } from "../../src/services/Transport.ts"
 import * as LogRecorder from "./LogRecorder.ts"
+import { isError } from "./replies.ts"
 import { echo } from "./testChallenges.ts"
 import * as TestNode from "./TestNode.ts"
-import { bytes, open, recording, textInput } from "./TestStdio.ts"
-import { settle, withTime } from "./settle.ts"
+import { brokenPipe, bytes, open, recording, request, textInput } from "./TestStdio.ts"
+import { pass, settle, withTime } from "./settle.ts"
 
 const init = `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}\n`
 
@@ -124,6 +127,24 @@ describe("a node and hostile input", () => {
   )
 })
 
+describe("a node whose handlers wait", () => {
+  it.effect("keeps 20,000 requests, refuses the next without running it, and takes requests again later", () =>
+    Effect.gen(function* () {
+      const released = yield* Deferred.make<void>()
+      let started = 0
+      const node = yield* TestNode.start(
+        Node.serve(Echo.echo, ({ echo }) => (started++, Effect.as(Deferred.await(released), { echo })))
+      )
+      yield* Effect.replicateEffect(node.deliver("c2", "n1", { type: "echo", echo: 1 }), maxWaitingRequests)
+      isError(yield* withTime(node.ask({ type: "echo", echo: 2 }), "100 millis"), 11, "already waiting")
+      assert.strictEqual(started, maxWaitingRequests)
+
+      yield* Effect.andThen(Deferred.succeed(released, undefined), settle)
+      assert.deepInclude(yield* node.ask({ type: "echo", echo: 3 }), { echo: 3 })
+    }).pipe(Effect.provideService(Policy.ShutdownGrace, Duration.zero))
+  )
+})
+
 describe("a node whose stdout is not read", () => {
   it.effect.each(["its input ends", "it is told to stop"])("exits when %s, and logs the consequence", (when) =>
     Effect.gen(function* () {
@@ -186,5 +207,58 @@ describe("a node whose stdout is not read", () => {
       yield* Deferred.succeed(released, undefined)
       yield* Fiber.join(sending)
     })
+  )
+})
+
+/** A transport whose stdout takes the first message and then blocks, with so much behind it that it is overfull. */
+const overfull = Effect.gen(function* () {
+  const output = recording()
+  const released = yield* Deferred.make<void, typeof brokenPipe>()
+  const { close, transport } = yield* open({
+    stdout: Sink.forEach((piece: string | Uint8Array) =>
+      Effect.map(Deferred.await(released), () => output.record(piece))
+    )
+  })
+  yield* Effect.addFinalizer(() => Deferred.succeed(released, undefined))
+  yield* Effect.andThen(transport.send(request(0)), settle)
+  transport.sendUnsafe(request(0, "x".repeat(16 << 20)))
+  /** Lets stdout be read again, and returns how many messages follow those two. */
+  const drain = Deferred.succeed(released, undefined).pipe(
+    Effect.andThen(settle),
+    Effect.andThen(close),
+    Effect.map(() => output.messages().length - 2)
+  )
+  return { drain, released, transport }
+})
+
+describe("a stdout that is overfull", () => {
+  it.effect("keeps no copies of a request that is sent again and again", () =>
+    Effect.gen(function* () {
+      const { drain, transport } = yield* overfull
+      const attempt = Effect.timeoutOption(transport.send(request(1)), "300 millis")
+      yield* Effect.forkChild(Effect.replicateEffect(attempt, 100))
+      yield* Effect.replicateEffect(pass("300 millis"), 99)
+      assert.strictEqual(yield* drain, 1)
+    })
+  )
+
+  it.effect("keeps the messages of 10,000 senders, and drops the next one", () =>
+    Effect.gen(function* () {
+      const { drain, transport } = yield* overfull
+      yield* Effect.forEach(Array.range(1, maxQueuedRequests + 1), (id) =>
+        Effect.forkChild(transport.send(request(id)))
+      )
+      yield* settle
+      assert.strictEqual(yield* drain, maxQueuedRequests)
+    })
+  )
+
+  it.effect("releases its senders when it is closed", () =>
+    Effect.gen(function* () {
+      const { released, transport } = yield* overfull
+      const sending = yield* Effect.forkChild(transport.send(request(1)), { startImmediately: true })
+      yield* Effect.andThen(Deferred.fail(released, brokenPipe), settle)
+      assert.isDefined(sending.pollUnsafe())
+    }).pipe(Effect.provide(LogRecorder.make().layer))
   )
 })

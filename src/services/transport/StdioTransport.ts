@@ -7,13 +7,16 @@ import {
   Fiber,
   Latch,
   MutableRef,
+  Option,
   Queue,
   Result,
   Schedule,
   type Scope,
+  Semaphore,
   Stdio,
   Stream
 } from "effect"
+import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
 import { excerpt, explain } from "../../protocol/Text.ts"
@@ -24,8 +27,20 @@ import type { Connection } from "./Connection.ts"
 export const make: Effect.Effect<Connection, never, Stdio.Stdio | Scope.Scope> = Effect.gen(function* () {
   const stdio = yield* Stdio.Stdio
   const output = yield* makeOutput(stdio)
+  const blocked = yield* Semaphore.make(maxQueuedRequests)
 
+  /**
+   * Replies end when stdin is no longer read, but timers and repeated calls go on. So while stdout is overfull, their
+   * messages wait outside of its queue, where an interruption withdraws them. If too many wait, a message is lost.
+   */
   const send = (message: Message): Effect.Effect<void> =>
+    output.isOverfull() && message.body.in_reply_to === undefined
+      ? Effect.flatMap(
+          blocked.withPermitsIfAvailable(1)(output.awaitRoom),
+          Option.match({ onNone: () => Effect.void, onSome: () => send(message) })
+        )
+      : write(message)
+  const write = (message: Message): Effect.Effect<void> =>
     Result.match(Line.encodeMessage(message), {
       onSuccess: (line) => {
         output.writeUnsafe(line)
@@ -114,7 +129,7 @@ interface Output {
   readonly writeUnsafe: (text: string) => void
   /** Completes when fewer than {@link maxWaiting} characters wait. */
   readonly awaitRoom: Effect.Effect<void>
-  /** Whether so much waits that not even the rest of a chunk of input may be answered. */
+  /** Whether so much waits that not even the rest of a chunk of input may be answered. False once stdout is closed. */
   readonly isOverfull: () => boolean
   readonly awaitClosed: Effect.Effect<void>
 }
@@ -165,7 +180,7 @@ const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.R
       }
     },
     awaitRoom: room.await,
-    isOverfull: () => waiting() >= 16 * maxWaiting,
+    isOverfull: () => waiting() >= 16 * maxWaiting && !room.isOpen(),
     awaitClosed
   }
 })

@@ -8,6 +8,7 @@
  * An acknowledged record is in the store, and survives every crash. Not guaranteed: any request without the store.
  */
 import { Effect, Layer } from "effect"
+import { maxCallsOfRequest } from "../../../protocol/Limits.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka } from "../../../protocol/WorkloadCalls.ts"
 import type { LinKv } from "../../../services/Kv.ts"
@@ -28,7 +29,7 @@ const handlers: Layer.Layer<never, never, RpcServer | SegmentChains | StoredComm
           Object.entries(offsets),
           ([key, from]) =>
             Effect.map(logs.read(key, from, Poll.maxRecordsPerLog), (records) => [key, records] as const),
-          { concurrency: "unbounded" }
+          { concurrency: maxCallsOfRequest }
         )
         return { msgs: Poll.limit(polled) }
       }),

@@ -13,6 +13,7 @@
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
+import { maxCallsOfRequest } from "../../../protocol/Limits.ts"
 import { Crash, type RpcError } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset, type Offsets } from "../../../protocol/WorkloadCalls.ts"
@@ -42,7 +43,7 @@ export const layer = <Store extends LinKv | SeqKv>(
         yield* Effect.forEach(
           Object.entries(offsets),
           ([key, offset]) => commits.update(key, (committed = 0) => Math.max(committed, offset)),
-          { concurrency: "unbounded" }
+          { concurrency: maxCallsOfRequest }
         ).pipe(
           // The store may have taken the other offsets, so the error must not be definite.
           Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error))
@@ -95,7 +96,7 @@ const makeTable = Effect.fnUntraced(function* <V>(
   const compareAndSet = (key: string, from: V, to: V) => Effect.as(store.cas([name, key], from, to), to)
 
   return {
-    readAll: (keys) => Effect.map(Effect.forEach(keys, read, { concurrency: "unbounded" }), Array.getSomes),
+    readAll: (keys) => Effect.map(Effect.forEach(keys, read, { concurrency: maxCallsOfRequest }), Array.getSomes),
     update: Effect.fnUntraced(function* (key, change) {
       const readAndUpdate = store.update([name, key], (current) => change(Option.getOrUndefined(current)))
       const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key), {
