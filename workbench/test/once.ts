@@ -8,8 +8,8 @@ export const once = Effect.fnUntraced(function* <E, R>(
   fill: (folder: string) => Effect.Effect<unknown, E, R>
 ) {
   const fileSystem = yield* FileSystem.FileSystem
-  // The folder of the built program lasts as long as the run.
-  const folder = join(dirname(inject("executable")), name)
+  // The folder around that of the built program lasts as long as the run.
+  const folder = join(dirname(inject("executable")), "..", name)
   const outcome = `${folder}.outcome`
   const publish = Effect.fnUntraced(function* (exit: Exit.Exit<unknown, unknown>) {
     yield* fileSystem.writeFileString(`${outcome}.new`, Exit.isSuccess(exit) ? "" : Cause.pretty(exit.cause))

@@ -12,16 +12,24 @@ declare module "vitest" {
   }
 }
 
-/** Vitest calls this before the first test, and calls the returned function after the last. */
-export const setup = (project: TestProject) =>
+/**
+ * Vitest calls this for one project after the other before the first test, and calls the returned function after the
+ * last. All projects inherit what the root project provides, so only the first call builds.
+ */
+export const setup = ({ vitest }: TestProject) =>
   Effect.gen(function* () {
+    if ("executable" in vitest.getProvidedContext()) {
+      return undefined
+    }
     const fileSystem = yield* FileSystem.FileSystem
     const path = yield* Path.Path
-    const dir = yield* fileSystem.makeTempDirectory({ prefix: "glomers-" })
+    const folder = yield* fileSystem.makeTempDirectory({ prefix: "glomers-" })
+    // Some tests copy the program's folder, so whatever else the tests share goes beside it.
+    const dir = path.join(folder, "program")
     yield* Effect.promise(() => build({ ...config, output: { ...config.output, dir } }))
     const executable = path.join(dir, "glomers.mjs")
     // Maelstrom starts the program itself.
     yield* fileSystem.chmod(executable, 0o755)
-    project.provide("executable", executable)
-    return () => Effect.runPromise(fileSystem.remove(dir, { recursive: true }))
+    vitest.provide("executable", executable)
+    return () => Effect.runPromise(fileSystem.remove(folder, { recursive: true }))
   }).pipe(Effect.provide(NodeServices.layer), Effect.runPromise)
