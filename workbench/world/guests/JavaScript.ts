@@ -57,7 +57,9 @@ const start = (file: string, args: ReadonlyArray<string>, machine: Machine): Gue
   )
   const run = (work: () => unknown) => current.run(loop, () => loop.run(work))
   const modules: NodeModules.NodeModules = NodeModules.make(machine, loop, file, args)
-  const context = Vm.createContext(Object.assign(modules.globals, machine.watcher?.globals))
+  // A realm made from an object would call into Node for every use of a global, even of `JSON` or `undefined`.
+  const context = Vm.createContext(Vm.constants.DONT_CONTEXTIFY)
+  Object.assign(context, modules.globals, machine.watcher?.globals)
   modules.adapt(Vm.runInContext("globalThis", context) as typeof globalThis)
 
   // With a top-level `await`, the main module may still be running when the test ends.
