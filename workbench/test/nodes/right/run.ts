@@ -9,8 +9,14 @@ import * as Guide from "../../../search/Guide.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { type Design, type Fault, faults } from "./designs.ts"
 
-export const searches = ["random", "pct", "guided"] as const
-export type Search = (typeof searches)[number]
+type Search = "random" | "pct" | "guided"
+
+/** The searches that differ under a fault. Without faults to choose from, a guided search makes the runs of `pct`. */
+export const searchesFor = (fault: Fault): ReadonlyArray<Search> =>
+  fault === "none" ? ["random", "pct"] : ["random", "pct", "guided"]
+
+/** A run without faults that has fewer operations shows too little. */
+const fewestOperations = 40
 
 const strict: TestOptions.Settings = {
   nodeCount: 3,
@@ -21,7 +27,7 @@ const strict: TestOptions.Settings = {
   finalReads: true
 }
 
-/** Runs one seed after the other. Returns the number of all operations, and everything that makes a run invalid. */
+/** Runs one seed after the other. Returns everything that makes a run invalid or too short. */
 export const run = Effect.fnUntraced(function* (
   { program: [file, ...args], rate, settings, workload }: Design,
   fault: Fault,
@@ -31,7 +37,6 @@ export const run = Effect.fnUntraced(function* (
   const program = join(import.meta.dirname, "nodes", file)
   const guide = Guide.make("right")
   const problems: Array<string> = []
-  let operations = 0
   for (const seed of seeds) {
     const drawn = TestOptions.make({ ...strict, ...faults[fault], ...settings, rate, seed })
     const { learn, options } =
@@ -41,11 +46,14 @@ export const run = Effect.fnUntraced(function* (
     const record = yield* InProcessTest.run({ program, args }, workloads[workload], options)
     const { anomalies, results, warnings } = judge(workload, options, record, { strict: true })
     learn(search === "guided" ? Guide.reached(record.journal) : [])
-    operations += record.history.length / 2
+    const operations = record.history.length / 2
+    if (fault === "none" && operations < fewestOperations) {
+      problems.push(`seed ${seed}: only ${operations} operations`)
+    }
     // An unknown verdict blames no node: a fault may have lasted for the whole test.
     if (results.validity === false || warnings.length > 0) {
       problems.push(...[...anomalies, ...warnings].map(({ message, name }) => `seed ${seed}: ${name}: ${message}`))
     }
   }
-  return { operations, problems }
+  return problems
 })

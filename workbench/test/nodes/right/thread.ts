@@ -2,15 +2,17 @@
 import { Effect } from "effect"
 import { parentPort, workerData } from "node:worker_threads"
 import type { Design } from "./designs.ts"
-import { run, searches } from "./run.ts"
+import { run, searchesFor } from "./run.ts"
 
 const seeds = ["1", "2", "3"]
 const tests = (workerData as ReadonlyArray<Design>).flatMap((design) =>
-  (["none", ...design.survives] as const).flatMap((fault) => searches.map((search) => ({ design, fault, search })))
+  (["none", ...design.survives] as const).flatMap((fault) =>
+    searchesFor(fault).map((search) => ({ design, fault, search }))
+  )
 )
 
 const problems = Effect.forEach(tests, ({ design, fault, search }) =>
-  Effect.map(run(design, fault, search, seeds), ({ problems }) =>
+  Effect.map(run(design, fault, search, seeds), (problems) =>
     problems.map(
       (problem) => `${design.workload} by ${design.program[1]}, fault: ${fault}, --search ${search}, ${problem}`
     )

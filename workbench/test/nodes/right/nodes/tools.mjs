@@ -1,4 +1,8 @@
 /** Helpers for the nodes of this folder. */
+
+// Every call creates an error in case it fails, and the stack traces of these errors take much of the nodes' time.
+Error.stackTraceLimit = 0
+
 export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis))
 
 /** Tries until it succeeds, with ever longer pauses of random length. */

@@ -43,14 +43,15 @@ let count = 0
 let isLocked = false
 let running = 0
 const locked = new Set()
+const returned = new Set()
 
 const designs = {
   // All keys are one value, changed by compare-and-set. It has the results too, as one without an answer may have been
-  // carried out.
+  // carried out. A node removes the results that it has returned, and the version keeps a late attempt from succeeding.
   "one value in a store": () => (txn) => {
     const name = `${node.id} ${Date.now()} ${++count}`
     return retry(async () => {
-      const from = await read(node, "all", { values: {}, results: {} })
+      const from = await read(node, "all", { version: 0, values: {}, results: {} })
       if (from.results[name] === undefined) {
         const values = { ...from.values }
         const result = execute(
@@ -58,12 +59,13 @@ const designs = {
           (key) => values[key],
           (key, value) => (values[key] = value)
         )
-        const to = { values, results: { ...from.results, [name]: result } }
+        const needed = Object.entries(from.results).filter(([other]) => !returned.has(other))
+        const to = { version: from.version + 1, values, results: { ...Object.fromEntries(needed), [name]: result } }
         await node.call("lin-kv", { type: "cas", key: "all", from, to, create_if_not_exists: true })
         return result
       }
       return from.results[name]
-    })
+    }).finally(() => returned.add(name))
   },
 
   "a lock that does not wait": () =>
