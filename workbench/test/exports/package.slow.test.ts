@@ -136,7 +136,7 @@ describe("the package", () => {
       Effect.gen(function* () {
         const { folder } = yield* Project
         assert.match(
-          yield* run(folder, "node_modules/.bin/vitest", "run", "--exclude", "written/**"),
+          yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
           /Tests .*14 passed/
         )
       })
@@ -229,7 +229,9 @@ describe("the package", () => {
         const lastStep = manifest.scripts.prepack.split(" && ").at(-1)!
         yield* runWith({ npm_command: "publish" }, `${folder}/package`, "sh", "-c", lastStep)
         yield* run(`${folder}/package`, "npm", "pack", "--ignore-scripts", "--pack-destination", folder)
-        yield* run(folder, "npm", ...install, "--global", "--prefix", "global", `./glomers-${manifest.version}.tgz`)
+        // The command needs no peers.
+        const global = ["--global", "--prefix", "global", "--legacy-peer-deps"]
+        yield* run(folder, "npm", ...install, ...global, `./glomers-${manifest.version}.tgz`)
         yield* run(folder, "global/bin/glomers", "init", "1", "written", "--lang", "ts")
         const written = JSON.parse(yield* fileSystem.readFileString(`${folder}/written/package.json`))
         assert.strictEqual(written.dependencies.glomers, `^${manifest.version}`)
@@ -260,14 +262,15 @@ const installedFrom = Effect.fnUntraced(function* (origin: string, peers: Readon
     assert.include(yield* on("sh", "-c", "node echo.mjs < input"), '"echo":"hello"')
   }
 
-  const table = yield* on24("npx", "--no", "glomers", "test", "all")
+  // The test of README runs the same program with the official flags, which takes a minute.
+  const table = yield* on24("npx", "--no", "glomers", "test", "all", "--time-limit", "2", "--rate", "100")
   assert.includeMembers(
     Array.from(table.matchAll(/^(\S+) .* valid /gm), ([, id]) => id),
     officialChallenges.map(({ id }) => id),
     table
   )
   // On Node 20, the command continues on the Node 24 that the project has.
-  yield* on20("npm", ...install, "node@24")
+  yield* fileSystem.symlink(`${process.cwd()}/node_modules/node`, `${folder}/node_modules/node`)
   assert.match(yield* on20("npx", "--no", "glomers", "test", "3b", "--time-limit", "2"), /^3b .* valid /m)
 
   yield* on20("npx", "--no", "glomers", "init", "3b", "written", "--lang", "ts")
