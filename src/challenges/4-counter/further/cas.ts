@@ -13,7 +13,7 @@
  * Not guaranteed: availability. Two round trips to the store may take longer than a client waits, if a hop takes a
  * second or many messages are lost.
  */
-import { Effect, HashMap, type Layer, Option, Ref, Schedule, Schema } from "effect"
+import { Effect, type Layer, Option, Schedule, Schema } from "effect"
 import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
 import type { RpcError } from "../../../protocol/RpcError.ts"
@@ -36,19 +36,18 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | N
 
       const additions = yield* GroupCommit.bounded({
         run: Effect.fnUntraced(function* (deltas: ReadonlyArray<number>) {
-          /** The outcome of each addition, by the name of the compare-and-set that would apply it. */
-          const outcomes = yield* Ref.make(HashMap.empty<string, ReadonlyArray<Delta.Total>>())
+          // An attempt is named after its batch and the total that it starts from, which decides the outcomes.
+          const batch = `${yield* nextId} from `
           const attempt = Effect.gen(function* () {
             const stored = yield* totals.readOption(key)
             const current = Option.getOrElse(stored, () => initial)
             // An earlier attempt was applied if the store names it as the latest of this node.
-            const applied = HashMap.get(yield* Ref.get(outcomes), current.newest[node.id] ?? "")
-            if (Option.isSome(applied)) {
-              return applied.value
+            const latest = current.newest[node.id]
+            if (latest?.startsWith(batch) === true) {
+              return Delta.addAll(kind, Number(latest.slice(batch.length)), deltas)[1]
             }
             const [total, outcome] = Delta.addAll(kind, current.total, deltas)
-            const name = yield* nextId
-            yield* Ref.update(outcomes, HashMap.set(name, outcome))
+            const name = `${batch}${current.total}`
             const next = { total, newest: { ...current.newest, [node.id]: name } }
             yield* Option.isNone(stored) ? totals.createIfNotExists(key, next) : totals.cas(key, current, next)
             return outcome
