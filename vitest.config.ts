@@ -31,7 +31,8 @@ const docs = "workbench/test/docs/docs.test.ts"
 /** The workbench's tests that simulate little or nothing. `npm test` runs them beside the tests of the solutions. */
 const quick = [
   "workbench/test/architecture.test.ts",
-  "workbench/test/{data,docs,plan,record,workloads}/**/!(TestPlan).test.ts",
+  "workbench/test/{data,docs,plan,record}/**/!(TestPlan).test.ts",
+  "workbench/test/workloads/CustomWorkload.test.ts",
   "workbench/test/cli/**/{surface,maelstromPage}.test.ts",
   "examples/!(account|bank).test.ts"
 ]
