@@ -10,6 +10,7 @@ import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
 import { type RpcError, Timeout } from "../protocol/RpcError.ts"
 import type { DurabilityLevel } from "./Durability.ts"
 import { StorageError } from "./storage/StorageError.ts"
+import { whileUnavailable } from "./whileUnavailable.ts"
 
 /**
  * How long a call waits for its reply before it fails with `Timeout`. Two round trips with a second per hop, the
@@ -78,8 +79,7 @@ export const ReadRetry = Context.Reference<Schedule.Schedule<unknown, RpcError>>
     Schedule.exponential("10 millis").pipe(
       Schedule.jittered,
       Schedule.upTo({ duration: "3 seconds" }),
-      Schedule.setInputType<RpcError>(),
-      Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
+      whileUnavailable
     )
 })
 

@@ -16,6 +16,7 @@ import * as Incarnation from "../../services/Incarnation.ts"
 import { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
 import type { Decision, OwnLog, Shared } from "../../services/replication/Replicated.ts"
+import { whileUnavailable } from "../../services/whileUnavailable.ts"
 import type { LamportOrder } from "./LamportOrder.ts"
 
 /**
@@ -68,11 +69,7 @@ export const isTooEarly = (since: Incarnation.Incarnation, tick: number, now: nu
   return waitMillis > 0 && waitMillis <= maxSkewMillis
 }
 
-const whileTooEarly = Schedule.exponential("1 millis").pipe(
-  Schedule.upTo({ times: 11 }),
-  Schedule.setInputType<RpcError>(),
-  Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
-)
+const whileTooEarly = Schedule.exponential("1 millis").pipe(Schedule.upTo({ times: 11 }), whileUnavailable)
 
 /** The start time of an incarnation is rounded down to a multiple of this. */
 const resolutionMillis = 10

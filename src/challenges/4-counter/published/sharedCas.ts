@@ -23,6 +23,7 @@ import { Counter } from "../../../protocol/WorkloadCalls.ts"
 import { SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
 import * as Policy from "../../../services/Policy.ts"
+import { whileUnavailable } from "../../../services/whileUnavailable.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
@@ -88,10 +89,7 @@ const Add = Rpc.make("count", { request: { delta: Schema.Int } })
 const untilAcknowledged = Schedule.spaced("2 seconds")
 
 /** A peer that refuses an addition has not counted it. */
-const whileRefused = untilAcknowledged.pipe(
-  Schedule.setInputType<RpcError>(),
-  Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
-)
+const whileRefused = untilAcknowledged.pipe(whileUnavailable)
 
 /** Fails if there is no room for a further addition among these. */
 const admit = (additions: FiberSet.FiberSet<unknown, RpcError>): Effect.Effect<void, TemporarilyUnavailable> =>

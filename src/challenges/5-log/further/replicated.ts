@@ -18,7 +18,7 @@
 import { Effect, Layer, Option, Result, Schedule, Schema } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
-import { type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
+import { TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
 import { Durability } from "../../../services/Durability.ts"
@@ -31,6 +31,7 @@ import * as Topology from "../../../services/replication/Topology.ts"
 import type { Storage } from "../../../services/Storage.ts"
 import type { StorageError } from "../../../services/storage/StorageError.ts"
 import type { Timers } from "../../../services/Timers.ts"
+import { whileUnavailable } from "../../../services/whileUnavailable.ts"
 import { Ownership, rendezvous } from "../Ownership.ts"
 import * as Startup from "../Startup.ts"
 import * as Topics from "../Topics.ts"
@@ -95,11 +96,7 @@ const Forward = Rpc.make("forward_send", {
 })
 
 /** An owner refuses sends while it starts. This schedule lasts longer than that usually takes. */
-const whileRefused = Schedule.spaced("100 millis").pipe(
-  Schedule.upTo({ times: 3 }),
-  Schedule.setInputType<RpcError>(),
-  Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
-)
+const whileRefused = Schedule.spaced("100 millis").pipe(Schedule.upTo({ times: 3 }), whileUnavailable)
 
 /**
  * The maximum number of an owner's items that no peer has reported. A crash loses no more than these, so an owner skips
