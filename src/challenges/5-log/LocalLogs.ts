@@ -4,7 +4,6 @@ import { isList } from "../../protocol/Json.ts"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import type { Offsets } from "../../protocol/WorkloadCalls.ts"
 import type { Storage } from "../../services/Storage.ts"
-import * as Backpressure from "../../services/storage/Backpressure.ts"
 import * as StateJournal from "../../services/storage/StateJournal.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Entry } from "./OffsetTree.ts"
@@ -58,15 +57,12 @@ export class LocalLogs extends Context.Service<
       /** Decides on a result and perhaps a change, which is applied and recorded. */
       const step = <A>(decide: () => readonly [A, Option.Option<Change>]): Effect.Effect<A, RpcError> =>
         Effect.flatten(
-          journal.appendIf((): readonly [Effect.Effect<A, RpcError>, Option.Option<Change>] => {
-            const [result, change] = decide()
-            if (Option.isSome(change)) {
-              if (!journal.hasRoomUnsafe()) {
-                return [Backpressure.refuse, Option.none()]
-              }
-              apply(change.value)
+          journal.appendIf(() => {
+            const decision = StateJournal.withAnswer(journal, decide())
+            if (Option.isSome(decision[1])) {
+              apply(decision[1].value)
             }
-            return [Effect.mapEager(journal.durable, () => result), change]
+            return decision
           })
         )
       const read = <A>(get: () => A): Effect.Effect<A, RpcError> => Effect.tap(Effect.sync(get), journal.durable)

@@ -14,7 +14,7 @@ export interface StateJournal<A> {
    */
   appendIf<B>(decide: () => readonly [result: B, change: Option.Option<A>]): Effect.Effect<B>
 
-  /** Whether the disk keeps up, see `Backpressure`. If it does not, `decide` should refuse a change. */
+  /** Whether the disk keeps up, see `Backpressure`. If it does not, {@link withAnswer} refuses a change. */
   hasRoomUnsafe(): boolean
 
   /**
@@ -24,6 +24,18 @@ export interface StateJournal<A> {
    */
   readonly durable: Effect.Effect<void, RpcError>
 }
+
+/**
+ * Replaces the result of a decision by the effect that answers the client. That effect waits until the journal is
+ * durable. If there is no room for the change, the change is dropped, and the effect refuses the request.
+ */
+export const withAnswer = <B, A>(
+  journal: Pick<StateJournal<A>, "durable" | "hasRoomUnsafe">,
+  [result, change]: readonly [result: B, change: Option.Option<A>]
+): readonly [answer: Effect.Effect<B, RpcError>, change: Option.Option<A>] =>
+  Option.isNone(change) || journal.hasRoomUnsafe()
+    ? [Effect.mapEager(journal.durable, () => result), change]
+    : [Backpressure.refuse, Option.none()]
 
 /** Records nothing. Everything is durable at once. */
 const inMemory: StateJournal<unknown> = {
