@@ -242,7 +242,7 @@ export const version = (replica: Replica): VersionVector =>
 export const restarts = ({ logs, own, self }: Replica): number =>
   logs.all.filter(({ node }, position) => node === self && !own.includes(position)).length
 
-/** The earliest incarnation of any node that this replica knows of. */
+/** The lowest incarnation among the logs of this replica, including closed logs. */
 export const since = ({ logs }: Replica): Incarnation =>
   logs.all.reduce((earliest, { incarnation }) => Math.min(earliest, incarnation), Infinity)
 

@@ -38,6 +38,7 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Backpressure, never, Scope.Scope> {
   const max = yield* MaxUnwritten
   const inBackground = yield* FiberHandle.makeRuntime<never>()
+  // Not `Ref`s: a state machine counts and checks within its step. Both numbers stay in this function.
   const counted = MutableRef.make(0)
   const written = MutableRef.make(0)
 
