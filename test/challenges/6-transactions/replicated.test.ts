@@ -1,19 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Layer } from "effect"
+import { Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/6-transactions/replicated.ts"
+import { clockAhead } from "../../services/clockAhead.ts"
 import { pass } from "../../services/settle.ts"
 import * as TestCluster from "../../services/TestCluster.ts"
 import { read, write } from "./transact.ts"
 
 /** A wall clock that is an hour ahead. */
-const ahead = Layer.effect(
-  Clock.Clock,
-  Effect.map(Clock.Clock, (clock) => ({
-    ...clock,
-    currentTimeMillis: Effect.map(clock.currentTimeMillis, (millis) => millis + 3_600_000)
-  }))
-)
+const ahead = clockAhead(3_600_000)
 
 describe("replicated transactions", () => {
   it.effect("stay available in a partition, and converge on whole transactions after it and a restart", () =>

@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Clock, Effect, Layer } from "effect"
+import { Array, Effect, Layer } from "effect"
 import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
 import { append, availableAppend } from "../../../src/challenges/append/challenge.ts"
 import { layer } from "../../../src/challenges/append/leaderless.ts"
 import { maxAppends } from "../../../src/protocol/Limits.ts"
 import { fnv1a } from "../../../src/services/replication/hash.ts"
+import { clockAhead } from "../../services/clockAhead.ts"
 import { storedLog } from "../../services/raft/storedLog.ts"
 import { isError } from "../../services/replies.ts"
 import { pass, withTime } from "../../services/settle.ts"
@@ -123,13 +124,7 @@ describe.each(Object.keys(append.strategies))("strictly serializable lists: %s",
   )
 })
 
-const centuryAhead = Layer.effect(
-  Clock.Clock,
-  Effect.map(Clock.Clock, (clock) => ({
-    ...clock,
-    currentTimeMillis: Effect.map(clock.currentTimeMillis, (millis) => millis + Date.UTC(2070, 0))
-  }))
-)
+const centuryAhead = clockAhead(Date.UTC(2070, 0))
 
 describe("totally available lists", () => {
   it.effect("accept the maximum number of appends in a transaction, refuse one more, and lose none", () =>
