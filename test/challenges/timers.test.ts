@@ -11,7 +11,7 @@ import * as TestNode from "../services/TestNode.ts"
 
 /** A replacement of `Timers` that notes the name of each timer that fires, and never starts the timer `stopped`. */
 const watchTimers = Effect.fnUntraced(function* (stopped?: string) {
-  const standard = yield* Timers
+  const standard = yield* Effect.provide(Timers, Timers.layer)
   const fired = new Set<string>()
   const settings = Layer.succeed(Timers, {
     recur: (name, schedule, effect) =>
@@ -24,7 +24,7 @@ const watchTimers = Effect.fnUntraced(function* (stopped?: string) {
           )
   })
   return { fired, settings }
-}, Effect.provide(Timers.layer))
+})
 
 describe("a replacement of Timers", () => {
   it.effect("decides when the counter writes its additions", () =>
