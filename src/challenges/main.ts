@@ -4,7 +4,7 @@
  *
  * Node 22.18 and later run this file as it is. `glomers node` starts the same nodes from a build, also on Node 20.
  */
-import * as NodeProcess from "../services/NodeProcess.ts"
+import * as NodeProcess from "../services/node/NodeProcess.ts"
 import { findStrategy } from "./Challenge.ts"
 import { find, ids } from "./registry.ts"
 

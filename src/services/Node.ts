@@ -8,12 +8,12 @@ import type { AnyRpc, Reply, Request } from "../protocol/Rpc.ts"
 import { Crash, type RpcError } from "../protocol/RpcError.ts"
 import { type Handler, RpcServer } from "../protocol/Rpcs.ts"
 import { explain } from "../protocol/Text.ts"
-import type { Handlers } from "./Handlers.ts"
-import { type CallOptions, errorOf, type PendingCalls } from "./PendingCalls.ts"
+import type { Handlers } from "./node/Handlers.ts"
+import { type CallOptions, errorOf, type PendingCalls } from "./node/PendingCalls.ts"
 import * as Tracing from "./Tracing.ts"
 import type { Connection } from "./transport/Connection.ts"
 
-export type { CallOptions } from "./PendingCalls.ts"
+export type { CallOptions } from "./node/PendingCalls.ts"
 
 /**
  * The current node. Requests of clients are handled by the `toLayer` of a group of RPCs. For calls between nodes, use

@@ -8,7 +8,7 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
 import { type RpcError, Timeout } from "../protocol/RpcError.ts"
-import type { DurabilityLevel } from "./Durability.ts"
+import type { DurabilityLevel } from "./storage/Durability.ts"
 import { StorageError } from "./storage/StorageError.ts"
 import { whileUnavailable } from "./whileUnavailable.ts"
 

@@ -2,10 +2,10 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Logger } from "effect"
 import { challenges } from "../../src/challenges/registry.ts"
-import { Durability } from "../../src/services/Storage.ts"
-import { Storage, StorageOfNode } from "../../src/services/Storage.ts"
+import { Durability } from "../../src/services/storage/Storage.ts"
+import { Storage, StorageOfNode } from "../../src/services/storage/Storage.ts"
 import * as TestNode from "../services/TestNode.ts"
-import type { TestBody } from "../../src/services/Transport.ts"
+import type { TestBody } from "../../src/services/transport/Transport.ts"
 
 /** Asks a node that starts with a copy of these files. */
 const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {

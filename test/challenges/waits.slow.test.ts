@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import type { WorkloadName } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
-import type { TestBody } from "../../src/services/Transport.ts"
+import type { TestBody } from "../../src/services/transport/Transport.ts"
 import { pass } from "../services/settle.ts"
 import * as TestCluster from "../services/TestCluster.ts"
 

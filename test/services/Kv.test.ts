@@ -8,7 +8,7 @@ import * as Policy from "../../src/services/Policy.ts"
 import { counters, increment, sentOf } from "./counters.ts"
 import * as TestNode from "./TestNode.ts"
 import * as TestStore from "./TestStore.ts"
-import type { TestPeer } from "../../src/services/Transport.ts"
+import type { TestPeer } from "../../src/services/transport/Transport.ts"
 import { settle } from "./settle.ts"
 
 const unanswered: TestPeer = () => Effect.undefined

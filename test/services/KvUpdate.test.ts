@@ -6,7 +6,7 @@ import { LinKv } from "../../src/services/Kv.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import { counters, increment, sentOf } from "./counters.ts"
 import * as TestStore from "./TestStore.ts"
-import type { TestPeer } from "../../src/services/Transport.ts"
+import type { TestPeer } from "../../src/services/transport/Transport.ts"
 import { settle } from "./settle.ts"
 
 describe("Kv.update", () => {

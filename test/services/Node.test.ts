@@ -8,7 +8,7 @@ import type { RpcError } from "../../src/protocol/RpcError.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import * as TestNode from "./TestNode.ts"
-import type { TestBody, TestPeer } from "../../src/services/Transport.ts"
+import type { TestBody, TestPeer } from "../../src/services/transport/Transport.ts"
 import { settle } from "./settle.ts"
 
 const n2 = NodeId.make("n2")

@@ -1,6 +1,6 @@
 /** A disk in memory, which loses in a crash what was not synced. */
 import { Effect, FileSystem, Latch, Layer, PlatformError } from "effect"
-import { Storage } from "../../src/services/Storage.ts"
+import { Storage } from "../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../src/services/storage/StorageError.ts"
 
 export interface TestDisk {

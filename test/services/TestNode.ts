@@ -1,8 +1,8 @@
 /** The test node of the package, with Maelstrom's stores, which `peers` play. */
 import { Context, Deferred, Effect, Layer, type Scope } from "effect"
-import * as NodeProgram from "../../src/services/NodeProgram.ts"
-import type { Services } from "../../src/services/NodeProgram.ts"
-import * as Public from "../../src/services/TestNode.ts"
+import * as NodeProgram from "../../src/services/node/NodeProgram.ts"
+import type { Services } from "../../src/services/node/NodeProgram.ts"
+import * as Public from "../../src/services/node/TestNode.ts"
 
 export type TestNode<E = never> = Public.TestNode<E>
 

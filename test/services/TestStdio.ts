@@ -2,7 +2,7 @@ import { Context, Effect, Exit, Layer, Scope, Sink, Stdio, Stream } from "effect
 import { type PlatformError, systemError } from "effect/PlatformError"
 import { type Message, MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { Transport } from "../../src/services/Transport.ts"
+import { Transport } from "../../src/services/transport/Transport.ts"
 
 interface Pipes {
   readonly stdin?: Stream.Stream<Uint8Array, PlatformError>

@@ -1,6 +1,6 @@
 import { Effect, type Schema } from "effect"
 import { canonicalText } from "../../src/protocol/Json.ts"
-import type { TestBody, TestPeer } from "../../src/services/Transport.ts"
+import type { TestBody, TestPeer } from "../../src/services/transport/Transport.ts"
 
 /** A linearizable key-value service for all nodes. */
 export interface TestStore {

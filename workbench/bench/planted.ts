@@ -7,7 +7,7 @@
 import { Array as Arr, Clock, Console, Duration, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import { planOf as explorationOf, usualGaps } from "../cli/commands/explore/exploreChallenge.ts"
-import type { NodeLayer } from "../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
 import * as Text from "../plan/Text.ts"
 import { explore } from "../search/explore.ts"
 import { type Bug, bugs } from "../test/nodes/broken/planted.ts"

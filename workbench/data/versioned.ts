@@ -1,6 +1,6 @@
 /** Reads and writes JSON that names its `StoredFormat`. */
 import { Effect, Option, Schema, SchemaGetter, SchemaIssue } from "effect"
-import { of, refusal, type StoredFormat } from "../../src/services/StoredFormat.ts"
+import { of, refusal, type StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 
 /** Why a JSON text cannot be read as `expected`. Undefined if it can, or if it does not name its format. */
 export const refusalOfText = (expected: StoredFormat, text: string): string | undefined =>

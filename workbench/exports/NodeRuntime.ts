@@ -1,7 +1,7 @@
 /** Runs a node as the main program of a Node.js process. Only this module needs the package `@effect/platform-node`. */
 import type { Layer } from "effect"
 import type { Node } from "../../src/services/Node.ts"
-import type { NodeLayer, Stores } from "../../src/services/NodeProgram.ts"
+import type { NodeLayer, Stores } from "../../src/services/node/NodeProgram.ts"
 
 /**
  * Runs a node on this process's stdin and stdout until its input ends, as Maelstrom and `glomers test --bin` expect it.
@@ -13,5 +13,5 @@ import type { NodeLayer, Stores } from "../../src/services/NodeProgram.ts"
  */
 export const runMain = <E>(behaviour: NodeLayer<E>, stores?: Layer.Layer<Stores, never, Node>): void => {
   // Loaded on demand, so that tests of nodes do not need the platform.
-  void import("../../src/services/NodeProcess.ts").then((program) => program.runMain(behaviour, stores))
+  void import("../../src/services/node/NodeProcess.ts").then((program) => program.runMain(behaviour, stores))
 }

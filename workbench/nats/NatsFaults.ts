@@ -8,7 +8,7 @@ import { Context, Duration, Effect, Fiber, Option, Queue, Random, Result, Schema
 import { Init, type Message } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { encodeMessage } from "../../src/protocol/Line.ts"
-import { Transport } from "../../src/services/Transport.ts"
+import { Transport } from "../../src/services/transport/Transport.ts"
 import { type ClusterName, subject } from "./NatsCluster.ts"
 import { Nats, type NatsError } from "./Nats.ts"
 import * as Parts from "./Parts.ts"

@@ -1,6 +1,6 @@
 /** Errors that end a command. */
 import { PlatformError, Runtime, Schema } from "effect"
-import { describe } from "../../src/services/Files.ts"
+import { describe } from "../../src/services/storage/Files.ts"
 
 /** The exit code of a command that cannot run. */
 export const exitCode = 2

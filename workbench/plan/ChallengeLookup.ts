@@ -4,7 +4,7 @@ import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
 import { defaultStrategy, findStrategy } from "../../src/challenges/Challenge.ts"
 import { challenges, find, ids } from "../../src/challenges/registry.ts"
 import { officialChallenges, usesDurability } from "./Challenges.ts"
-import type { DurabilityLevel } from "../../src/services/Storage.ts"
+import type { DurabilityLevel } from "../../src/services/storage/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 
 /**

@@ -3,7 +3,7 @@
  * threads. A challenge and a strategy are only names here.
  */
 import { Schema } from "effect"
-import { DurabilityLevel } from "../../src/services/Storage.ts"
+import { DurabilityLevel } from "../../src/services/storage/Storage.ts"
 import { Limits } from "../run/Figures.ts"
 import { TestOptions } from "../run/TestOptions.ts"
 import { WorkloadName } from "../workloads/Workloads.ts"

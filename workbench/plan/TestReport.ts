@@ -3,7 +3,7 @@
  * the run without a verdict.
  */
 import { Predicate, Runtime, Schema, SchemaGetter } from "effect"
-import type { StoredFormat } from "../../src/services/StoredFormat.ts"
+import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 import { versioned } from "../data/versioned.ts"
 import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"

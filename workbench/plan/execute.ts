@@ -1,7 +1,7 @@
 /** Runs the test of a plan, whatever its nodes are, and judges the record that it leaves. */
 import { Context, Effect, Layer } from "effect"
-import { withAborts } from "../../src/challenges/6-transactions/AbortRate.ts"
-import { Durability } from "../../src/services/Storage.ts"
+import { withAborts } from "../../src/challenges/shared/AbortRate.ts"
+import { Durability } from "../../src/services/storage/Storage.ts"
 import { idleFaults } from "../record/FaultsInForce.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"

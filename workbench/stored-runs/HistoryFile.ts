@@ -3,7 +3,7 @@
  * `.zst`.
  */
 import { Effect, FileSystem, PlatformError, Predicate, Record, Result, Schema, Stream } from "effect"
-import * as Files from "../../src/services/Files.ts"
+import * as Files from "../../src/services/storage/Files.ts"
 import { printable, truncate } from "../data/DisplayText.ts"
 import { GrowingLists, ListText, type Prefix, prefixOf, withPrefix } from "../data/GrowingList.ts"
 import * as Edn from "../data/Edn.ts"

@@ -1,6 +1,6 @@
 /** Reads a history for the checker of a workload, and refuses a history that the checker would misread. */
 import { Effect, Option, Path, Predicate, Result } from "effect"
-import { textOf } from "../../src/services/Files.ts"
+import { textOf } from "../../src/services/storage/Files.ts"
 import { truncate } from "../data/DisplayText.ts"
 import * as Edn from "../data/Edn.ts"
 import { canonical, same } from "../data/JsonValue.ts"

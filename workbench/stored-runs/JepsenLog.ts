@@ -2,7 +2,7 @@
 import { Effect, FileSystem, Option, Path, Record, Struct } from "effect"
 import { find as findChallenge } from "../../src/challenges/registry.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
-import { textOf } from "../../src/services/Files.ts"
+import { textOf } from "../../src/services/storage/Files.ts"
 import { CannotRun } from "../plan/CannotRun.ts"
 import { limitsUnderMaelstrom } from "../plan/Challenges.ts"
 import * as Arguments from "../plan/test-flags/Arguments.ts"

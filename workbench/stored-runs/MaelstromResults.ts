@@ -1,6 +1,6 @@
 /** Reads Maelstrom's verdict from `results.edn`. */
 import { Effect, type FileSystem, Option, Predicate, Result, Schema } from "effect"
-import { textOf } from "../../src/services/Files.ts"
+import { textOf } from "../../src/services/storage/Files.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Edn from "../data/Edn.ts"

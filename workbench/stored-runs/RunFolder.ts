@@ -9,7 +9,7 @@
  * `history.jsonl.zst` and `messages.jsonl.zst`, and `history.txt` has only the lengths of lists.
  */
 import { Clock, DateTime, Effect, FileSystem, Function, Path } from "effect"
-import { makeFolders } from "../../src/services/Files.ts"
+import { makeFolders } from "../../src/services/storage/Files.ts"
 import { prefixOf } from "../data/GrowingList.ts"
 import * as HistoryFile from "./HistoryFile.ts"
 import * as LineFile from "./LineFile.ts"

@@ -7,7 +7,7 @@ import { Effect, FileSystem, Option, Order, Path, Result, Schema, Struct } from 
 import type { Command } from "effect/cli"
 import { find as findChallenge } from "../../src/challenges/registry.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
-import * as StoredFormat from "../../src/services/StoredFormat.ts"
+import * as StoredFormat from "../../src/services/storage/StoredFormat.ts"
 import { refusalOfText } from "../data/versioned.ts"
 import { CannotRun, cannotRun, orMissing } from "../plan/CannotRun.ts"
 import { historyOptions, type UsualFlags } from "../plan/test-flags/TestFlags.ts"

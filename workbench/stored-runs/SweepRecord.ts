@@ -5,8 +5,8 @@
  * in `failing.jsonl`.
  */
 import { Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
-import { textOf } from "../../src/services/Files.ts"
-import type { StoredFormat } from "../../src/services/StoredFormat.ts"
+import { textOf } from "../../src/services/storage/Files.ts"
+import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { seedOf, TestPlan } from "../plan/TestPlan.ts"

@@ -3,8 +3,8 @@ import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
-import * as sequential from "./further/sequential.ts"
-import * as snowflake from "./further/snowflake.ts"
+import * as sequential from "./published/sequential.ts"
+import * as snowflake from "./published/snowflake.ts"
 import * as uuid from "./published/uuid.ts"
 
 /** 2: three nodes, totally available during partitions. */

@@ -11,7 +11,7 @@
 import { Effect, type Layer } from "effect"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { UniqueIds } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/Incarnation.ts"
+import { idGenerator } from "../../services/shared/Incarnation.ts"
 import type { Node } from "../../services/Node.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node> = UniqueIds.toLayer(

@@ -4,7 +4,7 @@ import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { Broadcast } from "../../protocol/WorkloadCalls.ts"
 import type { Replicated } from "../../services/replication/Replicated.ts"
 import * as Topology from "../../services/replication/Topology.ts"
-import * as GrowOnlySet from "./GrowOnlySet.ts"
+import * as GrowOnlySet from "../shared/GrowOnlySet.ts"
 
 /** The values that this node knows. `Durability` determines when a value is acknowledged and shown to readers. */
 export class Values extends Context.Service<Values, Replicated<GrowOnlySet.GrowOnlySet, Schema.Json>>()(

@@ -7,9 +7,9 @@ import type { RpcServer } from "../../protocol/Rpcs.ts"
 import type { Node } from "../../services/Node.ts"
 import * as Replicated from "../../services/replication/Replicated.ts"
 import * as Topology from "../../services/replication/Topology.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
-import * as GrowOnlySet from "./GrowOnlySet.ts"
+import * as GrowOnlySet from "../shared/GrowOnlySet.ts"
 import { handlers, Values } from "./Values.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage> = Layer.provide(handlers, [

@@ -1,7 +1,7 @@
 /** A total under a key of a store that only one node writes, even across its restarts. */
 import { Clock, Effect, Schema } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
-import * as Incarnation from "../../services/Incarnation.ts"
+import * as Incarnation from "../../services/shared/Incarnation.ts"
 import type { Collection } from "../../services/Kv.ts"
 
 /**

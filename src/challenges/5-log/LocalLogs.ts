@@ -3,12 +3,12 @@ import { Context, Effect, Layer, Option, type Schema } from "effect"
 import { isList } from "../../protocol/Json.ts"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import type { Offsets } from "../../protocol/WorkloadCalls.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import * as StateJournal from "../../services/storage/StateJournal.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Entry } from "./OffsetTree.ts"
-import * as Poll from "./Poll.ts"
-import { Change } from "./Topics.ts"
+import type { Entry } from "../shared/OffsetTree.ts"
+import * as Poll from "../shared/Poll.ts"
+import { Change } from "../shared/Topics.ts"
 
 /** Each operation is one step, and returns once the state that it saw is as safe as `Durability` requires. */
 export class LocalLogs extends Context.Service<

@@ -3,10 +3,10 @@ import { Schema } from "effect"
 import { isList, Json } from "../../protocol/Json.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
-import { Incarnation } from "../../services/Incarnation.ts"
+import { Incarnation } from "../../services/shared/Incarnation.ts"
 import type { Mergeable } from "../../services/replication/Replicated.ts"
-import * as LamportOrder from "./LamportOrder.ts"
-import * as Topics from "./Topics.ts"
+import * as LamportOrder from "../shared/LamportOrder.ts"
+import * as Topics from "../shared/Topics.ts"
 
 export interface OrderedTopics {
   /** All records that have arrived. Only those below the horizon of `order` may be shown. */

@@ -2,7 +2,7 @@
 import { Context, Effect, Layer } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { Node } from "../../services/Node.ts"
-import { fnv1a, murmurMix } from "../../services/replication/hash.ts"
+import { fnv1a, murmurMix } from "../../services/shared/hash.ts"
 
 /** Returns the owner of a log. All nodes compute the same owner, without messages. */
 export type OwnerOf = (key: string) => NodeId

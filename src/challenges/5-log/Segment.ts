@@ -2,7 +2,7 @@
 import { HashMap, Option, Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import { Offsets } from "../../protocol/WorkloadCalls.ts"
-import * as Topics from "./Topics.ts"
+import * as Topics from "../shared/Topics.ts"
 
 /** The key of a log, a record, and the id of its send, which identifies duplicates. */
 export const Send = Schema.Tuple([Schema.String, Json, Schema.String])

@@ -17,13 +17,13 @@
 import { Array, Chunk, Effect, Option, Ref, Schedule, Schema, Stream } from "effect"
 import { MalformedRequest, type RpcError } from "../../protocol/RpcError.ts"
 import type { Offsets } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/Incarnation.ts"
+import { idGenerator } from "../../services/shared/Incarnation.ts"
 import { LinKv, Reconnections } from "../../services/Kv.ts"
-import * as MessageBudget from "../../services/MessageBudget.ts"
+import * as MessageBudget from "../../services/shared/MessageBudget.ts"
 import type { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
 import * as Segment from "./Segment.ts"
-import * as Topics from "./Topics.ts"
+import * as Topics from "../shared/Topics.ts"
 
 /** Operations wait until the store answers. */
 export interface SegmentStore {

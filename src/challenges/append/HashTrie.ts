@@ -9,7 +9,7 @@
 import { Array, Effect, Schema } from "effect"
 import { canonicalText, keyOf, parseJson } from "../../protocol/Json.ts"
 import type { RpcError } from "../../protocol/RpcError.ts"
-import { fnv1a } from "../../services/replication/hash.ts"
+import { fnv1a } from "../../services/shared/hash.ts"
 import { Entry } from "./Lists.ts"
 
 /** The name of a trie's root node, or null for the empty trie. */

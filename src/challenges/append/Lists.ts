@@ -5,7 +5,7 @@ import { isLongerThan } from "../../protocol/JsonText.ts"
 import { maxContentLength } from "../../protocol/Limits.ts"
 import { MalformedRequest } from "../../protocol/RpcError.ts"
 import type { CompletedListOperation, ListOperation } from "../../protocol/WorkloadCalls.ts"
-import * as MessageBudget from "../../services/MessageBudget.ts"
+import * as MessageBudget from "../../services/shared/MessageBudget.ts"
 
 /** Keys are JSON, and are compared by content. */
 export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly list: Chunk.Chunk<Schema.Json> }>

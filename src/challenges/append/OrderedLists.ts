@@ -5,8 +5,8 @@ import { maxAppends } from "../../protocol/Limits.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { Offset } from "../../protocol/WorkloadCalls.ts"
 import type { Mergeable } from "../../services/replication/Replicated.ts"
-import * as LamportOrder from "../5-log/LamportOrder.ts"
-import * as Topics from "../5-log/Topics.ts"
+import * as LamportOrder from "../shared/LamportOrder.ts"
+import * as Topics from "../shared/Topics.ts"
 import * as Lists from "./Lists.ts"
 
 export interface OrderedLists {

@@ -19,11 +19,11 @@ import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, Schema } from
 import { NodeId } from "../../protocol/NodeId.ts"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { ListAppend } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/Incarnation.ts"
+import { idGenerator } from "../../services/shared/Incarnation.ts"
 import { LinKv, LwwKv } from "../../services/Kv.ts"
 import { Node } from "../../services/Node.ts"
 import * as Policy from "../../services/Policy.ts"
-import * as Optimistic from "../6-transactions/further/Optimistic.ts"
+import * as Optimistic from "../shared/Optimistic.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Lists from "./Lists.ts"
 

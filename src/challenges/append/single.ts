@@ -14,9 +14,9 @@ import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"
 import { Node } from "../../services/Node.ts"
 import * as Replicated from "../../services/replication/Replicated.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
-import { mayAbort } from "../6-transactions/AbortRate.ts"
+import { mayAbort } from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage> = ListAppend.toLayer(

@@ -16,10 +16,10 @@ import type { Node } from "../../services/Node.ts"
 import * as Flush from "../../services/replication/Flush.ts"
 import * as Replicated from "../../services/replication/Replicated.ts"
 import * as Topology from "../../services/replication/Topology.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Timers } from "../../services/Timers.ts"
-import { fold, ifNew, toArray } from "../3-broadcast/GrowOnlySet.ts"
+import { fold, ifNew, toArray } from "../shared/GrowOnlySet.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = GrowOnlySet.toLayer(
   Effect.gen(function* () {

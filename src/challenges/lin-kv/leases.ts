@@ -11,7 +11,7 @@
 import type { Layer } from "effect"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import type { Node } from "../../services/Node.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Timers } from "../../services/Timers.ts"
 import * as raft from "./raft.ts"

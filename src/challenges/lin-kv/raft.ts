@@ -20,7 +20,7 @@ import type { RpcServer } from "../../protocol/Rpcs.ts"
 import { ClientKeyValue } from "../../protocol/Services.ts"
 import type { Node } from "../../services/Node.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import type { Storage } from "../../services/Storage.ts"
+import type { Storage } from "../../services/storage/Storage.ts"
 import type { StorageError } from "../../services/storage/StorageError.ts"
 import type { Timers } from "../../services/Timers.ts"
 

@@ -3,9 +3,9 @@
  * answers the client then. So the log may have a command several times, and `Sessions` skip the copies.
  */
 import type { Schema } from "effect"
-import { above } from "../Incarnation.ts"
-import { invariant } from "../Machine.ts"
-import * as MessageBudget from "../MessageBudget.ts"
+import { above } from "../shared/Incarnation.ts"
+import { invariant } from "./Machine.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Proposal } from "./RaftMessage.ts"
 import { emit, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"

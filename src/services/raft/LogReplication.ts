@@ -6,7 +6,7 @@
  * Nothing here has a timer for retries: the response to the next heartbeat shows what a follower lacks.
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
-import * as MessageBudget from "../MessageBudget.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"

@@ -5,7 +5,7 @@
  */
 import { Record, Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
-import { Incarnation } from "../Incarnation.ts"
+import { Incarnation } from "../shared/Incarnation.ts"
 import { Snapshot } from "./Persistent.ts"
 import { Entry, Position } from "./RaftLog.ts"
 import { RequestId } from "./Sessions.ts"

@@ -5,7 +5,7 @@
  * the request several times. Sessions are part of the replicated state, so all nodes skip the same entries.
  */
 import { Schema } from "effect"
-import { Incarnation } from "../Incarnation.ts"
+import { Incarnation } from "../shared/Incarnation.ts"
 
 /** The sessions by the index of their node. They are part of the server's state, and are changed in place. */
 export type Sessions = Map<number, { readonly incarnation: Incarnation; floor: number; readonly applied: Set<number> }>

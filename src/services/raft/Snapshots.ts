@@ -1,7 +1,7 @@
 /** Snapshots replace the beginning of the log, and bring a peer up to date that lacks the replaced entries (§ 5). */
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import * as MessageBudget from "../MessageBudget.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Commands from "./Commands.ts"
 import * as Persistent from "./Persistent.ts"
 import * as Progress from "./Progress.ts"

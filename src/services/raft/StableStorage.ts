@@ -1,7 +1,7 @@
 /** The disk of a Raft server. Unless `Durability` is `synced`, it stores nothing. */
 import { Effect, type Scope } from "effect"
 import { Node } from "../Node.ts"
-import { Durability, type Storage } from "../Storage.ts"
+import { Durability, type Storage } from "../storage/Storage.ts"
 import * as StateJournal from "../storage/StateJournal.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import * as Persistent from "./Persistent.ts"

@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import * as OneWay from "../../protocol/OneWay.ts"
 import { Count } from "./VersionVector.ts"
-import { Incarnation } from "../Incarnation.ts"
+import { Incarnation } from "../shared/Incarnation.ts"
 
 /** The name of a log: the index of its node among all nodes, and the incarnation of the node that appends to it. */
 export const LogName = Schema.Tuple([Count, Incarnation])

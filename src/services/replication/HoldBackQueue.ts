@@ -4,7 +4,7 @@
  */
 import { Array, Chunk, HashMap, Option } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import type { Incarnation } from "../Incarnation.ts"
+import type { Incarnation } from "../shared/Incarnation.ts"
 import type { Origin } from "./Replication.ts"
 
 export interface HoldBackQueue<A> {

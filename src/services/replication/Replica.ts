@@ -1,10 +1,10 @@
 /** The state of a replica, the events that change it, and the actions that follow. `Step` has the protocol. */
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import type { Incarnation } from "../Incarnation.ts"
-import { invariant } from "../Machine.ts"
+import type { Incarnation } from "../shared/Incarnation.ts"
+import { invariant } from "../raft/Machine.ts"
 import type { Flush, News } from "./Flush.ts"
-import { murmurMix } from "./hash.ts"
+import { murmurMix } from "../shared/hash.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, LogName } from "./Gossip.ts"
 import type { Role, Topology } from "./Topology.ts"

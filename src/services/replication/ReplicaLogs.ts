@@ -10,8 +10,8 @@
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
 import type { Schema } from "effect"
-import type { Incarnation } from "../Incarnation.ts"
-import { murmurMix } from "./hash.ts"
+import type { Incarnation } from "../shared/Incarnation.ts"
+import { murmurMix } from "../shared/hash.ts"
 import { isReadable, type LogName } from "./Gossip.ts"
 
 /** A log. Its items are numbered from 0. */

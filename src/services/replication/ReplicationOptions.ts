@@ -1,7 +1,7 @@
 /** What an application tells `Replication.make`: its items, its policies and its callbacks. */
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import type * as Incarnation from "../Incarnation.ts"
+import type * as Incarnation from "../shared/Incarnation.ts"
 import type * as Flush from "./Flush.ts"
 import type * as RepairPolicy from "./RepairPolicy.ts"
 import type { Topology } from "./Topology.ts"

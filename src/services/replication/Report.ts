@@ -4,7 +4,7 @@
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
  */
-import * as MessageBudget from "../MessageBudget.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, Run } from "./Gossip.ts"
 import { collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"

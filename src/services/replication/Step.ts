@@ -53,7 +53,7 @@
  * old hub is down, and becomes the hub. If the old hub had reported items without passing them on, the nodes repair
  * that loss like any other. Once the old hub sends messages again, it is the hub again.
  */
-import * as Incarnation from "../Incarnation.ts"
+import * as Incarnation from "../shared/Incarnation.ts"
 import * as Delivery from "./Delivery.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { type Gossip, isSound } from "./Gossip.ts"

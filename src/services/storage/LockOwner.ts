@@ -9,7 +9,7 @@
  * is compared. Node's modules are looked up on use, because browsers load this file too.
  */
 import { Effect, FileSystem, Hash, type PlatformError, type Scope } from "effect"
-import { codeOf } from "../Files.ts"
+import { codeOf } from "./Files.ts"
 
 export interface LockOwner {
   readonly pid: number

@@ -1,7 +1,7 @@
 /** An append-only log in a file: recovers its records, appends with group commit, and replaces the file atomically. */
 import { Effect, type FileSystem, MutableRef, Ref, Result, Schema, type Scope } from "effect"
 import { explain } from "../../protocol/Text.ts"
-import * as GroupCommit from "../GroupCommit.ts"
+import * as GroupCommit from "../shared/GroupCommit.ts"
 import * as LogWriter from "./LogWriter.ts"
 import { StorageError } from "./StorageError.ts"
 

@@ -1,6 +1,6 @@
 /** The file of a log, in the format of `LogFormat`: reads it once, then appends frames to it, or replaces it. */
 import { Effect, Exit, FileSystem, type PlatformError, Ref, Result, type Schema, Scope } from "effect"
-import { refusal } from "../StoredFormat.ts"
+import { refusal } from "./StoredFormat.ts"
 import * as LogFormat from "./LogFormat.ts"
 import { StorageError } from "./StorageError.ts"
 

@@ -2,7 +2,7 @@
 import { Effect, Fiber, FiberSet, MutableRef, Option, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
-import { Durability, Storage } from "../Storage.ts"
+import { Durability, Storage } from "./Storage.ts"
 import * as Backpressure from "./Backpressure.ts"
 import { StorageError } from "./StorageError.ts"
 

@@ -1,7 +1,7 @@
 /** The errors of a node's storage. */
 import { type PlatformError, Schema } from "effect"
 import { Crash } from "../../protocol/RpcError.ts"
-import { describe } from "../Files.ts"
+import { describe } from "./Files.ts"
 
 /**
  * A problem with a node's disk, in one line: it cannot be read or written, a log on it is damaged, or there is no disk.

@@ -8,7 +8,7 @@
  * that `lock.owner` decides. Without the sign, the file itself is the lock.
  */
 import { Effect, Exit, FileSystem, Option, type PlatformError, Schedule, Scope } from "effect"
-import { codeOf, textOf } from "../Files.ts"
+import { codeOf, textOf } from "./Files.ts"
 import * as LockOwner from "./LockOwner.ts"
 import { FolderInUse, StorageError } from "./StorageError.ts"
 

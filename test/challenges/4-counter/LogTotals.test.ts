@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import * as LogTotals from "../../../src/challenges/4-counter/further/LogTotals.ts"
+import * as LogTotals from "../../../src/challenges/4-counter/LogTotals.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 
 const log = (node: number, incarnation = 1) => ({ node: NodeId.make(`n${node}`), incarnation })

@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
-import { withAborts } from "../../../src/challenges/6-transactions/AbortRate.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
+import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
 import { challenge6a, challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { anyJson } from "../../protocol/parsable.ts"
 import { askWithTime } from "../../services/askWithTime.ts"
 import { isError } from "../../services/replies.ts"
 import * as TestNode from "../../services/TestNode.ts"
 import * as TestStore from "../../services/TestStore.ts"
-import type { TestPeer } from "../../../src/services/Transport.ts"
+import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 
 const start = Effect.fnUntraced(function* (layer: NodeLayer, peer: TestPeer = TestStore.make().peer) {
   const node = yield* TestNode.start(layer, { peers: { "lin-kv": peer } })

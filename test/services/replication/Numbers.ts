@@ -2,7 +2,7 @@
 import { Effect, Layer, Schema } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
-import type { DurabilityLevel } from "../../../src/services/Durability.ts"
+import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import type * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"

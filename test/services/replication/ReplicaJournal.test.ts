@@ -5,7 +5,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import * as ReplicaJournal from "../../../src/services/replication/ReplicaJournal.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { Storage } from "../../../src/services/Storage.ts"
+import { Storage } from "../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"
 

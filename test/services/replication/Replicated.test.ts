@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Option, Result, Schema } from "effect"
-import type { DurabilityLevel } from "../../../src/services/Durability.ts"
+import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"

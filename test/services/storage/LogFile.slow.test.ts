@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Schema } from "effect"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import { Storage } from "../../../src/services/Storage.ts"
+import { Storage } from "../../../src/services/storage/Storage.ts"
 import { settle } from "../settle.ts"
 import * as TestDisk from "../TestDisk.ts"
 

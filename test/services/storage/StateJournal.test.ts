@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Layer, Logger, MutableRef, Option, Schema } from "effect"
-import { Durability, Storage } from "../../../src/services/Storage.ts"
+import { Durability, Storage } from "../../../src/services/storage/Storage.ts"
 import * as StateJournal from "../../../src/services/storage/StateJournal.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"

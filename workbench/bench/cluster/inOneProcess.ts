@@ -5,8 +5,8 @@ import { find } from "../../../src/challenges/registry.ts"
 import type { Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as LocalClient from "../../cli/http/LocalClient.ts"
-import * as NodeProgram from "../../../src/services/NodeProgram.ts"
-import { Transport } from "../../../src/services/Transport.ts"
+import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
+import { Transport } from "../../../src/services/transport/Transport.ts"
 import type { Target } from "./sends.ts"
 
 /** Starts the nodes until the scope ends. */

@@ -7,7 +7,7 @@
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
 import type { LogName } from "../../../src/services/replication/Gossip.ts"
-import { murmurMix } from "../../../src/services/replication/hash.ts"
+import { murmurMix } from "../../../src/services/shared/hash.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step as rightStep } from "../../../src/services/replication/Step.ts"
 import type { Topology } from "../../../src/services/replication/Topology.ts"

@@ -4,7 +4,7 @@ import { Effect, Layer, Predicate } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
-import { wordsOf } from "../../../src/services/Files.ts"
+import { wordsOf } from "../../../src/services/storage/Files.ts"
 import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { HttpAddress } from "../command-flags/CommonFlags.ts"
 

@@ -4,9 +4,9 @@ import { parseJson } from "../../../src/protocol/Json.ts"
 import type { Body, Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
-import { makePendingCalls } from "../../../src/services/PendingCalls.ts"
+import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import type { Transport } from "../../../src/services/Transport.ts"
+import type { Transport } from "../../../src/services/transport/Transport.ts"
 
 export interface LocalClient {
   /** Sends a request to the node and waits for the body of its reply, for as long as Maelstrom's clients do. */

@@ -1,6 +1,6 @@
 /** Makes the report page of a stored run from its files. */
 import { Effect, FileSystem, Option } from "effect"
-import { textOf } from "../../../src/services/Files.ts"
+import { textOf } from "../../../src/services/storage/Files.ts"
 import * as PageData from "../../pages/data/PageData.ts"
 import * as ReportPage from "../../pages/data/ReportPage.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"

@@ -5,7 +5,7 @@ import { Array, Clock, Console, Effect, Option, Random, Schedule, Schema } from 
 import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
 import { OtlpResource, OtlpSerialization, type OtlpTracer } from "effect/observability"
 import { excerpt } from "../../../src/protocol/Text.ts"
-import { wordsOf } from "../../../src/services/Files.ts"
+import { wordsOf } from "../../../src/services/storage/Files.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import * as Spans from "../../record/Spans.ts"
 import type { Journal } from "../../record/Journal.ts"

@@ -2,7 +2,7 @@
 import { Console, Effect, FileSystem, Schema } from "effect"
 import { relative, sep } from "node:path"
 import { cannotRun } from "../../plan/CannotRun.ts"
-import * as Files from "../../../src/services/Files.ts"
+import * as Files from "../../../src/services/storage/Files.ts"
 
 /**
  * - `directory`: the folder in which runs are stored.

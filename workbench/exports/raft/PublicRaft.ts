@@ -2,7 +2,7 @@
 import { Context, Effect, type Scope } from "effect"
 import type { Node } from "../../../src/services/Node.ts"
 import * as Raft from "../../../src/services/raft/Raft.ts"
-import type { Storage } from "../../../src/services/Storage.ts"
+import type { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import * as PublicStep from "./PublicStep.ts"
 

@@ -11,7 +11,7 @@ import { Config, Duration, Function, Option, Predicate, Record, Result, Struct }
 import { type Command, Flag } from "effect/cli"
 import type { Flags as OfficialFlags } from "../../../src/challenges/Official.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { durabilityLevels } from "../../../src/services/Storage.ts"
+import { durabilityLevels } from "../../../src/services/storage/Storage.ts"
 import { type ConsistencyModelName, isCheckable, isConsistencyModel } from "../../checkers/elle/ConsistencyModel.ts"
 import * as Intervention from "../../world/faults/Intervention.ts"
 import * as Nemesis from "../../world/faults/Nemesis.ts"

@@ -5,8 +5,8 @@ import { challenge4 } from "../../../src/challenges/4-counter/challenge.ts"
 import { challenge5a, challenge5c } from "../../../src/challenges/5-log/challenge.ts"
 import { challenge6a, challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { Broadcast, Counter, Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
-import { Durability, type DurabilityLevel } from "../../../src/services/Storage.ts"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import { Durability, type DurabilityLevel } from "../../../src/services/storage/Storage.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as Simulation from "../../run/Simulation.ts"
 
 const at = (level: DurabilityLevel, layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, level))

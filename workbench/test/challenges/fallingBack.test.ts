@@ -5,7 +5,7 @@ import * as totalOrder from "../../../src/challenges/6-transactions/further/tota
 import { KeyDoesNotExist, PreconditionFailed, type RpcError, Timeout } from "../../../src/protocol/RpcError.ts"
 import { Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { fromStore, LinKv, Reconnections } from "../../../src/services/Kv.ts"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import { same } from "../../data/JsonValue.ts"
 import * as Simulation from "../../run/Simulation.ts"
 

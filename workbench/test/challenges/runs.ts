@@ -1,6 +1,6 @@
 /** Short tests of challenges in the workbench. */
 import { Effect } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import type { Official } from "../../../src/challenges/Official.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"
 import { calls, type History } from "../../record/History.ts"

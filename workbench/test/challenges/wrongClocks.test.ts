@@ -3,8 +3,8 @@ import { Effect, Layer } from "effect"
 import { challenge5c } from "../../../src/challenges/5-log/challenge.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { Kafka, Txn } from "../../../src/protocol/WorkloadCalls.ts"
-import { Durability } from "../../../src/services/Storage.ts"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import { Durability } from "../../../src/services/storage/Storage.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as Simulation from "../../run/Simulation.ts"
 
 const synced = (layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, "synced"))

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import { pairs } from "../../record/History.ts"
 import * as Evidence from "../../explain/Evidence.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"

@@ -32,13 +32,13 @@ return { layer }
   }))
 )
 
-it.live("src/services/Durability.ts", () =>
+it.live("src/services/storage/Durability.ts", () =>
   inNodes(() => Effect.gen(function* () {
 Layer.succeed(Durability, "synced")
   }))
 )
 
-it.live("src/services/GroupCommit.ts", () =>
+it.live("src/services/shared/GroupCommit.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
 const id = yield* rows.submit(row)
@@ -95,7 +95,7 @@ Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
   }))
 )
 
-it.live("src/services/Storage.ts", () =>
+it.live("src/services/storage/Storage.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)
 log.append(7)
@@ -120,7 +120,7 @@ return { timers }
   }))
 )
 
-it.live("src/services/Transport.ts", () =>
+it.live("src/services/transport/Transport.ts", () =>
   inNodes(() => Effect.gen(function* () {
 Effect.provide(NodeProgram.run(layer), Layer.provide(Transport.layerStdio, NodeStdio.layer))
   }))

@@ -13,7 +13,7 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { echo } from "../../../test/services/testChallenges.ts"
 import { LinKv } from "../../../src/services/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import type { Transport } from "../../../src/services/Transport.ts"
+import type { Transport } from "../../../src/services/transport/Transport.ts"
 import * as LogRecorder from "../../../test/services/LogRecorder.ts"
 import * as NatsServer from "./NatsServer.ts"
 

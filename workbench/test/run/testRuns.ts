@@ -1,6 +1,6 @@
 /** Short tests of nodes in this process. */
 import { Effect } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import { clientOperations } from "../../record/History.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"

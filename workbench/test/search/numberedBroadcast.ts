@@ -6,7 +6,7 @@ import { Effect, Schema } from "effect"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import * as OneWay from "../../../src/protocol/OneWay.ts"
 import { Node } from "../../../src/services/Node.ts"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 
 const Tell = OneWay.make("tell", { number: Schema.Int, value: Schema.Json })
 

@@ -1,6 +1,6 @@
 /** Explores small runs of nodes in this process. */
 import { Duration, Effect } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import type { Bounds } from "../../world/network/DeliveryOrder.ts"
 import { explore as exploreRuns } from "../../search/explore.ts"
 import * as InProcessTest from "../../run/InProcessTest.ts"

@@ -8,7 +8,7 @@
 import { Clock, Deferred, Duration, Effect, Random, Result } from "effect"
 import type { Message } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import { Transport } from "../../../src/services/Transport.ts"
+import { Transport } from "../../../src/services/transport/Transport.ts"
 import type { Volume } from "../disk/SimulatedDisk.ts"
 import type { VirtualTime } from "../time/VirtualTime.ts"
 import { initFirst } from "../hosts/NodeHost.ts"

@@ -13,13 +13,13 @@ import {
   Logger,
   References
 } from "effect"
-import type { NodeLayer } from "../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import type { Message } from "../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as NodeProgram from "../../../src/services/NodeProgram.ts"
+import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { Storage, StorageOfNode } from "../../../src/services/Storage.ts"
-import { Transport } from "../../../src/services/Transport.ts"
+import { Storage, StorageOfNode } from "../../../src/services/storage/Storage.ts"
+import { Transport } from "../../../src/services/transport/Transport.ts"
 import * as SimulatedDisk from "../disk/SimulatedDisk.ts"
 import type { Network } from "../network/Network.ts"
 import type { Sources } from "../time/Seeds.ts"

@@ -13,7 +13,7 @@ import type { NodeId } from "../../../protocol/NodeId.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
-import * as GrowOnlySet from "../GrowOnlySet.ts"
+import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends all values every half a second. */

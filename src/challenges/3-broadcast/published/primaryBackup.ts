@@ -17,7 +17,7 @@ import * as Rpc from "../../../protocol/Rpc.ts"
 import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Node } from "../../../services/Node.ts"
 import { Timers } from "../../../services/Timers.ts"
-import * as GrowOnlySet from "../GrowOnlySet.ts"
+import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 import * as periodicSync from "./periodicSync.ts"
 

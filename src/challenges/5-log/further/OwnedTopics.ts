@@ -8,7 +8,7 @@ import { Offset, Offsets } from "../../../protocol/WorkloadCalls.ts"
 import * as CausalOrder from "../../../services/replication/CausalOrder.ts"
 import * as Replicated from "../../../services/replication/Replicated.ts"
 import type { Origin } from "../../../services/replication/Replication.ts"
-import * as Topics from "../Topics.ts"
+import * as Topics from "../../shared/Topics.ts"
 
 /** The logs, and the items that wait for items of an earlier incarnation. */
 export type State = CausalOrder.Causal<OwnedTopics, Item>

@@ -18,10 +18,10 @@ import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka } from "../../../protocol/WorkloadCalls.ts"
 import type { Node } from "../../../services/Node.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { Storage } from "../../../services/Storage.ts"
+import type { Storage } from "../../../services/storage/Storage.ts"
 import type { StorageError } from "../../../services/storage/StorageError.ts"
 import type { Timers } from "../../../services/Timers.ts"
-import * as Topics from "../Topics.ts"
+import * as Topics from "../../shared/Topics.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Kafka.toLayer(
   Effect.gen(function* () {

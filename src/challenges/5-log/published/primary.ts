@@ -19,8 +19,8 @@ import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { Kafka, Offset, type Offsets } from "../../../protocol/WorkloadCalls.ts"
 import { type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
 import { Node } from "../../../services/Node.ts"
-import type { Entry } from "../OffsetTree.ts"
-import * as Poll from "../Poll.ts"
+import type { Entry } from "../../shared/OffsetTree.ts"
+import * as Poll from "../../shared/Poll.ts"
 
 /** Stores records in `lin-kv`, and committed offsets in the given store. */
 export const layer = <Store extends LinKv | SeqKv>(

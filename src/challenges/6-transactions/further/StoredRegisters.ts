@@ -2,12 +2,12 @@
 import { Cache, Context, Effect, Layer, Option, Ref, Schema } from "effect"
 import { canonicalText } from "../../../protocol/Json.ts"
 import type { RpcError } from "../../../protocol/RpcError.ts"
-import { idGenerator } from "../../../services/Incarnation.ts"
+import { idGenerator } from "../../../services/shared/Incarnation.ts"
 import { LinKv, Reconnections } from "../../../services/Kv.ts"
 import type { Node } from "../../../services/Node.ts"
 import * as Policy from "../../../services/Policy.ts"
 import * as Registers from "../Registers.ts"
-import type * as Optimistic from "./Optimistic.ts"
+import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"
 
 /** Only one operation may run at a time. */

@@ -17,10 +17,10 @@ import type { RpcServer } from "../../../protocol/Rpcs.ts"
 import { MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
 import type { Node } from "../../../services/Node.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { Storage } from "../../../services/Storage.ts"
+import type { Storage } from "../../../services/storage/Storage.ts"
 import type { StorageError } from "../../../services/storage/StorageError.ts"
 import type { Timers } from "../../../services/Timers.ts"
-import { mayAbort } from "../AbortRate.ts"
+import { mayAbort } from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Txn.toLayer(

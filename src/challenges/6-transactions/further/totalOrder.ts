@@ -22,7 +22,7 @@ import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../..
 import type { LinKv } from "../../../services/Kv.ts"
 import type { Node } from "../../../services/Node.ts"
 import * as Registers from "../Registers.ts"
-import * as Optimistic from "./Optimistic.ts"
+import * as Optimistic from "../../shared/Optimistic.ts"
 import { type Copy, StoredRegisters } from "./StoredRegisters.ts"
 
 const handlers: Layer.Layer<never, never, RpcServer | StoredRegisters> = Txn.toLayer(

@@ -1,7 +1,7 @@
 /** Writes the files of a new node, and prints the commands that run it. */
 import { Console, Effect, FileSystem, Path } from "effect"
 import * as WorkloadCalls from "../../../../src/protocol/WorkloadCalls.ts"
-import { makeFolders } from "../../../../src/services/Files.ts"
+import { makeFolders } from "../../../../src/services/storage/Files.ts"
 import { quoted } from "../../../plan/Text.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"

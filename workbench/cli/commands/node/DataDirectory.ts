@@ -1,7 +1,7 @@
 /** `--data-dir`: the directory that contains one data folder per node. */
 import { Effect, FileSystem, Layer, Option, Path, type PlatformError, Schedule } from "effect"
-import { makeFolders } from "../../../../src/services/Files.ts"
-import { Storage, StorageOfNode } from "../../../../src/services/Storage.ts"
+import { makeFolders } from "../../../../src/services/storage/Files.ts"
+import { Storage, StorageOfNode } from "../../../../src/services/storage/Storage.ts"
 import { lock } from "../../../../src/services/storage/lock.ts"
 import * as LogWriter from "../../../../src/services/storage/LogWriter.ts"
 import { type FolderInUse, StorageError } from "../../../../src/services/storage/StorageError.ts"

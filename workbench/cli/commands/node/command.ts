@@ -1,8 +1,8 @@
 /** `glomers node <challenge>`: runs one node, as Maelstrom starts it, or of a cluster on NATS. */
 import { Effect, Layer, Option } from "effect"
 import { Command } from "effect/cli"
-import { withAborts } from "../../../../src/challenges/6-transactions/AbortRate.ts"
-import { Durability, Storage } from "../../../../src/services/Storage.ts"
+import { withAborts } from "../../../../src/challenges/shared/AbortRate.ts"
+import { Durability, Storage } from "../../../../src/services/storage/Storage.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import { abortRateProblem } from "../../../plan/test-flags/TestFlags.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"

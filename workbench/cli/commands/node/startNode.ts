@@ -5,8 +5,8 @@
 import { Effect } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { find } from "../../../../src/challenges/registry.ts"
-import * as NodeProcess from "../../../../src/services/NodeProcess.ts"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import * as NodeProcess from "../../../../src/services/node/NodeProcess.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
 import { runMain } from "../../process/runMain.ts"
 

@@ -4,8 +4,8 @@ import { availableAppend } from "../../../../src/challenges/append/challenge.ts"
 import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
 import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka, ListAppend } from "../../../../src/protocol/WorkloadCalls.ts"
-import { Durability } from "../../../../src/services/Storage.ts"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import { Durability } from "../../../../src/services/storage/Storage.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 
 const synced = (layer: NodeLayer) => Layer.provide(layer, Layer.succeed(Durability, "synced"))

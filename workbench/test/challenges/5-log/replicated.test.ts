@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 import { challenge5c } from "../../../../src/challenges/5-log/challenge.ts"
 import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
-import { Durability } from "../../../../src/services/Storage.ts"
+import { Durability } from "../../../../src/services/storage/Storage.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 
 const synced = Layer.provide(challenge5c.strategies["replicated"]!.layer, Layer.succeed(Durability, "synced"))

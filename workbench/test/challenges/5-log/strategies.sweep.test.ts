@@ -4,7 +4,7 @@ import { challenge5a, challenge5b, challenge5c } from "../../../../src/challenge
 import * as Ownership from "../../../../src/challenges/5-log/Ownership.ts"
 import { Kafka, Offsets } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
-import { Durability, type DurabilityLevel } from "../../../../src/services/Storage.ts"
+import { Durability, type DurabilityLevel } from "../../../../src/services/storage/Storage.ts"
 import { calls, type History } from "../../../record/History.ts"
 import { kafka as scenario } from "../../nodes/broken/kafka.ts"
 import * as Simulation from "../../../run/Simulation.ts"

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
-import { withAborts } from "../../../../src/challenges/6-transactions/AbortRate.ts"
+import { withAborts } from "../../../../src/challenges/shared/AbortRate.ts"
 import { challenge6a, challenge6c } from "../../../../src/challenges/6-transactions/challenge.ts"
 import { Txn } from "../../../../src/protocol/WorkloadCalls.ts"
 import { calls } from "../../../record/History.ts"

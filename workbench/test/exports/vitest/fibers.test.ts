@@ -17,7 +17,7 @@ import {
 } from "effect"
 import { layer } from "../../../../examples/gossip.ts"
 import { withdraw } from "../../../../examples/wallet.ts"
-import { Transport } from "../../../../src/services/Transport.ts"
+import { Transport } from "../../../../src/services/transport/Transport.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as FiberOrder from "../../../world/time/FiberOrder.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"

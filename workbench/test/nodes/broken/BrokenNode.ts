@@ -1,6 +1,6 @@
 /** A node that is wrong on purpose, and the anomaly by which the workbench must find it. */
 import { Effect, Random } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
 import type { WorkloadName } from "../../../workloads/Workloads.ts"
 

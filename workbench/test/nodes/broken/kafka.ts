@@ -2,7 +2,7 @@
 import { Effect, Layer, type Schema } from "effect"
 import * as replicated from "../../../../src/challenges/5-log/further/replicated.ts"
 import type { Offsets } from "../../../../src/protocol/WorkloadCalls.ts"
-import { Durability } from "../../../../src/services/Storage.ts"
+import { Durability } from "../../../../src/services/storage/Storage.ts"
 import * as Correct from "../reference/kafka.ts"
 import { think } from "../reference/registers.ts"
 import { type Trial, sometimes } from "./BrokenNode.ts"

@@ -21,8 +21,8 @@ import {
   UniqueIds
 } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../../../src/services/Node.ts"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
-import { Storage } from "../../../../src/services/Storage.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
+import { Storage } from "../../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../../src/services/storage/StorageError.ts"
 import type { BrokenNode } from "./BrokenNode.ts"
 import * as registers from "../reference/registers.ts"

@@ -3,7 +3,7 @@
  * also swaps all its values with a random peer periodically.
  */
 import { Effect, Layer, Random, Schedule, Schema, type Scope } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { makeKnown } from "./KnownValues.ts"
 import { Broadcast, GrowOnlySet } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as OneWay from "../../../../src/protocol/OneWay.ts"

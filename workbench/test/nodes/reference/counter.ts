@@ -6,7 +6,7 @@
  * types", 2011). The numbers of additions take the place of separate totals of increments and of decrements.
  */
 import { Effect, Layer, Schedule, Schema } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as OneWay from "../../../../src/protocol/OneWay.ts"
 import { Node } from "../../../../src/services/Node.ts"

@@ -1,6 +1,6 @@
 /** Append-only logs on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, Schema } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { Reply, Request } from "../../../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../../../src/protocol/RpcError.ts"

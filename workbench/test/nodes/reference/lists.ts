@@ -1,6 +1,6 @@
 /** Transactions over lists on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, type Schema, Semaphore } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { type CompletedListOperation, ListAppend, type ListOperation } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { RpcError } from "../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../src/services/Node.ts"

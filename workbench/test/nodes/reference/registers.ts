@@ -1,6 +1,6 @@
 /** Transactions over registers on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, Random, type Schema, Semaphore } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { RpcError } from "../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../src/services/Node.ts"

@@ -3,7 +3,7 @@
  * its writes are sent to the other nodes. Of two writes to a key the later wins, by count and then by node.
  */
 import { Effect, Layer, Schema, Semaphore } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import * as OneWay from "../../../../src/protocol/OneWay.ts"
 import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../../../src/services/Node.ts"

@@ -1,6 +1,6 @@
 /** A key-value store on the first node. All other nodes forward their requests to it. */
 import { Effect, Layer, type Schema } from "effect"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import { KeyValue } from "../../../../src/protocol/Services.ts"
 import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../../../src/protocol/RpcError.ts"
 import { Node } from "../../../../src/services/Node.ts"

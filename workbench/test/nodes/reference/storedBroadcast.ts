@@ -5,8 +5,8 @@
 import { Effect, Schema } from "effect"
 import { makeKnown } from "./KnownValues.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
-import { Storage } from "../../../../src/services/Storage.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
+import { Storage } from "../../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../../src/services/storage/StorageError.ts"
 import type { StorageLog } from "../../../../src/services/storage/LogFile.ts"
 

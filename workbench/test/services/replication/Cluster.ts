@@ -1,6 +1,6 @@
 /** Nodes that replicate numbers, on a simulated network in simulated time. */
 import { Duration, Effect, Layer, type Scope, Struct } from "effect"
-import { Durability } from "../../../../src/services/Storage.ts"
+import { Durability } from "../../../../src/services/storage/Storage.ts"
 import * as Numbers from "../../../../test/services/replication/Numbers.ts"
 import type { CallError } from "../../../world/clients/Client.ts"
 import * as Network from "../../../world/network/Network.ts"

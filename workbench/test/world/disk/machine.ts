@@ -1,6 +1,6 @@
 /** A machine with a simulated disk, on which a node starts again and again. */
 import { Context, Effect, Exit, FileSystem, Layer, Schema, Scope } from "effect"
-import { Storage } from "../../../../src/services/Storage.ts"
+import { Storage } from "../../../../src/services/storage/Storage.ts"
 import * as SimulatedDisk from "../../../world/disk/SimulatedDisk.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"

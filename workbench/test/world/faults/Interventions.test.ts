@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Schema } from "effect"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
-import type { NodeLayer } from "../../../../src/services/NodeProgram.ts"
+import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
 import * as Intervention from "../../../world/faults/Intervention.ts"
 import * as FaultsInForce from "../../../record/FaultsInForce.ts"
 import { lineOf } from "../../../record/Journal.ts"

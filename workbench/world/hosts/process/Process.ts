@@ -29,7 +29,7 @@ import { existsSync, statSync } from "node:fs"
 import type { Message } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { excerpt } from "../../../../src/protocol/Text.ts"
-import * as Files from "../../../../src/services/Files.ts"
+import * as Files from "../../../../src/services/storage/Files.ts"
 import { truncate } from "../../../data/DisplayText.ts"
 import type { Network } from "../../network/Network.ts"
 import {

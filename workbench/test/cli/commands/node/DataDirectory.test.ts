@@ -5,7 +5,7 @@ import { systemError } from "effect/PlatformError"
 import { constants } from "node:os"
 import * as DataDirectory from "../../../../cli/commands/node/DataDirectory.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import { Storage, StorageOfNode } from "../../../../../src/services/Storage.ts"
+import { Storage, StorageOfNode } from "../../../../../src/services/storage/Storage.ts"
 import * as LogRecorder from "../../../../../test/services/LogRecorder.ts"
 
 layer(NodeServices.layer)("--data-dir", (it) => {

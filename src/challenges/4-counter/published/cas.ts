@@ -1,0 +1,84 @@
+/**
+ * A counter in one key of `seq-kv`. A node repeats its compare-and-set until it succeeds.
+ *
+ * A compare-and-set that changes the store is applied to the newest state, so no addition is lost. But a timeout does
+ * not prove that it was not applied. Neither does a refusal: if the network delivers a request twice, the second copy
+ * is refused. Therefore the value also names the latest compare-and-set of each node, and a node checks that name
+ * before it retries. Since every value is unique, an old request can no longer succeed by then.
+ *
+ * Additions that arrive while a compare-and-set is under way are combined into the next one. A compare-and-set costs
+ * four messages if no other node interferes, and so does a read. Before it reads, a node writes a key of its own,
+ * because `seq-kv` then returns data at least as new as that write.
+ *
+ * Not guaranteed: availability. Two round trips to the store may take longer than a client waits, if a hop takes a
+ * second or many messages are lost.
+ */
+import { Effect, type Layer, Option, Schedule, Schema } from "effect"
+import { Counter } from "../../../protocol/WorkloadCalls.ts"
+import { NodeId } from "../../../protocol/NodeId.ts"
+import type { RpcError } from "../../../protocol/RpcError.ts"
+import type { RpcServer } from "../../../protocol/Rpcs.ts"
+import * as GroupCommit from "../../../services/shared/GroupCommit.ts"
+import { idGenerator } from "../../../services/shared/Incarnation.ts"
+import { SeqKv } from "../../../services/Kv.ts"
+import { Node } from "../../../services/Node.ts"
+import * as Policy from "../../../services/Policy.ts"
+import * as Delta from "../Delta.ts"
+
+export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | Node | SeqKv> =>
+  Counter.toLayer(
+    Effect.gen(function* () {
+      const node = yield* Node
+      const kv = yield* SeqKv
+      const totals = kv.collection({ key: Schema.String, value: Total })
+      const reads = kv.collection({ key: Schema.String, value: Schema.String })
+      const nextId = yield* idGenerator
+
+      const additions = yield* GroupCommit.bounded({
+        run: Effect.fnUntraced(function* (deltas: ReadonlyArray<number>) {
+          // An attempt is named after its batch and the total that it starts from, which decides the outcomes.
+          const batch = `${yield* nextId} from `
+          const attempt = Effect.gen(function* () {
+            const stored = yield* totals.readOption(key)
+            const current = Option.getOrElse(stored, () => initial)
+            // An earlier attempt was applied if the store names it as the latest of this node.
+            const latest = current.newest[node.id]
+            if (latest?.startsWith(batch) === true) {
+              return Delta.addAll(kind, Number(latest.slice(batch.length)), deltas)[1]
+            }
+            const [total, outcome] = Delta.addAll(kind, current.total, deltas)
+            const name = `${batch}${current.total}`
+            const next = { total, newest: { ...current.newest, [node.id]: name } }
+            yield* Option.isNone(stored) ? totals.createIfNotExists(key, next) : totals.cas(key, current, next)
+            return outcome
+          })
+          return yield* Effect.provideService(Policy.retryForever(attempt), Policy.RetryForever, retrySoon)
+        })
+      })
+
+      return {
+        add: ({ delta }) => additions.submit(delta).pipe(Effect.flatMap(Effect.fromResult), Effect.as({})),
+        read: Effect.fnUntraced(function* () {
+          yield* Policy.idempotent(reads.write(`newest read of ${node.id}`, yield* nextId))
+          const stored = yield* totals.readOption(key)
+          return { value: Option.getOrElse(stored, () => initial).total }
+        })
+      }
+    })
+  )
+
+/** The counter, and the name of the latest applied compare-and-set of each node. */
+const Total = Schema.Struct({ total: Schema.Int, newest: Schema.Record(NodeId, Schema.String) })
+
+const initial: typeof Total.Type = { total: 0, newest: {} }
+
+const key = "counter"
+
+/**
+ * Delays after a refusal. A read may return old data and only gradually catches up with the newest state, so a node
+ * that backs off too long starves.
+ */
+const retrySoon = Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]).pipe(
+  Schedule.jittered,
+  Schedule.setInputType<RpcError>()
+)

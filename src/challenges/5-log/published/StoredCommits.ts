@@ -1,0 +1,52 @@
+/**
+ * Committed offsets in `lin-kv`: each node stores the commits that it received under its own key, several at a time.
+ *
+ * Only the node itself writes this key, but the last write of an earlier incarnation may arrive late. A refused
+ * compare-and-set therefore reads the value again. Offsets only grow, so a write can be repeated after a timeout.
+ */
+import { Array, Context, Effect, Layer, Option, Schema } from "effect"
+import { NodeId } from "../../../protocol/NodeId.ts"
+import type { RpcError } from "../../../protocol/RpcError.ts"
+import { Offsets } from "../../../protocol/WorkloadCalls.ts"
+import * as GroupCommit from "../../../services/shared/GroupCommit.ts"
+import { LinKv } from "../../../services/Kv.ts"
+import { Node } from "../../../services/Node.ts"
+import * as Policy from "../../../services/Policy.ts"
+import * as Topics from "../../shared/Topics.ts"
+
+export class StoredCommits extends Context.Service<
+  StoredCommits,
+  {
+    /** Completes once the store has the offsets. While the store is silent, it fails as in `GroupCommit.bounded`. */
+    commit(offsets: Offsets): Effect.Effect<void, RpcError>
+    /** Reads the commits of all nodes, so the result has every commit that was acknowledged before it began. */
+    list(keys: ReadonlyArray<string>): Effect.Effect<Offsets, RpcError>
+  }
+>()("glomers/challenges/log/StoredCommits") {
+  static readonly layer: Layer.Layer<StoredCommits, never, Node | LinKv> = Layer.effect(
+    StoredCommits,
+    Effect.gen(function* () {
+      const node = yield* Node
+      const store = (yield* LinKv).collection({ key: CommitsOf, value: Offsets })
+      const batches = yield* GroupCommit.bounded({
+        run: (batch: ReadonlyArray<Offsets>) =>
+          store
+            .update(["committed", node.id], (current) => Topics.highest([...Option.toArray(current), ...batch]))
+            .pipe(Policy.retryForever, Effect.as(batch))
+      })
+
+      return StoredCommits.of({
+        commit: batches.submit,
+        list: Effect.fnUntraced(function* (keys) {
+          const stored = yield* Effect.forEach(node.nodeIds, (id) => store.readOption(["committed", id]), {
+            concurrency: "unbounded"
+          })
+          return Topics.committed(Array.getSomes(stored).reduce(Topics.commit, Topics.empty), keys)
+        })
+      })
+    })
+  )
+}
+
+/** The key under which a node stores its commits. */
+const CommitsOf = Schema.Tuple([Schema.Literal("committed"), NodeId])

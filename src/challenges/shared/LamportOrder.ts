@@ -1,0 +1,99 @@
+/**
+ * A total order without a leader, from Lamport clocks and watermarks.
+ *
+ * An item's position is `tick × n + node`, so each of the n nodes can assign positions on its own. A node's next tick
+ * is higher than every tick that it has received. Each item of a node therefore implies a watermark: the node's later
+ * items have higher ticks. Below the lowest watermark of all nodes, the {@link horizon}, all items have arrived, so
+ * their order is final.
+ *
+ * A watermark is valid once all earlier items of the same log have arrived, which replication ensures, and all items of
+ * the node's earlier logs. A restarted node may have sent some of those only to other nodes. So the watermarks of its
+ * new log count once replication has settled that log. Until then, the last watermark of its earlier log stays in
+ * force.
+ *
+ * After Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System" (1978).
+ */
+import { HashMap, Option, Schema } from "effect"
+import { NodeId } from "../../protocol/NodeId.ts"
+import { Incarnation } from "../../services/shared/Incarnation.ts"
+import type { Origin } from "../../services/replication/Replication.ts"
+
+export interface LamportOrder {
+  /** The lowest tick that this node may give to its next item. */
+  readonly clock: number
+  /** For each node: one watermark for all its settled logs, and one for each later log. */
+  readonly watermarks: HashMap.HashMap<NodeId, ReadonlyArray<Watermark>>
+}
+
+/**
+ * A tick of a Lamport clock. The limit does not depend on the receiver, so all nodes reject the same items. At the four
+ * ticks a millisecond of `leaderless`, a node stays below it even if its wall clock is wrong by a century. With 500
+ * nodes, positions are still safe integers.
+ */
+export const Tick = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 44 }))
+
+/** The later items of the log `by` have at least the tick `from`. The field names are part of stored journals. */
+export const Watermark = Schema.Struct({
+  by: Schema.Tuple([NodeId, Incarnation]),
+  from: Tick,
+  settled: Schema.Boolean
+})
+export type Watermark = typeof Watermark.Type
+
+export const initial: LamportOrder = { clock: 0, watermarks: HashMap.empty() }
+
+/** The position of the item that a node has appended at this tick. */
+export const position = (nodeIds: ReadonlyArray<NodeId>, node: NodeId, tick: number): number =>
+  tick * nodeIds.length + nodeIds.indexOf(node)
+
+/** The lowest position that an item which has not arrived may have. `own` is the log to which this node appends. */
+export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own: Origin): number =>
+  Math.min(
+    ...nodeIds.map((node, index) => {
+      const valid = watermarksOf(order, node).find(({ settled }) => settled)
+      // A node knows its own clock, and need not wait until it has sent it.
+      const isOwn = node === own.node && valid !== undefined && covers(valid, own.incarnation)
+      return (isOwn ? order.clock : (valid?.from ?? 0)) * nodeIds.length + index
+    })
+  )
+
+/** Records a watermark: the later items of this log have at least this tick. An item at tick t implies t + 1. */
+export const observe = (order: LamportOrder, { incarnation, node }: Origin, tick: number): LamportOrder =>
+  merge(order, { by: [node, incarnation], from: tick, settled: false })
+
+/** Records that these are the current logs of all nodes: no item of an earlier log can arrive. */
+export const settle = (order: LamportOrder, logs: ReadonlyArray<Origin>): LamportOrder =>
+  logs
+    .map(({ incarnation, node }): Watermark => ({ by: [node, incarnation], from: 0, settled: true }))
+    .reduce(merge, order)
+
+/** Whether the clock has passed the watermark of this node's log, so the node should append a new watermark. */
+export const isWatermarkDue = (order: LamportOrder, own: Origin): boolean =>
+  order.clock > (watermarksOf(order, own.node).find((known) => covers(known, own.incarnation))?.from ?? 0)
+
+export const snapshot = (order: LamportOrder): ReadonlyArray<Watermark> => HashMap.toValues(order.watermarks).flat()
+
+/** Adds a watermark, for example from a snapshot. A duplicate or an old watermark changes nothing. */
+export const merge = (order: LamportOrder, watermark: Watermark): LamportOrder => {
+  const [node] = watermark.by
+  const known = watermarksOf(order, node)
+  const overlaps = (other: Watermark): boolean => covers(other, watermark.by[1]) || covers(watermark, other.by[1])
+  const joined = known.filter(overlaps).reduce(join, watermark)
+  return {
+    clock: Math.max(order.clock, watermark.from),
+    watermarks: HashMap.set(order.watermarks, node, [joined, ...known.filter((other) => !overlaps(other))])
+  }
+}
+
+const watermarksOf = ({ watermarks }: LamportOrder, node: NodeId): ReadonlyArray<Watermark> =>
+  Option.getOrUndefined(HashMap.get(watermarks, node)) ?? []
+
+/** Whether a watermark stands for this log of its node. A settled watermark also stands for all earlier logs. */
+const covers = ({ by: [, log], settled }: Watermark, incarnation: Incarnation): boolean =>
+  settled ? incarnation <= log : incarnation === log
+
+const join = (a: Watermark, b: Watermark): Watermark => ({
+  by: a.by[1] > b.by[1] ? a.by : b.by,
+  from: Math.max(a.from, b.from),
+  settled: a.settled || b.settled
+})

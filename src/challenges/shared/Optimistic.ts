@@ -1,0 +1,86 @@
+/**
+ * Optimistic transactions: a node runs them on the state that it has read, and replaces the state's root by
+ * compare-and-set, which succeeds only if no other node has changed that state. A node makes one attempt at a time, for
+ * all transactions that have arrived so far.
+ *
+ * No error of a compare-and-set proves that it was not applied: its reply may be lost, or a copy of the request may
+ * have succeeded. So after any error the node reads the root, and finds one of three cases.
+ *
+ * - The root includes the batch. The transactions have succeeded.
+ * - The root has moved on without the batch. No root ever returns, so no copy of the request can succeed, and the
+ *   transactions may run again.
+ * - The root is unchanged or cannot be read. The write is in doubt: only the same compare-and-set is repeated, and if
+ *   the doubt remains, the transactions fail with an indefinite error.
+ */
+import { Effect, type Result, Schedule, type Scope } from "effect"
+import { type RpcError, Timeout, TxnConflict } from "../../protocol/RpcError.ts"
+import * as GroupCommit from "../../services/shared/GroupCommit.ts"
+import * as Policy from "../../services/Policy.ts"
+import { mayAbort } from "./AbortRate.ts"
+
+/** A batch of transactions that has run, but is not committed yet. */
+export interface Prepared<Completed> {
+  readonly outcomes: ReadonlyArray<Result.Result<Completed, RpcError>>
+  /** There is no write if the batch has only read, and then the state that it has read must be the latest. */
+  readonly write?: Write
+}
+
+export interface Write {
+  /** Replaces the root that the batch has read by a root that includes the batch. */
+  readonly compareAndSet: Effect.Effect<void, RpcError>
+  /** Reads the root, and says whether it includes the batch, and whether it differs from the root that was read. */
+  readonly check: Effect.Effect<{ readonly isApplied: boolean; readonly hasMoved: boolean }, RpcError>
+}
+
+type Transaction = ReadonlyArray<readonly [f: string, ...unknown[]]>
+
+/** Makes the handler of transactions. `prepare` runs a batch, and changes nothing that another node can see. */
+export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Completed>(
+  prepare: (txns: ReadonlyArray<Txn>) => Effect.Effect<Prepared<Completed>, RpcError>
+): Effect.fn.Return<
+  (request: { readonly txn: Txn }) => Effect.Effect<{ readonly txn: Completed }, RpcError>,
+  never,
+  Scope.Scope
+> {
+  const attempt = Effect.fnUntraced(function* (txns: ReadonlyArray<Txn>) {
+    const { outcomes, write } = yield* prepare(txns)
+    const isCommitted = write === undefined || (yield* commit(write))
+    return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
+  })
+  const batches = yield* GroupCommit.bounded({
+    run: (txns: ReadonlyArray<Txn>) => Effect.timeoutOrElse(Policy.retry(attempt(txns), afterConflict), batchTimeout)
+  })
+  return Effect.fnUntraced(function* ({ txn }) {
+    if (txn.some(([f]) => f !== "r")) {
+      yield* mayAbort
+    }
+    return { txn: yield* Effect.flatMap(batches.submit(txn), Effect.fromResult) }
+  })
+})
+
+/** Returns true if the write was applied, and false if it never will be. Fails only indefinitely. */
+const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Effect.fn.Return<boolean, Timeout> {
+  const resolve = Effect.fnUntraced(function* (error: RpcError) {
+    const { hasMoved, isApplied } = yield* check
+    return isApplied || hasMoved ? isApplied : yield* error
+  })
+  const once = Policy.idempotent(compareAndSet).pipe(Effect.as(true), Effect.catch(resolve))
+  return yield* Effect.mapError(
+    Policy.retry(once, yield* Policy.UpdateRetry),
+    ({ text }) => new Timeout({ text: `the transaction may have been committed: ${text}` })
+  )
+})
+
+/** The other node tries again within milliseconds, so a node that backs off would starve. */
+const afterConflict = Schedule.spaced("1 millis").pipe(
+  Schedule.jittered,
+  Schedule.upTo({ duration: "4 seconds" }),
+  Schedule.setInputType<RpcError>(),
+  Schedule.while(({ input }) => input._tag === "TxnConflict")
+)
+
+/** A batch that waits for a value which the store has lost must not block the later batches for ever. */
+const batchTimeout = {
+  duration: "30 seconds",
+  orElse: () => Effect.fail(new Timeout({ text: "the store has not answered" }))
+} as const

@@ -1,0 +1,78 @@
+/**
+ * Ties a Lamport clock to the wall clock, so a node that restarts without a disk does not use a tick again.
+ *
+ * No node uses a tick before its time: four ticks for each millisecond since the cluster's first incarnation, `since`.
+ * An incarnation begins at the tick of its start time, which is therefore above all ticks of earlier incarnations. Idle
+ * time is saved up, so the limit applies to the average rate, and allows bursts.
+ *
+ * Not guaranteed: unique ticks after a crash if a wall clock was set back, or is more than a second ahead of the
+ * others. Such a clock does not stop the cluster. Ticks also start again at 0 if all reachable nodes have crashed too,
+ * because none of them knows `since`.
+ */
+import { Clock, Effect, Result, Schedule } from "effect"
+import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import { Durability } from "../../services/storage/Durability.ts"
+import * as Incarnation from "../../services/shared/Incarnation.ts"
+import { Node } from "../../services/Node.ts"
+import * as Policy from "../../services/Policy.ts"
+import type { Decision, OwnLog, Shared } from "../../services/replication/Replicated.ts"
+import { whileUnavailable } from "../../services/whileUnavailable.ts"
+import type { LamportOrder } from "./LamportOrder.ts"
+
+/**
+ * Like `modifyOrFail` of a replicated state, with the tick for the new item. If that tick is too early, it waits for
+ * about two seconds at most, and then fails with `TemporarilyUnavailable`.
+ */
+export type AtNextTick<State, Item> = <A>(
+  decide: (tick: number, state: State, log: OwnLog) => Result.Result<Decision<A, Item>, RpcError>
+) => Effect.Effect<A, RpcError>
+
+/**
+ * Assigns the ticks for the items of a state. The node must have caught up before it asks for one. An incarnation
+ * begins at `maxFirst` at the latest, for a state whose positions would otherwise become too large.
+ */
+export const make = Effect.fnUntraced(function* <State extends { readonly order: LamportOrder }, Item>(
+  shared: Shared<State, Item>,
+  maxFirst: number = Infinity
+): Effect.fn.Return<AtNextTick<State, Item>, never, Node> {
+  /** A node with a disk keeps its clock in a crash, and a single node loses its whole log anyway. */
+  const reliesOnTime = (yield* Durability) !== "synced" && (yield* Node).peers.length > 0
+
+  return Effect.fnUntraced(
+    function* (decide) {
+      const now = yield* Clock.currentTimeMillis
+      const since = yield* shared.since
+      return yield* shared.modifyOrFail((state, log) => {
+        const tick = Math.max(state.order.clock, Math.min(first(since, log.incarnation), maxFirst))
+        return reliesOnTime && isTooEarly(since, tick, now)
+          ? Result.fail(new TemporarilyUnavailable({ text: `more than ${perMilli} writes a millisecond` }))
+          : decide(tick, state, log)
+      })
+    },
+    (attempt) => Policy.retry(attempt, whileTooEarly)
+  )
+})
+
+/**
+ * The maximum number of ticks in a millisecond, on average. A higher limit would leave larger gaps between offsets, and
+ * Maelstrom's checker needs memory for every offset up to the highest.
+ */
+const perMilli: number = 4
+
+/** The lowest tick that an incarnation may use. */
+export const first = (since: Incarnation.Incarnation, own: Incarnation.Incarnation): number =>
+  perMilli * (Incarnation.startedAt(own) - Incarnation.startedAt(since))
+
+/** Whether an incarnation that started at the time `now` could use this tick too, so the node has to wait. */
+export const isTooEarly = (since: Incarnation.Incarnation, tick: number, now: number): boolean => {
+  const waitMillis = Incarnation.startedAt(since) + tick / perMilli + resolutionMillis - now
+  return waitMillis > 0 && waitMillis <= maxSkewMillis
+}
+
+const whileTooEarly = Schedule.exponential("1 millis").pipe(Schedule.upTo({ times: 11 }), whileUnavailable)
+
+/** The start time of an incarnation is rounded down to a multiple of this. */
+const resolutionMillis = 10
+
+/** A tick that is further ahead comes from a wrong wall clock, and waiting for it could take years. */
+const maxSkewMillis = 1_000

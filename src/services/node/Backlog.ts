@@ -1,0 +1,71 @@
+/**
+ * The requests that arrive while a node starts. They keep their order, their number is bounded, and every wait ends.
+ */
+import { Chunk, Effect, FiberSet, Ref, type Scope } from "effect"
+import { maxQueuedRequests } from "../../protocol/Limits.ts"
+import type { Message } from "../../protocol/Message.ts"
+import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import * as Policy from "../Policy.ts"
+import { sleep, type Timers } from "../Timers.ts"
+
+export interface Backlog {
+  /**
+   * Keeps a request until `drain`, or refuses it after `Policy.DurableTimeout`. While the backlog is full this waits,
+   * so the node reads no further input.
+   */
+  add(request: Message): Effect.Effect<void>
+
+  /** Passes all requests to `handle`, in order, including those that are added meanwhile or later. */
+  drain(handle: Handle): Effect.Effect<void>
+}
+
+type Handle = (request: Message) => Effect.Effect<void>
+
+type State =
+  | { readonly _tag: "Holding"; readonly requests: Chunk.Chunk<Message> }
+  | { readonly _tag: "Drained"; readonly handle: Handle }
+
+/** Makes an empty backlog. */
+export const make = Effect.fnUntraced(function* (
+  timers: Timers["Service"],
+  refuse: (request: Message, error: RpcError) => Effect.Effect<void>
+): Effect.fn.Return<Backlog, never, Scope.Scope> {
+  const timeout = yield* Policy.DurableTimeout
+  const state = yield* Ref.make(holding(Chunk.empty()))
+  const timeouts = yield* FiberSet.make()
+
+  /** Changes the state, and then runs the effect that goes with the change. */
+  const transition = (next: (state: State) => readonly [Effect.Effect<unknown>, State]): Effect.Effect<void> =>
+    Effect.asVoid(Effect.flatten(Ref.modify(state, next)))
+
+  /** All requests wait equally long, so a timeout belongs to the oldest request. */
+  const expireOldest = transition((now) =>
+    now._tag === "Holding" && Chunk.isNonEmpty(now.requests)
+      ? [refuse(Chunk.headNonEmpty(now.requests), stillStarting()), holding(Chunk.tailNonEmpty(now.requests))]
+      : [Effect.void, now]
+  ).pipe(Effect.uninterruptible)
+  const expireLater = Effect.andThen(sleep(timers, "refuse a waiting request", timeout), expireOldest)
+
+  const add: Backlog["add"] = (request) =>
+    transition((now) => {
+      if (now._tag === "Drained") {
+        return [Effect.suspend(() => now.handle(request)), now]
+      }
+      return now.requests.length < maxQueuedRequests
+        ? [FiberSet.run(timeouts, expireLater), holding(Chunk.append(now.requests, request))]
+        : [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
+    })
+
+  const drain: Backlog["drain"] = (handle) =>
+    transition((now) =>
+      now._tag === "Holding" && Chunk.isNonEmpty(now.requests)
+        ? [Effect.andThen(Effect.forEach(now.requests, handle), drain(handle)), holding(Chunk.empty())]
+        : [FiberSet.clear(timeouts), { _tag: "Drained", handle }]
+    )
+
+  return { add, drain }
+})
+
+const holding = (requests: Chunk.Chunk<Message>): State => ({ _tag: "Holding", requests })
+
+const stillStarting = (): RpcError => new TemporarilyUnavailable({ text: "this node is still starting" })

@@ -1,0 +1,236 @@
+/** Server side of a node: dispatches messages to their handlers and answers with the result. */
+import { Cause, Effect, Exit, FiberSet, Option, Ref, Schema, type Scope } from "effect"
+import { isLongerThan } from "../../protocol/JsonText.ts"
+import { maxLineLength, maxWaitingRequests } from "../../protocol/Limits.ts"
+import * as Line from "../../protocol/Line.ts"
+import type { Message } from "../../protocol/Message.ts"
+import type { AnyOneWay, Receiver } from "../../protocol/OneWay.ts"
+import { encoder, type Payload, toJson } from "../../protocol/Payload.ts"
+import type { AnyRpc } from "../../protocol/Rpc.ts"
+import {
+  Crash,
+  MalformedRequest,
+  NotSupported,
+  type RpcError,
+  TemporarilyUnavailable,
+  toBody
+} from "../../protocol/RpcError.ts"
+import type { Handler } from "../../protocol/Rpcs.ts"
+import { explain } from "../../protocol/Text.ts"
+import * as Tracing from "../Tracing.ts"
+import type { Connection } from "../transport/Connection.ts"
+
+/** The registered handlers of a node, and the fibers in which they run. */
+export interface Handlers {
+  /** Registers the handler of an RPC: the implementation of `RpcServer`. */
+  handle<R extends AnyRpc, Env = never>(rpc: R, handler: Handler<R, Env>): Effect.Effect<void, never, Env>
+
+  /** Registers the receiver of a one-way message: the implementation of `Node.receive`. */
+  receive<M extends AnyOneWay, Env = never>(oneWay: M, receiver: Receiver<M, Env>): Effect.Effect<void, never, Env>
+
+  /** Whether a receiver is registered for one-way messages of this type. */
+  receives(type: string): boolean
+
+  /**
+   * Starts the handler of a message with the call, as a transport expects, and does not wait for it. The returned
+   * effect does what remains, such as refusing a type without a handler. It is usually `Effect.void`. While 20,000
+   * handlers are running, a further request is refused with `TemporarilyUnavailable`.
+   */
+  dispatchUnsafe(message: Message): Effect.Effect<void>
+
+  /** Completes when no handler is running. */
+  readonly awaitIdle: Effect.Effect<void>
+
+  /** Interrupts all running handlers. Their requests are answered with `Crash`, so no caller waits for a timeout. */
+  readonly interruptAll: Effect.Effect<void>
+}
+
+/** Makes an empty registry. Closing the scope interrupts all running handlers. */
+export const make = Effect.fnUntraced(function* (
+  transport: Connection
+): Effect.fn.Return<Handlers, never, Scope.Scope> {
+  const running = yield* FiberSet.make<unknown, unknown>()
+  const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
+  /** A timeout ends each wait, but only a count bounds how many requests arrive until then. */
+  const isFull = () => running.state._tag === "Open" && running.state.backing.size >= maxWaitingRequests
+
+  /** Runs `handler` for each message of a type, and then `finish`, which is not interrupted. */
+  const register = Effect.fnUntraced(function* <A, Env>(
+    { isOneWay, type }: { readonly type: string; readonly isOneWay: boolean },
+    handler: (message: Message) => Effect.Effect<A, RpcError, Env>,
+    finish: (message: Message, exit: Exit.Exit<A, RpcError>) => Effect.Effect<void>
+  ) {
+    const runFork = Effect.runForkWith(yield* Effect.context<Env>())
+    const start = (message: Message): Effect.Effect<void> => {
+      const work = isFull() && !isOneWay ? overloaded : handler(message)
+      // Most handlers do not suspend. `Effect.succeed` needs no fiber, and a fiber that has ended needs no tracking.
+      if (Exit.isExit(work)) {
+        return finish(message, work as Exit.Exit<A, RpcError>)
+      }
+      const fiber = runFork(Effect.onExit(work, (exit) => finish(message, exit)))
+      if (fiber.pollUnsafe() === undefined) {
+        FiberSet.addUnsafe(running, fiber)
+      }
+      return Effect.void
+    }
+    const before = yield* Ref.getAndUpdate(routes, (all) =>
+      all.has(type) ? all : new Map(all).set(type, { start, isOneWay })
+    )
+    if (before.has(type)) {
+      return yield* Effect.die(new Error(`a second handler for ${type}`))
+    }
+  })
+
+  return {
+    handle: Effect.fnUntraced(function* <R extends AnyRpc, Env = never>(rpc: R, handler: Handler<R, Env>) {
+      const traced = (yield* Tracing.isOn) ? withSpan(rpc, handler) : handler
+      yield* register({ type: rpc.type, isOneWay: false }, decoding(rpc.request, traced), answering(transport, rpc))
+    }),
+
+    receive: <M extends AnyOneWay, Env = never>(oneWay: M, receiver: Receiver<M, Env>) => {
+      const receive = decoding(oneWay.payload, receiver)
+      /** A message with an id expects a reply, which a one-way message never gets. */
+      const receiveRequest = (message: Message) => Effect.andThen(logUnanswered(message), receive(message))
+      return register(
+        { type: oneWay.type, isOneWay: true },
+        (message) => (message.body.msg_id === undefined ? receive(message) : receiveRequest(message)),
+        (message, exit) => (Exit.isFailure(exit) ? logFailure(message, exit.cause) : Effect.void)
+      )
+    },
+
+    receives: (type) => Ref.getUnsafe(routes).get(type)?.isOneWay === true,
+
+    dispatchUnsafe: (message) =>
+      Ref.getUnsafe(routes).get(message.body.type)?.start(message) ??
+      refuse(transport, message, new NotSupported({ text: `no handler for ${message.body.type}` })),
+
+    awaitIdle: FiberSet.awaitEmpty(running),
+
+    interruptAll: FiberSet.clear(running)
+  }
+})
+
+const overloaded = Effect.failSync(
+  () => new TemporarilyUnavailable({ text: `${maxWaitingRequests} requests are already waiting` })
+)
+
+/** How the messages of one type are handled. */
+interface Route {
+  readonly start: (message: Message) => Effect.Effect<void>
+  readonly isOneWay: boolean
+}
+
+/** Answers a request with the outcome of its handler. A reply that need not wait is sent with the call. */
+const answering = (
+  transport: Connection,
+  rpc: AnyRpc
+): ((request: Message, exit: Exit.Exit<unknown, RpcError>) => Effect.Effect<void>) => {
+  const encode = encoder(rpc.reply)
+  return (request, exit) => {
+    if (Exit.isFailure(exit)) {
+      return fail(transport, request, exit.cause)
+    }
+    try {
+      // Measured before it is encoded: a short request can ask for one long value many times.
+      if (isLongerThan(exit.value, maxLineLength)) {
+        const error = Line.unwritable(Line.tooLong)
+        return Effect.andThen(
+          Effect.logError(error.text).pipe(fromHandlers(request)),
+          refuse(transport, request, error)
+        )
+      }
+      const message = replyTo(request, rpc.replyType, encode(exit.value))
+      return message === undefined || transport.sendUnsafe(message) ? Effect.void : transport.send(message)
+    } catch (defect) {
+      return crash(transport, request, Cause.die(defect))
+    }
+  }
+}
+
+/** Decodes the body of a message for `handler`. An exception of the handler becomes a defect. */
+const decoding = <P, A, E, Env>(
+  schema: Schema.Codec<P, unknown>,
+  handler: (payload: P, message: Message) => Effect.Effect<A, E, Env>
+): ((message: Message) => Effect.Effect<A, E | MalformedRequest, Env>) => {
+  const decode = Schema.decodeUnknownExit(toJson(schema))
+  return (message) => {
+    const payload = decode(message.body)
+    if (Exit.isFailure(payload)) {
+      const [problem, excess] = [explain(Cause.squash(payload.cause)), Line.excessOf(message.body)]
+      const text = excess === undefined ? problem : `${problem}; the request is ${excess}`
+      return Effect.fail(new MalformedRequest({ text }))
+    }
+    try {
+      return handler(payload.value, message)
+    } catch (defect) {
+      return Effect.die(defect)
+    }
+  }
+}
+
+/** Runs the handler in a span of its own. */
+const withSpan =
+  <R extends AnyRpc, Env>({ type }: R, handler: Handler<R, Env>): Handler<R, Env> =>
+  (request, message) => {
+    const { body, dest, src } = message
+    return Tracing.withSpan(`handle ${type}`, () => ({
+      attributes: { node: dest, from: src, msg_id: body.msg_id },
+      kind: "server",
+      root: true
+    }))(Effect.suspend(() => handler(request, message)))
+  }
+
+/** The reply to a request. Undefined if the request has no id: its sender does not expect one. */
+const replyTo = (request: Message, type: string, payload: Payload): Message | undefined =>
+  request.body.msg_id === undefined
+    ? undefined
+    : { src: request.dest, dest: request.src, body: { ...payload, type, in_reply_to: request.body.msg_id } }
+
+/** Replies to a request, unless its sender does not expect a reply. */
+export const reply = (transport: Connection, request: Message, type: string, payload: Payload): Effect.Effect<void> => {
+  const message = replyTo(request, type, payload)
+  return message === undefined ? Effect.void : transport.send(message)
+}
+
+/** Replies with an error. Logs the error if the sender does not expect a reply. */
+export const refuse = (transport: Connection, request: Message, error: RpcError): Effect.Effect<void> => {
+  const { type, ...payload } = toBody(error)
+  return request.body.msg_id === undefined ? logRefusal(request, error.text) : reply(transport, request, type, payload)
+}
+
+/** Replies with the error that a handler failed with, or with `Crash` if it died or was interrupted. */
+const fail = (transport: Connection, request: Message, cause: Cause.Cause<RpcError>) =>
+  Option.match(Cause.findErrorOption(cause), {
+    onSome: (error) => refuse(transport, request, error),
+    onNone: () => crash(transport, request, cause)
+  })
+
+const crash = (transport: Connection, request: Message, cause: Cause.Cause<unknown>) =>
+  Effect.andThen(
+    Cause.hasInterruptsOnly(cause) ? Effect.void : logDefect(request, cause),
+    refuse(transport, request, crashOf(cause, stopped))
+  )
+
+/** The error that clients receive if a handler or a node died, or `stopped` if it was interrupted. */
+export const crashOf = (cause: Cause.Cause<unknown>, stopped: string): Crash =>
+  new Crash({ text: Cause.hasInterruptsOnly(cause) ? stopped : Cause.pretty(cause).split("\n")[0]! })
+
+const stopped = "the node stopped while it worked on this"
+
+const logFailure = (message: Message, cause: Cause.Cause<RpcError>) =>
+  Option.match(Cause.findErrorOption(cause), {
+    onSome: ({ text }) => logRefusal(message, text),
+    onNone: () => (Cause.hasInterruptsOnly(cause) ? logRefusal(message, stopped) : logDefect(message, cause))
+  })
+
+const logRefusal = (message: Message, reason: string) =>
+  Effect.logWarning("Refused a message", reason, message.body).pipe(fromHandlers(message))
+
+const logUnanswered = (message: Message) =>
+  Effect.logWarning("No reply to a one-way message", message.body).pipe(fromHandlers(message))
+
+const logDefect = (message: Message, cause: Cause.Cause<unknown>) =>
+  Effect.logError("A handler died", cause).pipe(fromHandlers(message))
+
+const fromHandlers = ({ body, dest, src }: Message) =>
+  Effect.annotateLogs({ component: "Handlers", node: dest, from: src, type: body.type })

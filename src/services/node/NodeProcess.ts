@@ -1,0 +1,44 @@
+/**
+ * Runs a node as a process on Node.js, as started by Maelstrom and `glomers test --bin`.
+ *
+ * Schemas are compiled on first use. Effect interprets them where code generation is not allowed.
+ */
+import { Console as NodeConsole } from "node:console"
+import "effect/schema/SchemaJITCompiler/enable"
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import * as NodeStdio from "@effect/platform-node/NodeStdio"
+import { Cause, Console, Effect, Exit, Layer, Logger } from "effect"
+import type { Node } from "../Node.ts"
+import * as NodeProgram from "./NodeProgram.ts"
+import { whileRead } from "../Tracing.ts"
+import { Transport } from "../transport/Transport.ts"
+
+/** Runs a node on this process's stdin and stdout until its input ends. */
+export const onStdio = <E>(
+  behaviour: NodeProgram.NodeLayer<E>,
+  stores?: Layer.Layer<NodeProgram.Stores, never, Node>
+) =>
+  Effect.suspend(() => {
+    // Stdout belongs to the messages, so whatever the node or a library prints goes to stderr.
+    globalThis.console = new NodeConsole(process.stderr)
+    return Effect.provideService(NodeProgram.run(behaviour, stores), Console.Console, globalThis.console)
+  }).pipe(
+    Effect.provide(Transport.layerStdio.pipe(Layer.provideMerge(NodeStdio.layer))),
+    // When stdout is closed the node ends, but an open stdin would keep the process alive.
+    Effect.ensuring(Effect.sync(() => process.stdin.destroy()))
+  )
+
+/** Like {@link onStdio}, as the main program of this process. Logs go to stderr. */
+export const runMain = <E>(
+  behaviour: NodeProgram.NodeLayer<E>,
+  stores?: Layer.Layer<NodeProgram.Stores, never, Node>
+): void => {
+  // A closed stderr must not stop the node.
+  process.stderr.on("error", () => {})
+  NodeRuntime.runMain(Effect.provide(onStdio(behaviour, stores), layerLogs), {
+    // Being interrupted is success: Maelstrom ends every node that way.
+    teardown: (exit, onExit) => onExit(Exit.isSuccess(exit) || Cause.hasInterruptsOnly(exit.cause) ? 0 : 1)
+  })
+}
+
+const layerLogs = Logger.layer([whileRead(Logger.withConsoleError(Logger.formatLogFmt))])

@@ -1,0 +1,170 @@
+/**
+ * Runs a node: waits for `init`, builds the node's layer, handles messages until the input ends, and answers every
+ * request before it stops.
+ */
+import { Cause, Deferred, Effect, Exit, Fiber, FiberHandle, Layer, Option, Random, Ref, Result, Schema } from "effect"
+import { Init, type Message } from "../../protocol/Message.ts"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { explain } from "../../protocol/Text.ts"
+import type { Request } from "../../protocol/Rpc.ts"
+import { MalformedRequest, PreconditionFailed, RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import type { RpcServer } from "../../protocol/Rpcs.ts"
+import * as Backlog from "./Backlog.ts"
+import * as Handlers from "./Handlers.ts"
+import { LinKv, LinTso, LwwKv, SeqKv } from "../Kv.ts"
+import { Halt } from "../raft/Machine.ts"
+import * as Node from "../Node.ts"
+import { makePendingCalls } from "./PendingCalls.ts"
+import * as Policy from "../Policy.ts"
+import { Storage, StorageOfNode } from "../storage/Storage.ts"
+import type { StorageError } from "../storage/StorageError.ts"
+import { Timers, withAnyTimers } from "../Timers.ts"
+import { Transport } from "../transport/Transport.ts"
+
+/** The services that every node has. */
+export type Services = RpcServer | Node.Node | Stores | Timers | Storage
+
+/** The services outside a node: three key-value stores and a source of timestamps. */
+export type Stores = LinKv | SeqKv | LwwKv | LinTso
+
+/** Maelstrom's services, which the node calls over its transport. */
+export const layerMaelstrom: Layer.Layer<Stores, never, Node.Node> = Layer.mergeAll(
+  LinKv.layer,
+  SeqKv.layer,
+  LwwKv.layer,
+  LinTso.layer
+)
+
+/** The same services in this process's memory, for a single node. */
+export const layerMemory: Layer.Layer<Stores> = Layer.mergeAll(
+  LinKv.layerMemory,
+  SeqKv.layerMemory,
+  LwwKv.layerMemory,
+  LinTso.layerMemory
+)
+
+/** A node: a layer that registers handlers and timers. */
+export type NodeLayer<E = RpcError | StorageError> = Layer.Layer<never, E, Services>
+
+/**
+ * Runs a node. Its layer is built after `init`, which contains the node's identity, and `init_ok` is sent when it is
+ * built. Until then, requests wait, each for at most `Policy.DurableTimeout`. Replies to the node's own calls do not
+ * wait, and neither do one-way messages that have a receiver, so nodes that start at the same time can exchange the
+ * messages that their layers need.
+ *
+ * Completes when the transport has no more messages. Fails if the layer or the node's storage cannot be built. Running
+ * requests then have `Policy.ShutdownGrace` to finish; the others are interrupted and answered with `Crash`. The same
+ * happens when the program is interrupted.
+ *
+ * Before `init`, requests are refused with `TemporarilyUnavailable`. A second `init` is refused with
+ * `PreconditionFailed`. Messages for another node, and replies that no call waits for, are logged and dropped.
+ *
+ * `stores` are the services outside the node, by default Maelstrom's. A layer may also provide its own:
+ * `Layer.provide(behaviour, LinKv.layerMemory)`. The node uses the `Timers` of the context, if there are any.
+ *
+ * Log entries of the layer are annotated with the `node`, and entries about a message with its destination.
+ */
+export const run = Effect.fnUntraced(function* <E>(
+  behaviour: NodeLayer<E>,
+  stores: Layer.Layer<Stores, never, Node.Node> = layerMaelstrom
+) {
+  const transport = yield* Transport
+  const timers = yield* withAnyTimers(Timers)
+  const storageOf = yield* StorageOfNode
+  const handlers = yield* Handlers.make(transport)
+  // Random ids: a late reply to a call from before a crash must not match a new call.
+  const calls = makePendingCalls(yield* Random.nextIntBetween(1, 2 ** 24))
+  const refuse = (message: Message, error: RpcError) => Handlers.refuse(transport, message, error)
+  const backlog = yield* Backlog.make(timers, refuse)
+  const phase = yield* Ref.make<Phase>({ _tag: "Uninitialised" })
+  const failed = yield* Deferred.make<never, E | StorageError>()
+  const scope = yield* Effect.scope
+  const starting = yield* FiberHandle.make<void, never>()
+
+  const build = (identity: Request<typeof Init>) => {
+    const services = Layer.mergeAll(Layer.succeed(Timers, timers), stores, storageOf(identity.node_id)).pipe(
+      Layer.provideMerge(Node.layer(identity, { transport, handlers, calls }))
+    )
+    return Layer.buildWithScope(Layer.provide(behaviour, services), scope).pipe(
+      // Handlers and timers inherit this annotation.
+      Effect.annotateLogs({ node: identity.node_id }),
+      Effect.provideService(Halt, (cause) => Effect.asVoid(Deferred.failCause(failed, cause)))
+    )
+  }
+
+  const onBuilt = Effect.fnUntraced(function* (init: Message, id: NodeId) {
+    yield* Handlers.reply(transport, init, Init.replyType, {})
+    yield* backlog.drain(handlers.dispatchUnsafe)
+    yield* Ref.set(phase, { _tag: "Ready", id })
+  })
+
+  const onFailed = Effect.fnUntraced(function* (init: Message, cause: Cause.Cause<E | StorageError>) {
+    const error = Option.getOrElse(Option.filter(Cause.findErrorOption(cause), isRpcError), () =>
+      Handlers.crashOf(cause, "the node stopped while it started")
+    )
+    yield* refuse(init, error)
+    yield* backlog.drain((request) => refuse(request, error))
+    yield* Deferred.failCause(failed, cause)
+  })
+
+  const start = Effect.fnUntraced(function* (init: Message, identity: Request<typeof Init>) {
+    yield* Ref.set(phase, { _tag: "Starting", id: identity.node_id })
+    const program = Effect.onExit(build(identity), (exit) =>
+      Exit.isSuccess(exit) ? onBuilt(init, identity.node_id) : onFailed(init, exit.cause)
+    )
+    yield* FiberHandle.run(starting, Effect.asVoid(Effect.exit(program)), { startImmediately: true })
+  })
+
+  const onMessage = (message: Message): Effect.Effect<void> => {
+    const { body, dest } = message
+    const self = Ref.getUnsafe(phase)
+    if (self._tag === "Uninitialised") {
+      return body.type === Init.type
+        ? Result.match(decodeInit(body), {
+            onSuccess: (identity) => start(message, identity),
+            onFailure: (error) => refuse(message, new MalformedRequest({ text: explain(error) }))
+          })
+        : refuse(message, new TemporarilyUnavailable({ text: "this node is not initialised yet" }))
+    }
+    if (body.type === Init.type) {
+      return refuse(message, new PreconditionFailed({ text: `this node is already initialised as ${self.id}` }))
+    }
+    if (dest !== self.id) {
+      return Effect.logWarning("Dropped a message for another node", message).pipe(
+        Effect.annotateLogs({ component: "NodeProgram", node: self.id })
+      )
+    }
+    if (body.in_reply_to !== undefined) {
+      return calls.complete(body.in_reply_to, message)
+    }
+    return self._tag === "Ready" || handlers.receives(body.type)
+      ? handlers.dispatchUnsafe(message)
+      : backlog.add(message)
+  }
+
+  yield* transport
+    .run(onMessage)
+    .pipe(Effect.raceFirst(Deferred.await(failed)), Effect.ensuring(stop(starting, handlers)))
+  // The input may have ended before the layer failed.
+  const failure = (yield* Deferred.isDone(failed)) ? yield* Effect.exit(Deferred.await(failed)) : Exit.void
+  return yield* Exit.isFailure(failure) && !Cause.hasInterruptsOnly(failure.cause) ? failure : Effect.void
+}, Effect.scoped)
+
+/** A node is `Starting` from its `init` until its layer is built. */
+type Phase = { readonly _tag: "Uninitialised" } | { readonly _tag: "Starting" | "Ready"; readonly id: NodeId }
+
+/** Gives the start and the running handlers time to finish, and then interrupts them. */
+const stop = Effect.fnUntraced(function* (starting: FiberHandle.FiberHandle<void, never>, handlers: Handlers.Handlers) {
+  const grace = yield* Policy.ShutdownGrace
+  // In a fiber of its own, since this fiber may be interrupted and would not wait.
+  const withinGrace = (effect: Effect.Effect<unknown>) =>
+    Effect.flatMap(Effect.forkDetach(Effect.timeoutOption(effect, grace)), Fiber.await)
+  yield* withinGrace(Effect.andThen(FiberHandle.awaitEmpty(starting), handlers.awaitIdle))
+  yield* FiberHandle.clear(starting)
+  // The handlers are not awaited for longer: a reply that waits for stdout is already in its queue.
+  yield* withinGrace(Fiber.await(yield* Effect.forkDetach(handlers.interruptAll)))
+})
+
+const isRpcError = Schema.is(RpcError)
+
+const decodeInit = Schema.decodeUnknownResult(Init.request)

@@ -1,0 +1,90 @@
+/**
+ * Runs a single node in a test. The test calls the node and controls time.
+ *
+ * ```ts
+ * it.effect("returns a value that was broadcast", () =>
+ *   Effect.gen(function* () {
+ *     const node = yield* TestNode.start(layer)
+ *     yield* node.call(Broadcast.broadcast, { message: 7 })
+ *     assert.deepStrictEqual(yield* node.call(Broadcast.read, {}), { messages: [7] })
+ *   })
+ * )
+ * ```
+ */
+import { Context, Effect, type Fiber, Layer, type Scope } from "effect"
+import type { Body } from "../../protocol/Message.ts"
+import { NodeId } from "../../protocol/NodeId.ts"
+import { encoder } from "../../protocol/Payload.ts"
+import type { AnyRpc, Reply, Request } from "../../protocol/Rpc.ts"
+import type { RpcError } from "../../protocol/RpcError.ts"
+import { type Node, replyOf } from "../Node.ts"
+import * as NodeProgram from "./NodeProgram.ts"
+import { errorOf } from "./PendingCalls.ts"
+import type { StorageError } from "../storage/StorageError.ts"
+import { type TestBody, type TestPeers, TestTransport, Transport } from "../transport/Transport.ts"
+
+/** A running node, and its messages. */
+export interface TestNode<E = never> extends Context.Service.Shape<typeof TestTransport> {
+  readonly id: NodeId
+
+  /** Calls the node as client `c1`. Fails with the error in the reply. */
+  call<R extends AnyRpc>(rpc: R, request: Request<R>): Effect.Effect<Reply<R>, RpcError>
+
+  /** Sends any body, or its JSON text, as client `c1`, and returns the body of the reply. */
+  ask(body: TestBody | string): Effect.Effect<Body>
+
+  /** Sends the node its `init`, and returns the body of the reply. */
+  readonly init: Effect.Effect<Body>
+
+  /** The node's program, which runs until the scope closes or its input ends. */
+  readonly program: Fiber.Fiber<void, E | StorageError>
+}
+
+export interface Options {
+  /** The name of the node, `n1` by default. */
+  readonly id?: string
+  /** All nodes of the cluster. By default the node is alone. */
+  readonly nodeIds?: ReadonlyArray<string>
+  /** Fake peers that answer the node's messages, by destination. */
+  readonly peers?: TestPeers
+  /** The key-value stores and the source of timestamps, by default in memory. */
+  readonly stores?: Layer.Layer<NodeProgram.Stores, never, Node>
+  /** Replaces defaults, such as those of `Policy`, and loggers. */
+  readonly settings?: Layer.Layer<never>
+}
+
+/** Runs a node and initialises it. Dies if it cannot start. */
+export const start = Effect.fnUntraced(function* <E>(
+  layer: NodeProgram.NodeLayer<E>,
+  options?: Options
+): Effect.fn.Return<TestNode<E>, never, Scope.Scope> {
+  const node = yield* run(layer, options)
+  const reply = yield* node.init
+  return reply.type === "error" ? yield* Effect.die(errorOf(reply)) : node
+})
+
+/** Runs a node, which waits for its `init`. */
+export const run = Effect.fnUntraced(function* <E>(
+  layer: NodeProgram.NodeLayer<E>,
+  { id = "n1", nodeIds = [id], peers = {}, settings = Layer.empty, stores = NodeProgram.layerMemory }: Options = {}
+): Effect.fn.Return<TestNode<E>, never, Scope.Scope> {
+  const wire = yield* Layer.build(Transport.layerTest(peers))
+  const transport = Context.get(wire, TestTransport)
+  const program = yield* NodeProgram.run(layer, stores).pipe(
+    Effect.provide([Layer.succeedContext(wire), settings]),
+    Effect.forkScoped({ startImmediately: true })
+  )
+  const ask = (body: TestBody | string) => transport.request("c1", id, body)
+  return {
+    ...transport,
+    id: NodeId.make(id),
+    program,
+    ask,
+    call: (rpc, request) =>
+      Effect.flatMap(
+        Effect.suspend(() => ask({ ...encoder(rpc.request)(request), type: rpc.type })),
+        (body) => replyOf(rpc, id, body)
+      ),
+    init: ask({ type: "init", node_id: id, node_ids: nodeIds })
+  }
+})

@@ -1,0 +1,89 @@
+/**
+ * The shell of a state machine: one fiber owns the state, takes events from a bounded queue, and performs their
+ * actions.
+ *
+ * No other fiber reaches the state, so `step` may change it in place, and a caller that is interrupted cannot leave a
+ * step half performed. A defect stops the node, because the state may then be anything.
+ */
+import { Cause, Clock, Context, Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { Timers } from "../Timers.ts"
+
+export interface Machine<Event> {
+  /** Handles the events in order, until it is interrupted or dies. The machine then drops all events. Run it once. */
+  run<State, Action>(definition: Definition<State, Event, Action>): Effect.Effect<never>
+  /** Queues an event, and waits while the queue is full. For events of which only a bounded number can wait. */
+  send(event: Event): Effect.Effect<void>
+  /**
+   * Queues an event without waiting. Returns false if the queue is full, or the machine has stopped. An idle machine
+   * takes its turn at once, so a burst of input does not fill the queue before the machine has run.
+   */
+  offer(event: Event): Effect.Effect<boolean>
+  /** Queues an event after each delay of a schedule. Replaces a running timer of the same name. */
+  startTimer(name: string, schedule: Schedule.Schedule<unknown>, event: Event): Effect.Effect<void>
+  /** Stops a timer. An event that the timer has already queued is still handled. */
+  stopTimer(name: string): Effect.Effect<void>
+}
+
+export interface Definition<State, Event, Action> {
+  readonly state: State
+  /** Synchronous and deterministic. `now` is in milliseconds, and never decreases. */
+  readonly step: (state: State, event: Event, now: number) => ReadonlyArray<Action>
+  /** It should not wait, because no step runs meanwhile. A resulting event is handled before the next action. */
+  readonly perform: (action: Action) => Effect.Effect<Event | void>
+}
+
+/** Makes a machine whose queue holds `capacity` events. Closing the scope stops its timers. */
+export const make = Effect.fnUntraced(function* <Event>(
+  capacity: number
+): Effect.fn.Return<Machine<Event>, never, Timers | Scope.Scope> {
+  const timers = yield* Timers
+  const events = yield* Queue.bounded<Event>(capacity)
+  const running = yield* FiberMap.make<string>()
+  const send = (event: Event) => Effect.asVoid(Queue.offer(events, event))
+
+  return {
+    run: ({ perform, state, step }) => {
+      const handle: (event: Event) => Effect.Effect<void> = Effect.fnUntraced(function* (event) {
+        for (const action of step(state, event, Number(yield* Clock.monotonicTimeNanos) / 1e6)) {
+          const result = yield* perform(action)
+          if (result !== undefined) {
+            yield* handle(result)
+          }
+        }
+      })
+      return Effect.forever(Effect.flatMap(Queue.take(events), handle), { disableYield: true }).pipe(
+        Effect.ensuring(Effect.andThen(Queue.shutdown(events), FiberMap.clear(running))),
+        haltOnDefect
+      )
+    },
+    send,
+    offer: (event) => Effect.sync(() => Queue.offerUnsafe(events, event)).pipe(Effect.tap(Queue.flush(events))),
+    startTimer: (name, schedule, event) => {
+      const timer = Effect.scoped(Effect.andThen(timers.recur(name, schedule, send(event)), Effect.never))
+      return Effect.asVoid(FiberMap.run(running, name, timer))
+    },
+    stopTimer: (name) => FiberMap.remove(running, name)
+  }
+})
+
+/** Throws unless a condition holds. In a step, that stops the node. `statement` says what should have been true. */
+export const invariant: (condition: boolean, statement: string) => asserts condition = (condition, statement) => {
+  if (!condition) {
+    throw new Error(`Broken invariant: ${statement}`)
+  }
+}
+
+/** Stops the node. `NodeProgram` provides it; by default it does nothing. */
+export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>(
+  "glomers/services/Machine/Halt",
+  { defaultValue: () => () => Effect.void }
+)
+
+/** Stops the node if the effect dies. */
+export const haltOnDefect = <A, R>(effect: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+  Effect.tapCauseIf(effect, Cause.hasDies, (cause) =>
+    Effect.andThen(
+      Effect.logFatal("A state machine died", cause),
+      Effect.flatMap(Halt, (halt) => halt(cause))
+    )
+  )

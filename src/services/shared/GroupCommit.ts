@@ -1,0 +1,165 @@
+/**
+ * Group commit: collects the items that arrive while a batch is being committed, and commits them as the next batch.
+ *
+ * For work that costs the same for one item as for many, and runs one at a time: a write to a store, a round of
+ * consensus. An item waits for at most the current batch and its own.
+ *
+ * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
+ */
+import { Deferred, Duration, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
+import { maxQueuedRequests } from "../../protocol/Limits.ts"
+import { TemporarilyUnavailable, Timeout } from "../../protocol/RpcError.ts"
+import { DurableTimeout } from "../Policy.ts"
+import { logged } from "../Timers.ts"
+
+/** Collects items into batches. */
+export interface GroupCommit<A, B, E = never> {
+  /** Adds an item to the next batch, waits until it is committed, and succeeds with the result for this item. */
+  submit(item: A): Effect.Effect<B, E>
+
+  /**
+   * Adds an item to the next batch at once, and returns the effect that waits for its result. For callers that do not
+   * wait, or do something else first.
+   */
+  submitUnsafe(item: A): Effect.Effect<B, E>
+}
+
+/** How batches are formed and committed. */
+export interface Options<A, B, E = never, R = never> {
+  /** Delays a batch after its first item, so others can join it. No delay by default. */
+  readonly linger?: (first: A) => Effect.Effect<void>
+  /** Commits a batch, and succeeds with the results of its items in the same order. */
+  readonly run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
+  /** The maximum number of items in a batch. No limit by default. */
+  readonly max?: number
+}
+
+/** A group commit whose batches start on demand. */
+export interface OnDemand<A, B, E = never> extends GroupCommit<A, B, E> {
+  /** Whether items wait for the next batch. */
+  isWaiting(): boolean
+
+  /**
+   * Commits the waiting items as one batch, after the current batch if there is one. Fails if the batch fails. The
+   * batch may be empty.
+   */
+  readonly commit: Effect.Effect<void, E>
+}
+
+/**
+ * Commits batches until the scope closes. A batch starts when the previous batch has ended, an item is waiting, and the
+ * first item has waited for `linger`.
+ *
+ * `run` commits a batch of one to `max` items, in order of their arrival, and succeeds with their results in the same
+ * order. It is not interrupted when a submitter is. If it fails or dies, so do all submitters of the batch. The next
+ * batch is not affected.
+ *
+ * ```ts
+ * const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
+ * const id = yield* rows.submit(row)
+ * ```
+ */
+export const make = Effect.fnUntraced(function* <A, B, E, R>(
+  options: Options<A, B, E, R>
+): Effect.fn.Return<GroupCommit<A, B, E>, never, R | Scope.Scope> {
+  return submitTo(yield* start(options))
+})
+
+/**
+ * Like {@link make}, for the requests of clients: every wait ends, and the queue is bounded, even if `run` never
+ * returns.
+ *
+ * - While `capacity` items wait, a further item is refused with `TemporarilyUnavailable`. That error is definite, so
+ *   change no state before `submit`: let the item carry the change.
+ * - A submitter fails with `Timeout` after `Policy.DurableTimeout`. That error is indefinite: its item stays in the
+ *   queue.
+ */
+export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
+  capacity = maxQueuedRequests,
+  ...options
+}: Options<A, B, E, R> & { readonly capacity?: number }): Effect.fn.Return<
+  GroupCommit<A, B, E | TemporarilyUnavailable | Timeout>,
+  never,
+  R | Scope.Scope
+> {
+  const duration = yield* DurableTimeout
+  const waiting = yield* start(options)
+  const unbounded = submitTo(waiting)
+  const full = Effect.failSync(() => new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` }))
+  const late = Effect.failSync(() => new Timeout({ text: `not committed within ${Duration.format(duration)}` }))
+  const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> =>
+    Queue.sizeUnsafe(waiting) >= capacity
+      ? full
+      : Effect.timeoutOrElse(unbounded.submitUnsafe(item), { duration, orElse: () => late })
+  return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
+})
+
+/** Like {@link make}, but a batch starts when `commit` runs: on a timer, or together with other work. */
+export const makeOnDemand = Effect.fnUntraced(function* <A, B, E, R>(
+  run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
+): Effect.fn.Return<OnDemand<A, B, E>, never, R> {
+  const context = yield* Effect.context<R>()
+  const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
+  const oneAtATime = yield* Semaphore.make(1)
+  return {
+    ...submitTo(waiting),
+    isWaiting: () => Queue.sizeUnsafe(waiting) > 0,
+    commit: oneAtATime.withPermit(
+      Effect.flatMap(Queue.clear(waiting), (batch) => Effect.provide(commit(batch, run), context))
+    )
+  }
+})
+
+/** An item, and the result for which its submitter waits. */
+interface Submission<A, B, E> {
+  readonly item: A
+  readonly answer: Deferred.Deferred<B, E>
+}
+
+/** Starts the fiber that commits batches, and returns its queue. */
+const start = Effect.fnUntraced(function* <A, B, E, R>({
+  linger,
+  max = Number.POSITIVE_INFINITY,
+  run
+}: Options<A, B, E, R>): Effect.fn.Return<Queue.Queue<Submission<A, B, E>>, never, R | Scope.Scope> {
+  const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
+  const others =
+    linger === undefined
+      ? Effect.void
+      : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
+  yield* Effect.andThen(others, Queue.takeBetween(waiting, 1, max)).pipe(
+    Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
+    Effect.forever,
+    Effect.forkScoped
+  )
+  return waiting
+})
+
+const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupCommit<A, B, E> => {
+  const submitUnsafe = (item: A) => {
+    const answer = Deferred.makeUnsafe<B, E>()
+    Queue.offerUnsafe(waiting, { item, answer })
+    return Deferred.await(answer)
+  }
+  return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
+}
+
+/** Runs one batch and completes all its submitters. */
+const commit = <A, B, E, R>(
+  batch: ReadonlyArray<Submission<A, B, E>>,
+  run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
+): Effect.Effect<void, E, R> =>
+  Effect.suspend(() => run(batch.map(({ item }) => item))).pipe(
+    Effect.onExit((exit) =>
+      Effect.forEach(
+        batch,
+        ({ answer }, index) =>
+          Deferred.done(
+            answer,
+            Exit.map(exit, (answers) => answers[index]!)
+          ),
+        { discard: true }
+      )
+    ),
+    Effect.asVoid
+  )

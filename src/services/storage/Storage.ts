@@ -1,0 +1,66 @@
+/** Durable storage of a node: append-only logs that survive a crash, and the levels of durability for writes. */
+import { Context, Effect, FileSystem, Layer, type Schema, type Scope } from "effect"
+import type { NodeId } from "../../protocol/NodeId.ts"
+import { makeFolders } from "./Files.ts"
+import { lock } from "./lock.ts"
+import * as LogFile from "./LogFile.ts"
+import { StorageError } from "./StorageError.ts"
+
+export { Durability, DurabilityLevel, durabilityLevels } from "./Durability.ts"
+
+/**
+ * The disk of a node, for strategies that support the `Durability` `synced`. A log is opened while the node starts, and
+ * returns the records that the node stored before it crashed.
+ *
+ * ```ts
+ * const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)
+ * log.append(7)
+ * yield* log.sync.pipe(Effect.mapError(StorageError.toCrash)) // now it may be acknowledged
+ * ```
+ */
+export class Storage extends Context.Service<
+  Storage,
+  {
+    /**
+     * Opens the log of this name until the scope closes, or creates it. The name must be a valid file name. Open each
+     * log only once. Fails if the disk fails, if the log is damaged, or if there is no disk.
+     */
+    open<A>(
+      name: string,
+      record: Schema.Codec<A, Schema.Json>
+    ): Effect.Effect<LogFile.Opened<A>, StorageError, Scope.Scope>
+  }
+>()("glomers/services/Storage") {
+  /** Stores logs as files in a folder, which is created if necessary. No other process may use the folder. */
+  static readonly layer = (folder: string): Layer.Layer<Storage, StorageError, FileSystem.FileSystem> =>
+    Layer.effect(Storage, make(folder))
+
+  /** Like {@link layer}, but locks the folder: fails while another process uses it. */
+  static readonly layerLocked = (folder: string): Layer.Layer<Storage, StorageError, FileSystem.FileSystem> =>
+    Layer.effect(
+      Storage,
+      Effect.tap(make(folder), () => lock(folder)).pipe(
+        Effect.catchTag("FolderInUse", ({ text }) => Effect.fail(new StorageError({ text })))
+      )
+    )
+
+  /** No disk. A node whose strategy needs a disk does not start. */
+  static readonly layerNone = Layer.succeed(
+    Storage,
+    Storage.of({ open: () => Effect.fail(new StorageError({ text: "this node has no disk to store anything on" })) })
+  )
+}
+
+/** The storage of each node by its id, which the node learns from `init`. By default there is none. */
+export const StorageOfNode = Context.Reference<(node: NodeId) => Layer.Layer<Storage, StorageError>>(
+  "glomers/services/Storage/StorageOfNode",
+  { defaultValue: () => () => Storage.layerNone }
+)
+
+const make = Effect.fnUntraced(function* (folder: string) {
+  const fileSystem = yield* FileSystem.FileSystem
+  yield* makeFolders(folder).pipe(Effect.mapError(StorageError.because))
+  return Storage.of({
+    open: (name, record) => Effect.provideService(LogFile.open(folder, name, record), FileSystem.FileSystem, fileSystem)
+  })
+})

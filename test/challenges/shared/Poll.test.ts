@@ -1,0 +1,36 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Record } from "effect"
+import * as Poll from "../../../src/challenges/shared/Poll.ts"
+
+const records = (count: number, record = "record") =>
+  Array.makeBy(count, (offset) => [offset, record] as const).slice(0, count)
+
+/** How many records a reply has of logs with these numbers of records. */
+const counts = (sizes: ReadonlyArray<number>) =>
+  Object.values(Poll.limit(sizes.map((size, index) => [`k${index}`, records(size)]))).map(({ length }) => length)
+
+const countOfLength = (length: number) =>
+  Record.map(Poll.limit([["k", records(512, "m".repeat(length))]]), (taken) => taken.length)
+
+describe("the reply to a poll", () => {
+  it("has the first 512 records of a log", () => {
+    assert.deepStrictEqual(counts([511, 512, 513]), [511, 512, 512])
+    assert.deepStrictEqual(Poll.limit([["k", records(513)]]), { k: records(512) })
+  })
+
+  it("has 4,096 records, in equal shares of all logs", () => {
+    assert.deepStrictEqual(counts(Array.replicate(512, 8)), Array.replicate(512, 8))
+    // 4,096 = 456 + 8 × 455, and the last log has only one record.
+    assert.deepStrictEqual(counts([...Array.replicate(512, 8), 1]), [456, ...Array.replicate(455, 7), 1])
+    assert.lengthOf(counts(Array.replicate(1, 4_097)), 4_096)
+  })
+
+  it("leaves out logs without records, and gives their shares to later logs", () => {
+    assert.deepStrictEqual(counts([0, 0, ...Array.replicate(600, 8)]), Array.replicate(512, 8))
+  })
+
+  it("ends early if the records are long, but has at least one record", () => {
+    assert.deepStrictEqual(countOfLength(1_000_000), { k: 2 })
+    assert.deepStrictEqual(countOfLength(5_000_000), { k: 1 })
+  })
+})

@@ -1,0 +1,46 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Fiber } from "effect"
+import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
+import type { Message } from "../../../src/protocol/Message.ts"
+import * as Backlog from "../../../src/services/node/Backlog.ts"
+import { Timers } from "../../../src/services/Timers.ts"
+import { pass, settle } from "../settle.ts"
+import { request } from "../TestStdio.ts"
+
+const makeBacklog = Effect.gen(function* () {
+  const [refused, handled]: [Array<unknown>, Array<unknown>] = [[], []]
+  const timers = yield* Effect.provide(Timers, Timers.layer)
+  const backlog = yield* Backlog.make(timers, ({ body }, { code }) =>
+    Effect.sync(() => refused.push([body.msg_id, code]))
+  )
+  const handle = ({ body }: Message) => Effect.asVoid(Effect.sync(() => handled.push(body.msg_id)))
+  return { add: (id: number) => backlog.add(request(id)), drain: backlog.drain(handle), refused, handled }
+})
+
+describe("the backlog of a starting node", () => {
+  it.effect("definitely refuses each request after four seconds, and passes on the others in order", () =>
+    Effect.gen(function* () {
+      const { add, drain, handled, refused } = yield* makeBacklog
+      yield* add(1)
+      yield* pass("3999 millis")
+      yield* Effect.forEach([2, 3], add)
+      assert.deepStrictEqual(refused, [])
+      yield* pass("1 millis")
+      yield* Effect.andThen(drain, add(4))
+      yield* pass("10 seconds")
+      assert.deepStrictEqual({ handled, refused }, { handled: [2, 3, 4], refused: [[1, 11]] })
+    })
+  )
+
+  it.effect("holds the maximum number of requests, and makes the next one wait without losing it", () =>
+    Effect.gen(function* () {
+      const { add, drain, handled } = yield* makeBacklog
+      yield* Effect.forEach(Array.range(1, maxQueuedRequests), add)
+      const next = yield* Effect.forkChild(add(maxQueuedRequests + 1))
+      yield* settle
+      assert.isUndefined(next.pollUnsafe())
+      yield* Effect.andThen(drain, Fiber.join(next))
+      assert.deepStrictEqual(handled, Array.range(1, maxQueuedRequests + 1))
+    })
+  )
+})

@@ -1,0 +1,121 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Duration, Effect, Exit, Fiber, Schedule, Schema } from "effect"
+import { TestClock } from "effect/testing"
+import { MessageId } from "../../../src/protocol/Message.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import { settle, withTime } from "../settle.ts"
+
+const Call = Schema.Struct({
+  startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),
+  timeoutMillis: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })),
+  isAnsweredAfterMillis: Schema.UndefinedOr(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })))
+})
+
+describe("a call", () => {
+  it.effect.prop(
+    "ends with its reply or its timeout, whichever comes first, independently of other calls",
+    [Schema.Array(Call)],
+    ([given]) =>
+      Effect.gen(function* () {
+        const calls = makePendingCalls()
+        const start = yield* Clock.currentTimeMillis
+        const fibers = yield* Effect.forEach(given, ({ isAnsweredAfterMillis, startsMillis, timeoutMillis }) =>
+          Effect.gen(function* () {
+            yield* Effect.sleep(startsMillis)
+            const answer = (id: MessageId) =>
+              isAnsweredAfterMillis === undefined
+                ? Effect.void
+                : calls
+                    .complete(id, {
+                      src: NodeId.make("n1"),
+                      dest: NodeId.make("n0"),
+                      body: { type: "echo_ok", in_reply_to: id }
+                    })
+                    .pipe(
+                      Effect.delay(isAnsweredAfterMillis),
+                      Effect.forkDetach({ startImmediately: true }),
+                      Effect.asVoid
+                    )
+            const exit = yield* Effect.exit(calls.call("echo from n1", answer)).pipe(
+              Effect.provideService(Policy.RpcTimeout, Duration.millis(timeoutMillis))
+            )
+            return [Exit.isSuccess(exit), (yield* Clock.currentTimeMillis) - start] as const
+          }).pipe(Effect.forkChild({ startImmediately: true }))
+        )
+        const dueMillis = new Set(
+          given.flatMap(({ isAnsweredAfterMillis = 0, startsMillis, timeoutMillis }) =>
+            [0, isAnsweredAfterMillis, timeoutMillis].map((after) => startsMillis + after)
+          )
+        )
+        for (let millis = 0; millis <= 200; millis++) {
+          // The test clock does not wait for a fiber that was preempted.
+          yield* dueMillis.has(millis) ? settle : Effect.void
+          yield* TestClock.adjust(1)
+        }
+        const ended = yield* Fiber.joinAll(fibers)
+        for (const [i, { isAnsweredAfterMillis: answeredAfter, startsMillis, timeoutMillis }] of given.entries()) {
+          const after = Math.min(answeredAfter ?? timeoutMillis, timeoutMillis)
+          assert.strictEqual(ended[i]![1], startsMillis + after)
+          // If both are due at once, either may come first.
+          if (answeredAfter !== timeoutMillis) {
+            assert.strictEqual(ended[i]![0], answeredAfter !== undefined && answeredAfter < timeoutMillis)
+          }
+        }
+      })
+  )
+
+  it.effect.each([
+    { direction: "back", millis: -10_000 },
+    { direction: "forward", millis: 10_000 }
+  ])("is repeated until its timeout, even if the wall clock is set $direction", ({ millis }) =>
+    Effect.gen(function* () {
+      const clock = yield* Clock.Clock
+      const wallMillis = () => clock.currentTimeMillisUnsafe() + (clock.currentTimeMillisUnsafe() < 1_000 ? 0 : millis)
+      const wrongClock = Object.create(clock, {
+        currentTimeMillisUnsafe: { value: wallMillis },
+        currentTimeMillis: { value: Effect.sync(wallMillis) }
+      })
+      const sent: Array<number> = []
+      const call = makePendingCalls()
+        .call("read from lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
+        .pipe(
+          Policy.idempotent,
+          Effect.provideService(Policy.Resend, Schedule.spaced("1500 millis")),
+          Effect.provideService(Clock.Clock, wrongClock)
+        )
+      assert.strictEqual((yield* withTime(Effect.flip(call)))._tag, "Timeout")
+      assert.deepStrictEqual(sent, [0, 1_500, 3_000])
+      assert.strictEqual(clock.currentTimeMillisUnsafe(), 4_000)
+    })
+  )
+
+  it.effect("waits forever if the timeout is infinite", () =>
+    Effect.gen(function* () {
+      const call = yield* Effect.forkChild(
+        makePendingCalls()
+          .call("echo from n1", () => Effect.void)
+          .pipe(Effect.provideService(Policy.RpcTimeout, Duration.infinity)),
+        { startImmediately: true }
+      )
+      yield* TestClock.adjust("1000 weeks")
+      assert.isUndefined(call.pollUnsafe())
+    })
+  )
+
+  it.effect("fails if its error reply contains a non-JSON value, such as the result of parsing 1e999", () =>
+    Effect.gen(function* () {
+      const calls = makePendingCalls()
+      let id = MessageId.make(0)
+      const call = yield* Effect.forkChild(
+        calls.call("echo from n1", (given) => Effect.sync(() => void (id = given))),
+        { startImmediately: true }
+      )
+      yield* settle
+      const body = { type: "error", code: JSON.parse("1e999") as number, in_reply_to: id }
+      yield* calls.complete(id, { src: NodeId.make("n1"), dest: NodeId.make("n0"), body })
+      assert.propertyVal(yield* Effect.flip(Fiber.join(call)), "_tag", "Crash")
+    })
+  )
+})

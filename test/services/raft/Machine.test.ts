@@ -1,0 +1,89 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit, Fiber, Layer, Schedule } from "effect"
+import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
+import * as Machine from "../../../src/services/raft/Machine.ts"
+import { Timers } from "../../../src/services/Timers.ts"
+import * as LogRecorder from "../LogRecorder.ts"
+import { pass, settle, withTime } from "../settle.ts"
+import * as TestNode from "../TestNode.ts"
+
+/** Every event has two actions, which take a second each. The first action of "question" results in "answer". */
+const start = Effect.fnUntraced(function* (capacity = 10) {
+  const done: Array<string> = []
+  const machine = yield* Machine.make<string>(capacity)
+  const perform = (action: string) =>
+    Effect.map(Effect.sleep(1000), () => (done.push(action), action === "question 1" ? "answer" : undefined))
+  const fiber = yield* Effect.forkScoped(
+    machine.run({ state: undefined, step: (_, event) => [`${event} 1`, `${event} 2`], perform })
+  )
+  return { done, fiber, machine }
+})
+
+const step = (_: undefined, event: string) => (Machine.invariant(event !== "bad", "no event is bad"), [])
+
+describe("a machine", () => {
+  it.effect("performs all actions of a step before the next event, and handles an action's result at once", () =>
+    Effect.gen(function* () {
+      const { done, machine } = yield* start()
+      yield* machine.send("question")
+      yield* machine.send("next")
+      yield* withTime(Effect.sleep("6 seconds"))
+      assert.deepStrictEqual(done, ["question 1", "answer 1", "answer 2", "question 2", "next 1", "next 2"])
+    }).pipe(Effect.provide(Timers.layer))
+  )
+
+  it.effect("queues as many events as its capacity, and then refuses an offer and delays a sender", () =>
+    Effect.gen(function* () {
+      const { machine } = yield* start(2)
+      yield* Effect.andThen(machine.send("busy"), settle)
+      assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "c"], machine.offer), [true, true, false])
+      const sending = yield* Effect.forkChild(machine.send("d"))
+      yield* pass("1 second")
+      assert.isUndefined(sending.pollUnsafe())
+      yield* withTime(Fiber.join(sending))
+    }).pipe(Effect.provide(Timers.layer))
+  )
+
+  it.effect("refuses offers and delays no sender after it has stopped", () =>
+    Effect.gen(function* () {
+      const { fiber, machine } = yield* start(1)
+      yield* Effect.andThen(settle, Fiber.interrupt(fiber))
+      assert.isFalse(yield* machine.offer("a"))
+      yield* withTime(Effect.forEach(["b", "c"], machine.send), "10 millis")
+    }).pipe(Effect.provide(Timers.layer))
+  )
+
+  it.effect("runs its timers through Timers, until they are replaced or stopped", () =>
+    Effect.gen(function* () {
+      const timers = yield* Timers
+      const names: Array<string> = []
+      const { done, machine } = yield* Effect.provideService(start(), Timers, {
+        ...timers,
+        recur: (name, schedule, effect) => (names.push(name), timers.recur(name, schedule, effect))
+      })
+      yield* machine.startTimer("ring", Schedule.spaced(100), "replaced")
+      yield* machine.startTimer("ring", Schedule.spaced(200), "b")
+      yield* pass(500)
+      yield* machine.stopTimer("ring")
+      yield* withTime(Effect.sleep("7 seconds"))
+      assert.deepStrictEqual({ done, names }, { done: ["b 1", "b 2", "b 1", "b 2"], names: ["ring", "ring"] })
+    }).pipe(Effect.provide(Timers.layer))
+  )
+
+  it.effect("stops its node when an invariant is broken, and the waiting request fails with a crash", () =>
+    Effect.gen(function* () {
+      const layer = Layer.unwrap(
+        Effect.gen(function* () {
+          const machine = yield* Machine.make<string>(1)
+          yield* Effect.forkScoped(machine.run({ state: undefined, step, perform: () => Effect.void }))
+          return Echo.toLayer({ echo: () => Effect.andThen(machine.send("bad"), Effect.never) })
+        })
+      )
+      const node = yield* TestNode.start(layer, { settings: LogRecorder.make().layer })
+      assert.deepInclude(yield* withTime(node.ask({ type: "echo", echo: 1 })), { type: "error", code: 13 })
+      const exit = yield* Fiber.await(node.program)
+      assert.isTrue(Exit.hasDies(exit))
+      assert.include(String(exit), "no event is bad")
+    })
+  )
+})

@@ -1,0 +1,185 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
+import * as GroupCommit from "../../../src/services/shared/GroupCommit.ts"
+import { settle } from "../settle.ts"
+
+/** A resource that takes a second per batch, fails for `"bad"`, dies for `"deadly"`, and records its batches. */
+const makeSlow = () => {
+  const batches: Array<ReadonlyArray<string>> = []
+  const run = Effect.fnUntraced(function* (batch: ReadonlyArray<string>) {
+    batches.push(batch)
+    yield* Effect.sleep("1 second")
+    if (batch.includes("deadly")) {
+      return yield* Effect.die("deadly")
+    }
+    return batch.includes("bad") ? yield* Effect.fail("bad") : batch.map((item) => item.toUpperCase())
+  })
+  return { batches, run }
+}
+
+const fork = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.forkChild(effect, { startImmediately: true })
+
+/** Advances the clock second by second, and lets a batch start before each. */
+const seconds = (count: number) => Effect.replicateEffect(Effect.andThen(settle, TestClock.adjust("1 second")), count)
+
+describe("GroupCommit.make", () => {
+  it.effect("commits the first item at once, batches later items, and returns each item's own result", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.make({ run })
+      const first = yield* fork(group.submit("a"))
+      yield* TestClock.adjust(100)
+      const others = yield* Effect.forEach(["b", "c", "d"], (item) => fork(group.submit(item)))
+      yield* TestClock.adjust(850)
+      assert.isUndefined(first.pollUnsafe())
+      yield* TestClock.adjust(50)
+      assert.strictEqual(yield* Fiber.join(first), "A")
+      assert.isUndefined(others[0]!.pollUnsafe())
+      yield* TestClock.adjust("1 second")
+      assert.deepStrictEqual(yield* Effect.forEach(others, Fiber.join), ["B", "C", "D"])
+      assert.deepStrictEqual(batches, [["a"], ["b", "c", "d"]])
+    })
+  )
+
+  it.effect("limits the size of a batch, and keeps the order", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.make({ max: 2, run })
+      const results = ["a", "b", "c", "d", "e"].map((item) => group.submitUnsafe(item))
+      yield* seconds(3)
+      assert.deepStrictEqual(yield* Effect.all(results), ["A", "B", "C", "D", "E"])
+      assert.deepStrictEqual(batches, [["a", "b"], ["c", "d"], ["e"]])
+    })
+  )
+
+  it.effect("enqueues an item at once, even if its submitter waits later or never", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.make({ run })
+      void group.submitUnsafe("a")
+      const answer = group.submitUnsafe("b")
+      yield* TestClock.adjust("1 second")
+      assert.deepStrictEqual(batches, [["a", "b"]])
+      assert.strictEqual(yield* answer, "B")
+    })
+  )
+
+  it.effect("gives all items of a batch the batch's outcome, and continues with the next batch", () =>
+    Effect.gen(function* () {
+      const { run } = makeSlow()
+      const group = yield* GroupCommit.make({ max: 2, run })
+      const results = ["a", "bad", "b", "deadly", "c"].map((item) => group.submitUnsafe(item))
+      yield* seconds(3)
+      const exits = yield* Effect.forEach(results, Effect.exit)
+      assert.deepStrictEqual(exits.slice(0, 2), [Exit.fail("bad"), Exit.fail("bad")])
+      for (const exit of exits.slice(2, 4)) {
+        assert.isTrue(Exit.isFailure(exit) && Cause.squash(exit.cause) === "deadly")
+      }
+      assert.deepStrictEqual(exits[4], Exit.succeed("C"))
+    })
+  )
+
+  it.effect("commits the item of a submitter that no longer waits", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.make({ run })
+      const [gone, stays] = [yield* fork(group.submit("a")), yield* fork(group.submit("b"))]
+      yield* TestClock.adjust(500)
+      yield* Fiber.interrupt(gone)
+      yield* TestClock.adjust(500)
+      assert.strictEqual(yield* Fiber.join(stays), "B")
+      assert.deepStrictEqual(batches, [["a", "b"]])
+    })
+  )
+
+  it.effect("stops with its scope, and leaves no submitter of the current batch waiting", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const scope = yield* Scope.make()
+      const group = yield* Scope.provide(GroupCommit.make({ run }), scope)
+      const under = yield* fork(group.submit("a"))
+      yield* TestClock.adjust(500)
+      yield* Scope.close(scope, Exit.void)
+      const exit = yield* Fiber.await(under)
+      assert.isTrue(Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause))
+      const later = yield* fork(group.submit("b"))
+      yield* TestClock.adjust("10 seconds")
+      assert.isUndefined(later.pollUnsafe())
+      assert.deepStrictEqual(batches, [["a"]])
+    })
+  )
+})
+
+describe("GroupCommit.makeOnDemand", () => {
+  it.effect("commits all waiting items on demand, even if there are none", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.makeOnDemand(run)
+      const fibers = yield* Effect.forEach(["a", "b"], (item) => fork(group.submit(item)))
+      yield* TestClock.adjust("10 seconds")
+      assert.deepStrictEqual(batches, [])
+      assert.isTrue(group.isWaiting())
+      yield* fork(Effect.andThen(group.commit, group.commit))
+      yield* TestClock.adjust("2 seconds")
+      assert.isFalse(group.isWaiting())
+      assert.deepStrictEqual(yield* Effect.forEach(fibers, Fiber.join), ["A", "B"])
+      assert.deepStrictEqual(batches, [["a", "b"], []])
+    })
+  )
+
+  it.effect("commits one batch at a time, even with concurrent callers", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.makeOnDemand(run)
+      void group.submitUnsafe("a")
+      yield* Effect.andThen(fork(group.commit), settle)
+      const second = yield* fork(group.commit)
+      const late = yield* Effect.tap(fork(group.submit("b")), settle)
+      yield* TestClock.adjust("1 second")
+      assert.deepStrictEqual(batches, [["a"], ["b"]])
+      assert.isUndefined(late.pollUnsafe())
+      yield* TestClock.adjust("1 second")
+      assert.strictEqual(yield* Fiber.join(late), "B")
+      yield* Fiber.join(second)
+    })
+  )
+
+  it.effect("fails the commit and its submitters if the batch fails", () =>
+    Effect.gen(function* () {
+      const { run } = makeSlow()
+      const group = yield* GroupCommit.makeOnDemand(run)
+      const bad = yield* fork(group.submit("bad"))
+      const commit = yield* fork(group.commit)
+      yield* TestClock.adjust("1 second")
+      assert.deepStrictEqual(yield* Fiber.await(commit), Exit.fail("bad"))
+      assert.deepStrictEqual(yield* Fiber.await(bad), Exit.fail("bad"))
+    })
+  )
+})
+
+describe("GroupCommit.bounded", () => {
+  it.effect("queues as many items as its capacity, and definitely refuses the next one", () =>
+    Effect.gen(function* () {
+      const { batches, run } = makeSlow()
+      const group = yield* GroupCommit.bounded({ capacity: 2, run })
+      const first = yield* Effect.tap(fork(group.submit("a")), settle)
+      const queued = yield* Effect.forEach(["b", "c"], (item) => Effect.tap(fork(group.submit(item)), settle))
+      assert.include(yield* Effect.flip(group.submit("d")), { _tag: "TemporarilyUnavailable", definite: true })
+      yield* seconds(3)
+      assert.deepStrictEqual(yield* Fiber.joinAll([first, ...queued]), ["A", "B", "C"])
+      assert.deepStrictEqual(batches, [["a"], ["b", "c"]])
+    })
+  )
+
+  it.effect("ends a wait with an indefinite timeout before a client gives up", () =>
+    Effect.gen(function* () {
+      const group = yield* GroupCommit.bounded<string, never, never, never>({ run: () => Effect.never })
+      const waiting = yield* fork(Effect.flip(group.submit("a")))
+      yield* seconds(3)
+      assert.isUndefined(waiting.pollUnsafe())
+      yield* seconds(1)
+      assert.include(yield* Fiber.join(waiting), { _tag: "Timeout", definite: false })
+    })
+  )
+})
