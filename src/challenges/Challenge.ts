@@ -1,5 +1,5 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
-import type { NodeLayer } from "../services/node/NodeProgram.ts"
+import type { NodeLayer } from "../services/index.ts"
 import type { Official } from "./Official.ts"
 
 /** Elle's names of the consistency models that a strategy can promise. */

@@ -1,19 +1,10 @@
 /** The service {@link Node}: the identity of the current node, its peers, and messages between them. */
-import { Array, Context, Effect, Function, Layer, Order, Result, Schema } from "effect"
-import type { Body, Init, MessageId } from "../protocol/Message.ts"
+import { type Array, Context, type Effect, Layer, type Schedule } from "effect"
 import type { NodeId } from "../protocol/NodeId.ts"
 import type { AnyOneWay, Payload, Receiver } from "../protocol/OneWay.ts"
-import { encoder, toJson } from "../protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../protocol/Rpc.ts"
-import { Crash, type RpcError } from "../protocol/RpcError.ts"
-import { type Handler, RpcServer } from "../protocol/Rpcs.ts"
-import { explain } from "../protocol/Text.ts"
-import type { Handlers } from "./node/Handlers.ts"
-import { type CallOptions, errorOf, type PendingCalls } from "./node/PendingCalls.ts"
-import * as Tracing from "./Tracing.ts"
-import type { Connection } from "./transport/Connection.ts"
-
-export type { CallOptions } from "./node/PendingCalls.ts"
+import type { RpcError } from "../protocol/RpcError.ts"
+import type { Handler } from "../protocol/Rpcs.ts"
 
 /**
  * The current node. Requests of clients are handled by the `toLayer` of a group of RPCs. For calls between nodes, use
@@ -82,78 +73,18 @@ export class Node extends Context.Service<
   }
 }
 
-/** The parts of a node that exist before it knows its name. */
-export interface Parts {
-  readonly transport: Connection
-  readonly handlers: Handlers
-  readonly calls: PendingCalls
+/** Options of a single call. */
+export interface CallOptions {
+  /**
+   * Retries and timeout in one. Each step sends the request, and waits for the reply as long as the step's delay. When
+   * the schedule ends, the call fails with `Timeout`. The default is `Policy.callSchedule`: one attempt of 4 s.
+   *
+   * - `Schedule.duration("1 second")` sends once, and times out after a second.
+   * - `Schedule.spaced("500 millis")` sends every 500 ms until there is a reply.
+   * - `Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))` sends at 0, 100 and 300 ms, and times out
+   *   at 700 ms.
+   *
+   * The receiver may execute every copy of the request, so resend only idempotent requests.
+   */
+  readonly schedule?: Schedule.Schedule<unknown>
 }
-
-/** The node that `init` describes, and the server for its clients' requests. */
-export const layer = (identity: Request<typeof Init>, parts: Parts): Layer.Layer<Node | RpcServer> =>
-  Layer.merge(
-    Layer.sync(Node, () => make(identity, parts)),
-    Layer.succeed(RpcServer, parts.handlers)
-  )
-
-/** Makes the node that `init` describes. */
-export const make = (
-  { node_id, node_ids }: Request<typeof Init>,
-  { calls, handlers, transport }: Parts
-): Node["Service"] => {
-  const isSorted = node_ids.every((id, index) => index === 0 || byLength(node_ids[index - 1]!, id) < 0)
-  const nodeIds = isSorted ? node_ids : Array.sort(node_ids, byLength)
-  // Made on first use: in a large cluster the lists of names take most of a node's memory.
-  const peersIn = Function.memoize((ids: ReadonlyArray<NodeId>) => ids.filter((id) => id !== node_id))
-  return Node.of({
-    id: node_id,
-    nodeIds,
-    get peers() {
-      return peersIn(nodeIds)
-    },
-
-    send: (oneWay, dest, payload) =>
-      Effect.suspend(() =>
-        transport.send({ src: node_id, dest, body: { ...encoder(oneWay.payload)(payload), type: oneWay.type } })
-      ),
-
-    receive: handlers.receive,
-
-    call: Effect.fnUntraced(function* <R extends AnyRpc>(
-      rpc: R,
-      dest: NodeId,
-      request: Request<R>,
-      options?: CallOptions
-    ) {
-      const payload = encoder(rpc.request)(request)
-      const send = (msg_id: MessageId) =>
-        transport.send({ src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } })
-      const body = yield* calls.call(`${rpc.type} from ${dest}`, send, options)
-      return yield* replyOf(rpc, dest, body)
-    }, spanOfCall(node_id)),
-
-    handle: handlers.handle
-  })
-}
-
-/** Decodes the reply or the error in a body that `src` has sent. */
-export const replyOf = <R extends AnyRpc>(rpc: R, src: string, body: Body): Effect.Effect<Reply<R>, RpcError> => {
-  if (body.type === "error") {
-    return Effect.fail(errorOf(body))
-  }
-  if (body.type !== rpc.replyType) {
-    return Effect.fail(new Crash({ text: `expected ${rpc.replyType} from ${src}, got ${body.type}` }))
-  }
-  const reply = Schema.decodeUnknownResult(toJson<R["reply"]>(rpc.reply))(body)
-  return Result.isSuccess(reply)
-    ? Effect.succeed(reply.success)
-    : Effect.fail(new Crash({ text: `malformed ${body.type} from ${src}: ${explain(reply.failure)}` }))
-}
-
-/** Sorts shorter names first, so `n10` follows `n9`. */
-const byLength = Order.make<NodeId>((a, b) => (a.length < b.length || (a.length === b.length && a < b) ? -1 : 1))
-
-const spanOfCall =
-  (node: NodeId) =>
-  <A, E, R>(effect: Effect.Effect<A, E, R>, { type }: AnyRpc, to: NodeId): Effect.Effect<A, E, R> =>
-    Tracing.withSpan(`call ${type}`, () => ({ attributes: { node, to }, kind: "client" }))(effect)

@@ -7,10 +7,7 @@
  * ```
  */
 import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
-import { type RpcError, Timeout } from "../protocol/RpcError.ts"
-import type { DurabilityLevel } from "./storage/Durability.ts"
-import { StorageError } from "./storage/StorageError.ts"
-import { whileUnavailable } from "./whileUnavailable.ts"
+import type { RpcError } from "../protocol/RpcError.ts"
 
 /**
  * How long a call waits for its reply before it fails with `Timeout`. Two round trips with a second per hop, the
@@ -71,6 +68,13 @@ const endingAfter = (schedule: Schedule.Schedule<unknown>, timeout: Duration.Dur
         return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
       })
     })
+  )
+
+/** Continues a schedule of retries only while the error is `TemporarilyUnavailable`, which is definite. */
+export const whileUnavailable = <Output>(schedule: Schedule.Schedule<Output>): Schedule.Schedule<Output, RpcError> =>
+  schedule.pipe(
+    Schedule.setInputType<RpcError>(),
+    Schedule.while(({ input }) => input._tag === "TemporarilyUnavailable")
   )
 
 /** When to repeat a call without side effects, such as a read, that was refused temporarily. */
@@ -159,24 +163,6 @@ const monotonic = <Output, Input>(schedule: Schedule.Schedule<Output, Input>): S
 export const DurableTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/DurableTimeout", {
   defaultValue: () => Duration.seconds(4)
 })
-
-/**
- * Returns the function that limits how long a request waits for a level of `Durability`. The wait fails with `Timeout`
- * after {@link DurableTimeout}, and with `Crash` if the disk fails.
- */
-export const durably = (level: DurabilityLevel) =>
-  Effect.map(
-    DurableTimeout,
-    (duration) =>
-      (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
-        wait.pipe(
-          Effect.mapError(StorageError.toCrash),
-          Effect.timeoutOrElse({
-            duration,
-            orElse: () => Effect.fail(new Timeout({ text: `it is not ${level} yet` }))
-          })
-        )
-  )
 
 /** How long a stopping node waits for requests in progress. */
 export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/ShutdownGrace", {

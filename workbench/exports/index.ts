@@ -19,11 +19,17 @@ export * as GroupCommit from "../../src/services/shared/GroupCommit.ts"
 export { type Collection, fromStore, type Kv, LinKv, LinTso, LwwKv, SeqKv, type Store } from "../../src/services/Kv.ts"
 export { type CallOptions, Node } from "../../src/services/Node.ts"
 export * as NodeProgram from "../../src/services/node/NodeProgram.ts"
-export * as Policy from "../../src/services/Policy.ts"
+export * as Policy from "./namespaces/Policy.ts"
 export { Durability, Storage, StorageOfNode } from "../../src/services/storage/Storage.ts"
 export type { Opened, StorageLog } from "../../src/services/storage/LogFile.ts"
 export { StorageError } from "../../src/services/storage/StorageError.ts"
-export { type TestBody, type TestPeer, type TestPeers, TestTransport, Transport } from "../../src/services/transport/Transport.ts"
+export {
+  type TestBody,
+  type TestPeer,
+  type TestPeers,
+  TestTransport,
+  Transport
+} from "../../src/services/transport/Transport.ts"
 export * as TestNode from "../../src/services/node/TestNode.ts"
 export { Timers } from "../../src/services/Timers.ts"
 export * as NodeRuntime from "./NodeRuntime.ts"

@@ -7,7 +7,7 @@ import { type Body, Init, type Message, MessageId } from "../../src/protocol/Mes
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Handlers from "../../src/services/node/Handlers.ts"
 import { Reconnections } from "../../src/services/Kv.ts"
-import * as Node from "../../src/services/Node.ts"
+import * as ConnectedNode from "../../src/services/node/ConnectedNode.ts"
 import * as NodeProgram from "../../src/services/node/NodeProgram.ts"
 import { makePendingCalls } from "../../src/services/node/PendingCalls.ts"
 import { Transport } from "../../src/services/transport/Transport.ts"
@@ -165,5 +165,5 @@ export const makeClient = Effect.fn("NatsNode.makeClient")(function* (cluster: N
       message.body.in_reply_to === undefined ? Effect.void : calls.complete(message.body.in_reply_to, message)
     )
     .pipe(Effect.forkScoped)
-  return Node.make({ node_id: id, node_ids: [id] }, { transport, handlers, calls })
+  return ConnectedNode.make({ node_id: id, node_ids: [id] }, { transport, handlers, calls })
 })

@@ -60,6 +60,18 @@ const imports = files.flatMap(({ file, path: from, text }) =>
   }))
 )
 
+/** The files that are loaded with these, including themselves. */
+const loadedBy = (entries: ReadonlyArray<string>): ReadonlySet<string> => {
+  const loaded = new Set(entries)
+  // Iterating a set also visits the entries that are added meanwhile.
+  for (const file of loaded) {
+    for (const { target } of imports.filter((each) => each.file === file && !each.isType)) {
+      loaded.add(target)
+    }
+  }
+  return loaded
+}
+
 const commandOf = (file: string) => /^cli\/commands\/(\w+)\//.exec(file)?.[1]
 
 /** The workloads whose names a text quotes. */
@@ -80,6 +92,36 @@ describe("the sources", () => {
     assert.deepStrictEqual(upward, [])
   })
 
+  it("of the services import only from lower folders, and never from an index", () => {
+    // The files on top of `services` have no folder, and come first.
+    const folders = [undefined, "shared", "storage", "transport", "node", "replication", "raft"]
+    const rankOf = (file: string) => folders.indexOf(/^services\/(\w+)\//.exec(file)?.[1])
+    const inner = imports.filter(({ file }) => file.startsWith("services/") && !file.endsWith("/index.ts"))
+    assert.isAbove(inner.length, 100)
+    assert.deepStrictEqual(
+      inner.filter(({ file, target }) => target.endsWith("/index.ts") || rankOf(target) > rankOf(file)),
+      []
+    )
+    assert.isAtMost(files.filter(({ file }) => /^services\/\w+\.ts$/.test(file)).length, 8)
+  })
+
+  it("of a challenge import from no other challenge", () => {
+    const across = imports.filter(({ file, target }) => {
+      const [from, to] = [file, target].map((path) => /^challenges\/([\w-]+)\//.exec(path)?.[1])
+      return from !== undefined && to !== undefined && from !== to && to !== "shared"
+    })
+    assert.deepStrictEqual(across, [])
+  })
+
+  it("of a strategy without replicas load neither replication nor Raft", () => {
+    const loaded = loadedBy(["challenges/3-broadcast/singleNode.ts", "challenges/4-counter/perNode.ts"])
+    assert.include(loaded, "services/Kv.ts")
+    assert.deepStrictEqual(
+      [...loaded].filter((file) => /^services\/(replication|raft)\//.test(file)),
+      []
+    )
+  })
+
   it("of the solutions and their tests import nothing from the workbench", () => {
     const solutions = globSync("{src,test}/**/*.ts", { cwd: root })
     assert.isAbove(solutions.length, 100)
@@ -93,14 +135,9 @@ describe("the sources", () => {
 
   it("of pages import neither the command line nor Node's modules", () => {
     const isEntry = /^pages\/apps\/\w+\/(main|worker)\.tsx?$/
-    const loaded = new Set(files.filter(({ file }) => isEntry.test(file)).map(({ file }) => file))
-    assert.isAtLeast(loaded.size, 6)
-    // Iterating a set also visits the entries that are added meanwhile.
-    for (const file of loaded) {
-      for (const { target } of imports.filter((each) => each.file === file && !each.isType)) {
-        loaded.add(target)
-      }
-    }
+    const entries = files.map(({ file }) => file).filter((file) => isEntry.test(file))
+    assert.isAtLeast(entries.length, 6)
+    const loaded = loadedBy(entries)
     const foreign = files.filter(({ file, text }) => file.startsWith("cli/") || /(from|import\() ?"node:/.test(text))
     assert.deepStrictEqual(
       foreign.map(({ file }) => file).filter((file) => loaded.has(file)),

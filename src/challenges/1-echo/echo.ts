@@ -5,8 +5,7 @@
  * not send a reply again: a client whose reply was lost has to repeat its request.
  */
 import { Effect, type Layer } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { Echo } from "../../protocol/WorkloadCalls.ts"
+import { Echo, type RpcServer } from "../../protocol/index.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer> = Echo.toLayer({
   echo: ({ echo }) => Effect.succeed({ echo })

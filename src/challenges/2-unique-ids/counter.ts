@@ -9,10 +9,8 @@
  * draws the same 14 random bits both times.
  */
 import { Effect, type Layer } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { UniqueIds } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/shared/Incarnation.ts"
-import type { Node } from "../../services/Node.ts"
+import { type RpcServer, UniqueIds } from "../../protocol/index.ts"
+import { idGenerator, type Node } from "../../services/index.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node> = UniqueIds.toLayer(
   Effect.gen(function* () {

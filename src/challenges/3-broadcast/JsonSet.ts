@@ -3,7 +3,7 @@
  * for a double is parsed into an object, and `Equal` cannot tell it from a client's object with the same field.
  */
 import { HashMap, type Schema } from "effect"
-import { type Key, keyOf } from "../../protocol/Json.ts"
+import { type Key, keyOf } from "../../protocol/index.ts"
 
 export type JsonSet = HashMap.HashMap<Key, Schema.Json>
 

@@ -10,24 +10,28 @@
  * A read may lack values that other nodes have acknowledged. With `Durability` `memory`, the default, a value is lost
  * if its node crashes before it has sent it. A restarted node gets all other values back from its peers.
  */
-import { Layer } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import type { Node } from "../../services/Node.ts"
-import * as Flush from "../../services/replication/Flush.ts"
-import * as Replicated from "../../services/replication/Replicated.ts"
-import * as Topology from "../../services/replication/Topology.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
+import { Effect, Layer } from "effect"
+import { Broadcast, type RpcServer } from "../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
 import * as GrowOnlySet from "../shared/GrowOnlySet.ts"
-import { handlers, Values } from "./Values.ts"
 
 /** A node that still needs a topology and a flush policy. */
 export const base: Layer.Layer<
   never,
   StorageError,
   RpcServer | Node | Timers | Storage | Topology.Current | Flush.Current
-> = Layer.provide(handlers, Layer.effect(Values, Replicated.gossip("broadcast", GrowOnlySet.fold)))
+> = Broadcast.toLayer(
+  Effect.gen(function* () {
+    const values = yield* Replicated.gossip("broadcast", GrowOnlySet.fold)
+    const { suggest } = yield* Topology.Current
+    return {
+      topology: ({ topology }) => Effect.as(suggest(topology), {}),
+      broadcast: ({ message }) => values.modify((set) => [{}, GrowOnlySet.ifNew(set, message)]),
+      read: () => Effect.map(values.get, (set) => ({ messages: GrowOnlySet.toArray(set) }))
+    }
+  })
+)
 
 /** The default of 3b and 3c: along Maelstrom's topology, at once. */
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Layer.provide(base, [

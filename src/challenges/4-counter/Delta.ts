@@ -1,6 +1,6 @@
 /** Exact sums: validates additions, and never rounds a total. */
 import { Array, Result } from "effect"
-import { Abort, MalformedRequest, type RpcError } from "../../protocol/RpcError.ts"
+import { Abort, MalformedRequest, type RpcError } from "../../protocol/index.ts"
 
 /** A grow-only counter rejects negative deltas. A PN-counter (positive–negative) accepts them. */
 export type Kind = "grow-only" | "positive-negative"

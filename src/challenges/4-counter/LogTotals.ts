@@ -6,20 +6,20 @@
  * incarnation that has added something keeps an entry: some tens of bytes for each restart.
  */
 import { HashMap, Option, Schema } from "effect"
-import { NodeId } from "../../protocol/NodeId.ts"
-import { Incarnation } from "../../services/shared/Incarnation.ts"
-import type { Mergeable } from "../../services/replication/Replicated.ts"
-import type { Origin } from "../../services/replication/Replication.ts"
-import { Count } from "../../services/replication/VersionVector.ts"
+import { NodeId } from "../../protocol/index.ts"
+import { Incarnation } from "../../services/index.ts"
+import { Count, type Origin, type Replicated } from "../../services/replication/index.ts"
 
 /** A log's node, incarnation and item count, and its total as text: a JSON number may be too small for the total. */
-const Element = Schema.Tuple([NodeId, Incarnation, Count, Schema.BigIntFromString])
+const Element = Schema.Tuple([NodeId, Incarnation.Incarnation, Count, Schema.BigIntFromString])
 type Element = typeof Element.Type
 
 export type LogTotals = HashMap.HashMap<string, Element>
 
 /** The fold over logs of integers. `next` computes the total of a log after one more item. */
-export const fold = (next: (total: bigint, item: bigint) => bigint): Mergeable<LogTotals, number, Element> => ({
+export const fold = (
+  next: (total: bigint, item: bigint) => bigint
+): Replicated.Mergeable<LogTotals, number, Element> => ({
   initial: HashMap.empty(),
   item: Schema.Int,
   apply: (totals, item, log) => {

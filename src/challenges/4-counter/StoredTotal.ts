@@ -1,8 +1,7 @@
 /** A total under a key of a store that only one node writes, even across its restarts. */
 import { Clock, Effect, Schema } from "effect"
-import type { RpcError } from "../../protocol/RpcError.ts"
-import * as Incarnation from "../../services/shared/Incarnation.ts"
-import type { Collection } from "../../services/Kv.ts"
+import type { RpcError } from "../../protocol/index.ts"
+import { type Collection, Incarnation } from "../../services/index.ts"
 
 /**
  * A stored total. Only one node writes its key, by compare-and-set from its last value, and the version counts these

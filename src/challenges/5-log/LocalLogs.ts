@@ -1,11 +1,7 @@
 /** The logs and committed offsets of a single node, and the journal from which it recovers them. */
 import { Context, Effect, Layer, Option, type Schema } from "effect"
-import { isList } from "../../protocol/Json.ts"
-import type { RpcError } from "../../protocol/RpcError.ts"
-import type { Offsets } from "../../protocol/WorkloadCalls.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import * as StateJournal from "../../services/storage/StateJournal.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
+import { isList, type Offsets, type RpcError } from "../../protocol/index.ts"
+import { StateJournal, type Storage, type StorageError } from "../../services/index.ts"
 import type { Entry } from "../shared/OffsetTree.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Change } from "../shared/Topics.ts"

@@ -1,10 +1,8 @@
 /** The replicated state of `leaderless`, as a fold: records at their positions in a `LamportOrder`, and commits. */
 import { Schema } from "effect"
-import { isList, Json } from "../../protocol/Json.ts"
-import type { NodeId } from "../../protocol/NodeId.ts"
-import { Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
-import { Incarnation } from "../../services/shared/Incarnation.ts"
-import type { Mergeable } from "../../services/replication/Replicated.ts"
+import { isList, Json, type NodeId, Offset, Offsets } from "../../protocol/index.ts"
+import { Incarnation } from "../../services/index.ts"
+import type { Replicated } from "../../services/replication/index.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"
 
@@ -26,11 +24,11 @@ const Element = Schema.Union([
   Schema.Tuple([Schema.String, Offset, Json]),
   Schema.Struct({ promise: LamportOrder.Watermark }),
   Schema.Struct({ committed: Offsets }),
-  Schema.Struct({ since: Incarnation })
+  Schema.Struct({ since: Incarnation.Incarnation })
 ])
 type Element = typeof Element.Type
 
-export const fold = (nodeIds: ReadonlyArray<NodeId>): Mergeable<OrderedTopics, Item, Element> => ({
+export const fold = (nodeIds: ReadonlyArray<NodeId>): Replicated.Mergeable<OrderedTopics, Item, Element> => ({
   initial: { topics: Topics.empty, order: LamportOrder.initial },
 
   item: Item,

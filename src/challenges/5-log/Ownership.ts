@@ -1,8 +1,7 @@
 /** Assigns each log to the node that owns it. */
 import { Context, Effect, Layer } from "effect"
-import type { NodeId } from "../../protocol/NodeId.ts"
-import { Node } from "../../services/Node.ts"
-import { fnv1a, murmurMix } from "../../services/shared/hash.ts"
+import type { NodeId } from "../../protocol/index.ts"
+import { fnv1a, murmurMix, Node } from "../../services/index.ts"
 
 /** Returns the owner of a log. All nodes compute the same owner, without messages. */
 export type OwnerOf = (key: string) => NodeId

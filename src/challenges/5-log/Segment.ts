@@ -1,7 +1,6 @@
 /** The segments of a write-ahead log (see `SegmentStore`), and the state that a replay of them gives. */
 import { HashMap, Option, Schema } from "effect"
-import { Json } from "../../protocol/Json.ts"
-import { Offsets } from "../../protocol/WorkloadCalls.ts"
+import { Json, Offsets } from "../../protocol/index.ts"
 import * as Topics from "../shared/Topics.ts"
 
 /** The key of a log, a record, and the id of its send, which identifies duplicates. */

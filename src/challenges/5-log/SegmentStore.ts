@@ -15,13 +15,8 @@
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
 import { Array, Chunk, Effect, Option, Ref, Schedule, Schema, Stream } from "effect"
-import { MalformedRequest, type RpcError } from "../../protocol/RpcError.ts"
-import type { Offsets } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/shared/Incarnation.ts"
-import { LinKv, Reconnections } from "../../services/Kv.ts"
-import * as MessageBudget from "../../services/shared/MessageBudget.ts"
-import type { Node } from "../../services/Node.ts"
-import * as Policy from "../../services/Policy.ts"
+import { MalformedRequest, type Offsets, type RpcError } from "../../protocol/index.ts"
+import { idGenerator, LinKv, MessageBudget, type Node, Policy, Reconnections } from "../../services/index.ts"
 import * as Segment from "./Segment.ts"
 import * as Topics from "../shared/Topics.ts"
 

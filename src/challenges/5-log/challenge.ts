@@ -3,8 +3,7 @@
  * messages as possible.
  */
 import { Layer } from "effect"
-import { Durability } from "../../services/storage/Durability.ts"
-import { LinKv, SeqKv } from "../../services/Kv.ts"
+import { Durability, LinKv, SeqKv } from "../../services/index.ts"
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
 import * as cas from "./published/cas.ts"

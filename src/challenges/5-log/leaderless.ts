@@ -19,15 +19,9 @@
  *   whole time in which it was cut off. If all reachable nodes have crashed too, logs start again at 0.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { Kafka } from "../../protocol/WorkloadCalls.ts"
-import { Node } from "../../services/Node.ts"
-import * as Flush from "../../services/replication/Flush.ts"
-import * as Replicated from "../../services/replication/Replicated.ts"
-import * as Topology from "../../services/replication/Topology.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
+import { Kafka, type RpcServer } from "../../protocol/index.ts"
+import { Node, type Storage, type StorageError, type Timers } from "../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as OrderedTopics from "./OrderedTopics.ts"
 import * as Startup from "../shared/Startup.ts"

@@ -17,16 +17,17 @@
  * idle owner may take two seconds to show a record that another node has appended.
  */
 import { Array, Effect, HashSet, Layer, Record, Ref, Schema } from "effect"
-import type { NodeId } from "../../protocol/NodeId.ts"
-import * as Rpc from "../../protocol/Rpc.ts"
-import { type RpcError, Timeout } from "../../protocol/RpcError.ts"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { Kafka, Offset, Offsets } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/shared/Incarnation.ts"
-import type { LinKv } from "../../services/Kv.ts"
-import { Node } from "../../services/Node.ts"
-import * as Policy from "../../services/Policy.ts"
-import { sleep, Timers } from "../../services/Timers.ts"
+import {
+  Kafka,
+  type NodeId,
+  Offset,
+  Offsets,
+  Rpc,
+  type RpcError,
+  type RpcServer,
+  Timeout
+} from "../../protocol/index.ts"
+import { idGenerator, type LinKv, Node, Policy, sleep, Timers } from "../../services/index.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Send } from "./Segment.ts"

@@ -7,9 +7,8 @@
  * the key's given form too.
  */
 import { Array, Effect, Schema } from "effect"
-import { canonicalText, keyOf, parseJson } from "../../protocol/Json.ts"
-import type { RpcError } from "../../protocol/RpcError.ts"
-import { fnv1a } from "../../services/shared/hash.ts"
+import { canonicalText, keyOf, parseJson, type RpcError } from "../../protocol/index.ts"
+import { fnv1a } from "../../services/index.ts"
 import { Entry } from "./Lists.ts"
 
 /** The name of a trie's root node, or null for the empty trie. */

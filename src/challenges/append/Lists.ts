@@ -1,11 +1,16 @@
 /** The lists that transactions read and append to, as an immutable value. */
 import { Array, Chunk, HashMap, Option, Result, Schema } from "effect"
-import { Json, type Key, keyOf } from "../../protocol/Json.ts"
-import { isLongerThan } from "../../protocol/JsonText.ts"
-import { maxContentLength } from "../../protocol/Limits.ts"
-import { MalformedRequest } from "../../protocol/RpcError.ts"
-import type { CompletedListOperation, ListOperation } from "../../protocol/WorkloadCalls.ts"
-import * as MessageBudget from "../../services/shared/MessageBudget.ts"
+import {
+  type CompletedListOperation,
+  isLongerThan,
+  Json,
+  type Key,
+  keyOf,
+  type ListOperation,
+  MalformedRequest,
+  maxContentLength
+} from "../../protocol/index.ts"
+import { MessageBudget } from "../../services/index.ts"
 
 /** Keys are JSON, and are compared by content. */
 export type Lists = HashMap.HashMap<Key, { readonly key: Schema.Json; readonly list: Chunk.Chunk<Schema.Json> }>

@@ -1,10 +1,7 @@
 /** The replicated state of `leaderless`, as a fold: the elements of lists, at their positions in a `LamportOrder`. */
 import { Chunk, Schema } from "effect"
-import { canonicalText, isList, Json, parseJson } from "../../protocol/Json.ts"
-import { maxAppends } from "../../protocol/Limits.ts"
-import type { NodeId } from "../../protocol/NodeId.ts"
-import { Offset } from "../../protocol/WorkloadCalls.ts"
-import type { Mergeable } from "../../services/replication/Replicated.ts"
+import { canonicalText, isList, Json, maxAppends, type NodeId, Offset, parseJson } from "../../protocol/index.ts"
+import type { Replicated } from "../../services/replication/index.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as Topics from "../shared/Topics.ts"
 import * as Lists from "./Lists.ts"
@@ -57,7 +54,7 @@ const Element = Schema.Union([
 ])
 type Element = typeof Element.Type
 
-export const fold = (nodeIds: ReadonlyArray<NodeId>): Mergeable<OrderedLists, Item, Element> => ({
+export const fold = (nodeIds: ReadonlyArray<NodeId>): Replicated.Mergeable<OrderedLists, Item, Element> => ({
   initial: { topics: Topics.empty, order: LamportOrder.initial },
 
   item: Item,

@@ -16,13 +16,8 @@
  * the stores. Old tree nodes are never deleted.
  */
 import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, Schema } from "effect"
-import { NodeId } from "../../protocol/NodeId.ts"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { ListAppend } from "../../protocol/WorkloadCalls.ts"
-import { idGenerator } from "../../services/shared/Incarnation.ts"
-import { LinKv, LwwKv } from "../../services/Kv.ts"
-import { Node } from "../../services/Node.ts"
-import * as Policy from "../../services/Policy.ts"
+import { ListAppend, NodeId, type RpcServer } from "../../protocol/index.ts"
+import { idGenerator, LinKv, LwwKv, Node, Policy } from "../../services/index.ts"
 import * as Optimistic from "../shared/Optimistic.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Lists from "./Lists.ts"

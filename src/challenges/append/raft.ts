@@ -11,13 +11,9 @@
  * Not guaranteed: a reply without a majority. A node survives a crash only with `Durability` `synced`.
  */
 import { Effect, type Layer, Schema } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"
-import type { Node } from "../../services/Node.ts"
+import { ListAppend, ListOperation, type RpcServer } from "../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
 import { mayAbort } from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 

@@ -10,12 +10,8 @@
  * `Durability` `synced`. If the network duplicates a message, a forwarded transaction can run twice.
  */
 import { Array, Effect, type Layer, Option, Result, Schema } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { ListAppend, ListOperation } from "../../protocol/WorkloadCalls.ts"
-import { Node } from "../../services/Node.ts"
-import * as Replicated from "../../services/replication/Replicated.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
+import { ListAppend, ListOperation, type RpcServer } from "../../protocol/index.ts"
+import { Folded, Node, type Storage, type StorageError } from "../../services/index.ts"
 import { mayAbort } from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 
@@ -23,7 +19,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
   Effect.gen(function* () {
     const node = yield* Node
     const [first] = node.nodeIds
-    const copy = yield* Replicated.local("appends", {
+    const copy = yield* Folded.local("appends", {
       initial: Lists.empty,
       item: Schema.Array(ListOperation),
       apply: (lists, appends) => appends.reduce(Lists.apply, lists)

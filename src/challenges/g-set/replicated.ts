@@ -10,15 +10,9 @@
  * acknowledged from memory and not sent yet.
  */
 import { Effect, Layer } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { GrowOnlySet } from "../../protocol/WorkloadCalls.ts"
-import type { Node } from "../../services/Node.ts"
-import * as Flush from "../../services/replication/Flush.ts"
-import * as Replicated from "../../services/replication/Replicated.ts"
-import * as Topology from "../../services/replication/Topology.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
+import { GrowOnlySet, type RpcServer } from "../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
 import { fold, ifNew, toArray } from "../shared/GrowOnlySet.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = GrowOnlySet.toLayer(

@@ -9,11 +9,8 @@
  * Not guaranteed: linearizable reads if one clock runs 10 % faster than another. The limits of `raft.ts` apply too.
  */
 import type { Layer } from "effect"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import type { Node } from "../../services/Node.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
+import type { RpcServer } from "../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
 import * as raft from "./raft.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = raft.layer({

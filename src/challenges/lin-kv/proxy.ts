@@ -11,11 +11,16 @@
  * Without `lin-kv` there is no reply. This strategy is the control to measure others against.
  */
 import { Effect, type Layer, Option, type Schema } from "effect"
-import { Json, keyOf } from "../../protocol/Json.ts"
-import { Abort, PreconditionFailed, type RpcError } from "../../protocol/RpcError.ts"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { ClientKeyValue } from "../../protocol/Services.ts"
-import { type Collection, LinKv } from "../../services/Kv.ts"
+import {
+  Abort,
+  ClientKeyValue,
+  Json,
+  keyOf,
+  PreconditionFailed,
+  type RpcError,
+  type RpcServer
+} from "../../protocol/index.ts"
+import { type Collection, LinKv } from "../../services/index.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | LinKv> = ClientKeyValue.toLayer(
   Effect.gen(function* () {

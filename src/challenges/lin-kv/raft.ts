@@ -14,15 +14,18 @@
  * crash only with `Durability` `synced`: otherwise it forgets its vote and the entries that it has acknowledged.
  */
 import { Effect, HashMap, type Layer, Option, Result, Schema } from "effect"
-import { Json, type Key, keyOf } from "../../protocol/Json.ts"
-import { KeyDoesNotExist, PreconditionFailed, type RpcError } from "../../protocol/RpcError.ts"
-import type { RpcServer } from "../../protocol/Rpcs.ts"
-import { ClientKeyValue } from "../../protocol/Services.ts"
-import type { Node } from "../../services/Node.ts"
+import {
+  ClientKeyValue,
+  Json,
+  type Key,
+  KeyDoesNotExist,
+  keyOf,
+  PreconditionFailed,
+  type RpcError,
+  type RpcServer
+} from "../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import type { Storage } from "../../services/storage/Storage.ts"
-import type { StorageError } from "../../services/storage/StorageError.ts"
-import type { Timers } from "../../services/Timers.ts"
 
 /** The store. With `hasLeases` it is the strategy `leases`. */
 export const layer = (options: {

@@ -1,9 +1,8 @@
 /** Aborts transactions at random, to test that no write of an aborted transaction is ever visible. */
 import { Context, Effect, Layer, Random } from "effect"
+import { type RpcError, RpcServer, TxnConflict } from "../../protocol/index.ts"
 import type { Message } from "../../protocol/Message.ts"
-import { type RpcError, TxnConflict } from "../../protocol/RpcError.ts"
-import { RpcServer } from "../../protocol/Rpcs.ts"
-import type { NodeLayer } from "../../services/node/NodeProgram.ts"
+import type { NodeLayer } from "../../services/index.ts"
 
 /** The fraction of writing transactions to abort after they have run. 0 by default. */
 const AbortRate = Context.Reference<number>("glomers/challenges/transactions/AbortRate", {

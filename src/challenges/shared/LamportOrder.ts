@@ -14,9 +14,9 @@
  * After Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System" (1978).
  */
 import { HashMap, Option, Schema } from "effect"
-import { NodeId } from "../../protocol/NodeId.ts"
-import { Incarnation } from "../../services/shared/Incarnation.ts"
-import type { Origin } from "../../services/replication/Replication.ts"
+import { NodeId } from "../../protocol/index.ts"
+import { Incarnation } from "../../services/index.ts"
+import type { Origin } from "../../services/replication/index.ts"
 
 export interface LamportOrder {
   /** The lowest tick that this node may give to its next item. */
@@ -34,7 +34,7 @@ export const Tick = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 *
 
 /** The later items of the log `by` have at least the tick `from`. The field names are part of stored journals. */
 export const Watermark = Schema.Struct({
-  by: Schema.Tuple([NodeId, Incarnation]),
+  by: Schema.Tuple([NodeId, Incarnation.Incarnation]),
   from: Tick,
   settled: Schema.Boolean
 })
@@ -89,7 +89,7 @@ const watermarksOf = ({ watermarks }: LamportOrder, node: NodeId): ReadonlyArray
   Option.getOrUndefined(HashMap.get(watermarks, node)) ?? []
 
 /** Whether a watermark stands for this log of its node. A settled watermark also stands for all earlier logs. */
-const covers = ({ by: [, log], settled }: Watermark, incarnation: Incarnation): boolean =>
+const covers = ({ by: [, log], settled }: Watermark, incarnation: Incarnation.Incarnation): boolean =>
   settled ? incarnation <= log : incarnation === log
 
 const join = (a: Watermark, b: Watermark): Watermark => ({

@@ -13,9 +13,8 @@
  *   the doubt remains, the transactions fail with an indefinite error.
  */
 import { Effect, type Result, Schedule, type Scope } from "effect"
-import { type RpcError, Timeout, TxnConflict } from "../../protocol/RpcError.ts"
-import * as GroupCommit from "../../services/shared/GroupCommit.ts"
-import * as Policy from "../../services/Policy.ts"
+import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
+import { GroupCommit, Policy } from "../../services/index.ts"
 import { mayAbort } from "./AbortRate.ts"
 
 /** A batch of transactions that has run, but is not committed yet. */

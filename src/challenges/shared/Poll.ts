@@ -1,6 +1,6 @@
 /** The limits of the reply to a poll. A consumer gets the remaining records with its next poll. */
 import { Array } from "effect"
-import * as MessageBudget from "../../services/shared/MessageBudget.ts"
+import { MessageBudget } from "../../services/index.ts"
 import type { Entry } from "./OffsetTree.ts"
 
 /** Records of several logs, each in order of their offsets. */

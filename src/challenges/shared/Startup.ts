@@ -1,6 +1,6 @@
 /** Makes requests wait until a node that has just started has caught up with its peers. */
 import { type Duration, Effect, Fiber, type Scope } from "effect"
-import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import { TemporarilyUnavailable } from "../../protocol/index.ts"
 
 /**
  * Starts to catch up, and returns the effect with which a request waits for that. The wait fails after `timeout`, which

@@ -10,13 +10,9 @@
  * because none of them knows `since`.
  */
 import { Clock, Effect, Result, Schedule } from "effect"
-import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
-import { Durability } from "../../services/storage/Durability.ts"
-import * as Incarnation from "../../services/shared/Incarnation.ts"
-import { Node } from "../../services/Node.ts"
-import * as Policy from "../../services/Policy.ts"
-import type { Decision, OwnLog, Shared } from "../../services/replication/Replicated.ts"
-import { whileUnavailable } from "../../services/whileUnavailable.ts"
+import { type RpcError, TemporarilyUnavailable } from "../../protocol/index.ts"
+import { Durability, Incarnation, Node, Policy } from "../../services/index.ts"
+import type { Replicated } from "../../services/replication/index.ts"
 import type { LamportOrder } from "./LamportOrder.ts"
 
 /**
@@ -24,7 +20,7 @@ import type { LamportOrder } from "./LamportOrder.ts"
  * about two seconds at most, and then fails with `TemporarilyUnavailable`.
  */
 export type AtNextTick<State, Item> = <A>(
-  decide: (tick: number, state: State, log: OwnLog) => Result.Result<Decision<A, Item>, RpcError>
+  decide: (tick: number, state: State, log: Replicated.OwnLog) => Result.Result<Replicated.Decision<A, Item>, RpcError>
 ) => Effect.Effect<A, RpcError>
 
 /**
@@ -32,7 +28,7 @@ export type AtNextTick<State, Item> = <A>(
  * begins at `maxFirst` at the latest, for a state whose positions would otherwise become too large.
  */
 export const make = Effect.fnUntraced(function* <State extends { readonly order: LamportOrder }, Item>(
-  shared: Shared<State, Item>,
+  shared: Replicated.Shared<State, Item>,
   maxFirst: number = Infinity
 ): Effect.fn.Return<AtNextTick<State, Item>, never, Node> {
   /** A node with a disk keeps its clock in a crash, and a single node loses its whole log anyway. */
@@ -69,7 +65,7 @@ export const isTooEarly = (since: Incarnation.Incarnation, tick: number, now: nu
   return waitMillis > 0 && waitMillis <= maxSkewMillis
 }
 
-const whileTooEarly = Schedule.exponential("1 millis").pipe(Schedule.upTo({ times: 11 }), whileUnavailable)
+const whileTooEarly = Schedule.exponential("1 millis").pipe(Schedule.upTo({ times: 11 }), Policy.whileUnavailable)
 
 /** The start time of an incarnation is rounded down to a multiple of this. */
 const resolutionMillis = 10

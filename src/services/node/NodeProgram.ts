@@ -10,10 +10,11 @@ import type { Request } from "../../protocol/Rpc.ts"
 import { MalformedRequest, PreconditionFailed, RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
 import * as Backlog from "./Backlog.ts"
+import * as ConnectedNode from "./ConnectedNode.ts"
 import * as Handlers from "./Handlers.ts"
 import { LinKv, LinTso, LwwKv, SeqKv } from "../Kv.ts"
-import { Halt } from "../raft/Machine.ts"
-import * as Node from "../Node.ts"
+import { Halt } from "../shared/Halt.ts"
+import type { Node } from "../Node.ts"
 import { makePendingCalls } from "./PendingCalls.ts"
 import * as Policy from "../Policy.ts"
 import { Storage, StorageOfNode } from "../storage/Storage.ts"
@@ -22,13 +23,13 @@ import { Timers, withAnyTimers } from "../Timers.ts"
 import { Transport } from "../transport/Transport.ts"
 
 /** The services that every node has. */
-export type Services = RpcServer | Node.Node | Stores | Timers | Storage
+export type Services = RpcServer | Node | Stores | Timers | Storage
 
 /** The services outside a node: three key-value stores and a source of timestamps. */
 export type Stores = LinKv | SeqKv | LwwKv | LinTso
 
 /** Maelstrom's services, which the node calls over its transport. */
-export const layerMaelstrom: Layer.Layer<Stores, never, Node.Node> = Layer.mergeAll(
+export const layerMaelstrom: Layer.Layer<Stores, never, Node> = Layer.mergeAll(
   LinKv.layer,
   SeqKv.layer,
   LwwKv.layer,
@@ -66,7 +67,7 @@ export type NodeLayer<E = RpcError | StorageError> = Layer.Layer<never, E, Servi
  */
 export const run = Effect.fnUntraced(function* <E>(
   behaviour: NodeLayer<E>,
-  stores: Layer.Layer<Stores, never, Node.Node> = layerMaelstrom
+  stores: Layer.Layer<Stores, never, Node> = layerMaelstrom
 ) {
   const transport = yield* Transport
   const timers = yield* withAnyTimers(Timers)
@@ -83,7 +84,7 @@ export const run = Effect.fnUntraced(function* <E>(
 
   const build = (identity: Request<typeof Init>) => {
     const services = Layer.mergeAll(Layer.succeed(Timers, timers), stores, storageOf(identity.node_id)).pipe(
-      Layer.provideMerge(Node.layer(identity, { transport, handlers, calls }))
+      Layer.provideMerge(ConnectedNode.layer(identity, { transport, handlers, calls }))
     )
     return Layer.buildWithScope(Layer.provide(behaviour, services), scope).pipe(
       // Handlers and timers inherit this annotation.

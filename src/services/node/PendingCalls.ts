@@ -2,6 +2,7 @@
 import { Clock, Deferred, Duration, Effect, MutableRef, Option, Schedule, Schema } from "effect"
 import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
 import { Crash, ErrorBody, fromBody, type RpcError, Timeout } from "../../protocol/RpcError.ts"
+import type { CallOptions } from "../Node.ts"
 import * as Policy from "../Policy.ts"
 
 /** The calls of a node that wait for a reply. */
@@ -15,22 +16,6 @@ export interface PendingCalls {
 
   /** Completes the call with this id. A reply is dropped if no call waits for it: it is late, or a duplicate. */
   complete(inReplyTo: MessageId, reply: Message): Effect.Effect<void>
-}
-
-/** Options of a single call. */
-export interface CallOptions {
-  /**
-   * Retries and timeout in one. Each step sends the request, and waits for the reply as long as the step's delay. When
-   * the schedule ends, the call fails with `Timeout`. The default is `Policy.callSchedule`: one attempt of 4 s.
-   *
-   * - `Schedule.duration("1 second")` sends once, and times out after a second.
-   * - `Schedule.spaced("500 millis")` sends every 500 ms until there is a reply.
-   * - `Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))` sends at 0, 100 and 300 ms, and times out
-   *   at 700 ms.
-   *
-   * The receiver may execute every copy of the request, so resend only idempotent requests.
-   */
-  readonly schedule?: Schedule.Schedule<unknown>
 }
 
 /** Makes an empty set of calls. Requests are numbered from `firstId`. */

@@ -4,7 +4,7 @@
  */
 import type { Schema } from "effect"
 import { above } from "../shared/Incarnation.ts"
-import { invariant } from "./Machine.ts"
+import { invariant } from "../shared/Halt.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Proposal } from "./RaftMessage.ts"

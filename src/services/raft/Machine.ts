@@ -5,7 +5,8 @@
  * No other fiber reaches the state, so `step` may change it in place, and a caller that is interrupted cannot leave a
  * step half performed. A defect stops the node, because the state may then be anything.
  */
-import { Cause, Clock, Context, Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { Clock, Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { haltOnDefect } from "../shared/Halt.ts"
 import { Timers } from "../Timers.ts"
 
 export interface Machine<Event> {
@@ -65,25 +66,3 @@ export const make = Effect.fnUntraced(function* <Event>(
     stopTimer: (name) => FiberMap.remove(running, name)
   }
 })
-
-/** Throws unless a condition holds. In a step, that stops the node. `statement` says what should have been true. */
-export const invariant: (condition: boolean, statement: string) => asserts condition = (condition, statement) => {
-  if (!condition) {
-    throw new Error(`Broken invariant: ${statement}`)
-  }
-}
-
-/** Stops the node. `NodeProgram` provides it; by default it does nothing. */
-export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>(
-  "glomers/services/Machine/Halt",
-  { defaultValue: () => () => Effect.void }
-)
-
-/** Stops the node if the effect dies. */
-export const haltOnDefect = <A, R>(effect: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
-  Effect.tapCauseIf(effect, Cause.hasDies, (cause) =>
-    Effect.andThen(
-      Effect.logFatal("A state machine died", cause),
-      Effect.flatMap(Halt, (halt) => halt(cause))
-    )
-  )

@@ -4,7 +4,7 @@
  */
 import { Effect, Queue, type Scope } from "effect"
 import { maxQueuedRequests } from "../../protocol/Limits.ts"
-import { haltOnDefect } from "./Machine.ts"
+import { haltOnDefect } from "../shared/Halt.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 
 export interface Outbox {

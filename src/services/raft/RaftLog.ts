@@ -1,7 +1,7 @@
 /** The log of a Raft server, in memory. It is part of the server's state, and is changed in place like the rest. */
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
-import { invariant } from "./Machine.ts"
+import { invariant } from "../shared/Halt.ts"
 import { RequestId } from "./Sessions.ts"
 
 /** Entries by index, from 1. A snapshot has replaced the entries up to `base`. */

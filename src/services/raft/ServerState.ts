@@ -7,7 +7,7 @@
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import type { Incarnation } from "../shared/Incarnation.ts"
-import { invariant } from "./Machine.ts"
+import { invariant } from "../shared/Halt.ts"
 import type { Persistent, Snapshot } from "./Persistent.ts"
 import type { Progress } from "./Progress.ts"
 import type { Action, Timer } from "./RaftEvent.ts"

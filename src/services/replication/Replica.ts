@@ -2,7 +2,7 @@
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import type { Incarnation } from "../shared/Incarnation.ts"
-import { invariant } from "../raft/Machine.ts"
+import { invariant } from "../shared/Halt.ts"
 import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "../shared/hash.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"

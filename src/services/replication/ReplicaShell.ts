@@ -14,11 +14,10 @@
  */
 import { Clock, Deferred, Effect, MutableRef, Option, Random, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
-import { Durability } from "../storage/Durability.ts"
+import { Durability, durably } from "../storage/Durability.ts"
 import * as Incarnation from "../shared/Incarnation.ts"
-import { haltOnDefect } from "../raft/Machine.ts"
+import { haltOnDefect } from "../shared/Halt.ts"
 import { Node } from "../Node.ts"
-import * as Policy from "../Policy.ts"
 import type { Storage } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import { logged, type Timers } from "../Timers.ts"
@@ -123,7 +122,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
   /** Completes once peers may see this node's items. */
   const released: Effect.Effect<void, RpcError> = Effect.andThen(
     Effect.suspend(() => (stopped.current === undefined ? Effect.void : Effect.die(stopped.current.defect))),
-    hasOutputCommit ? (yield* Policy.durably(durability))(journal.sync) : Effect.void
+    hasOutputCommit ? (yield* durably(durability))(journal.sync) : Effect.void
   )
 
   const send = ({ message, to }: Send): Effect.Effect<void> => node.send(gossip, to, message)

@@ -1,16 +1,11 @@
 /** What an application tells `Replication.make`: its items, its policies and its callbacks. */
 import type { Schema } from "effect"
-import type { NodeId } from "../../protocol/NodeId.ts"
-import type * as Incarnation from "../shared/Incarnation.ts"
+import type { Origin } from "../shared/Incarnation.ts"
 import type * as Flush from "./Flush.ts"
 import type * as RepairPolicy from "./RepairPolicy.ts"
 import type { Topology } from "./Topology.ts"
 
-/** The log of a node in one of its incarnations. */
-export interface Origin {
-  readonly node: NodeId
-  readonly incarnation: Incarnation.Incarnation
-}
+export type { Origin }
 
 /** How the application's state is transferred to a node that lacks items which are no longer kept. */
 export interface Snapshots<S> {

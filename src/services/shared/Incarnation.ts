@@ -10,6 +10,7 @@
  * restarted vnode a new actor id after version vectors with one id had lost writes.
  */
 import { Clock, Effect, Random, Ref, Schema } from "effect"
+import type { NodeId } from "../../protocol/NodeId.ts"
 import { Node } from "../Node.ts"
 
 /**
@@ -19,6 +20,12 @@ import { Node } from "../Node.ts"
  */
 export const Incarnation = Schema.Int
 export type Incarnation = typeof Incarnation.Type
+
+/** The log of a node in one of its incarnations. */
+export interface Origin {
+  readonly node: NodeId
+  readonly incarnation: Incarnation
+}
 
 /**
  * An incarnation that starts now. Two incarnations of a node are equal only if it starts twice in one tick, which

@@ -1,5 +1,8 @@
 /** The levels of durability: when a node may acknowledge a write. */
-import { Context, Schema } from "effect"
+import { Context, Effect, Schema } from "effect"
+import { type RpcError, Timeout } from "../../protocol/RpcError.ts"
+import * as Policy from "../Policy.ts"
+import { StorageError } from "./StorageError.ts"
 
 /**
  * - `memory`: as soon as the node has the data in memory. A crash loses data that no other node has.
@@ -22,3 +25,21 @@ export type DurabilityLevel = typeof DurabilityLevel.Type
 export const Durability = Context.Reference<DurabilityLevel>("glomers/services/Durability", {
   defaultValue: () => "memory"
 })
+
+/**
+ * Returns the function that limits how long a request waits for a level. The wait fails with `Timeout`
+ * after `Policy.DurableTimeout`, and with `Crash` if the disk fails.
+ */
+export const durably = (level: DurabilityLevel) =>
+  Effect.map(
+    Policy.DurableTimeout,
+    (duration) =>
+      (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
+        wait.pipe(
+          Effect.mapError(StorageError.toCrash),
+          Effect.timeoutOrElse({
+            duration,
+            orElse: () => Effect.fail(new Timeout({ text: `it is not ${level} yet` }))
+          })
+        )
+  )

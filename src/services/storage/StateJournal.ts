@@ -1,10 +1,10 @@
 /** Journals: logs of the changes to a node's state, from which the node recovers the state after a crash. */
 import { Effect, Fiber, FiberSet, MutableRef, Option, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
-import * as Policy from "../Policy.ts"
 import { Durability, Storage } from "./Storage.ts"
 import * as Backpressure from "./Backpressure.ts"
 import { StorageError } from "./StorageError.ts"
+import { durably } from "./Durability.ts"
 
 /** The journal of a strategy on a single node, as durable as `Durability` requires. */
 export interface StateJournal<A> {
@@ -63,7 +63,7 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
   }
   const { log, recovered } = yield* (yield* Storage).open(name, change)
   recovered.forEach(redo)
-  const durably = yield* Policy.durably(durability)
+  const inTime = yield* durably(durability)
   const backpressure = yield* Backpressure.make(log.sync)
   const inBackground = yield* FiberSet.makeRuntime()
   const compactAbove = MutableRef.make(minLength)
@@ -90,7 +90,7 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
         return result
       }),
     hasRoomUnsafe: backpressure.hasRoomUnsafe,
-    durable: durably(backpressure.sync)
+    durable: inTime(backpressure.sync)
   }
 })
 

@@ -6,6 +6,7 @@ import { Timers } from "../../../src/services/Timers.ts"
 import * as LogRecorder from "../LogRecorder.ts"
 import { pass, settle, withTime } from "../settle.ts"
 import * as TestNode from "../TestNode.ts"
+import { invariant } from "../../../src/services/shared/Halt.ts"
 
 /** Every event has two actions, which take a second each. The first action of "question" results in "answer". */
 const start = Effect.fnUntraced(function* (capacity = 10) {
@@ -19,7 +20,7 @@ const start = Effect.fnUntraced(function* (capacity = 10) {
   return { done, fiber, machine }
 })
 
-const step = (_: undefined, event: string) => (Machine.invariant(event !== "bad", "no event is bad"), [])
+const step = (_: undefined, event: string) => (invariant(event !== "bad", "no event is bad"), [])
 
 describe("a machine", () => {
   it.effect("performs all actions of a step before the next event, and handles an action's result at once", () =>

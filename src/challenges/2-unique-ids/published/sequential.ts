@@ -10,11 +10,8 @@
  * may be reserved and never returned, which leaves a gap.
  */
 import { Effect, type Layer, Option, Schema } from "effect"
-import { TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { UniqueIds } from "../../../protocol/WorkloadCalls.ts"
-import * as GroupCommit from "../../../services/shared/GroupCommit.ts"
-import { LinKv } from "../../../services/Kv.ts"
+import { type RpcServer, TemporarilyUnavailable, UniqueIds } from "../../../protocol/index.ts"
+import { GroupCommit, LinKv } from "../../../services/index.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | LinKv> = UniqueIds.toLayer(
   Effect.gen(function* () {

@@ -10,10 +10,8 @@
  * From Twitter's Snowflake (2010).
  */
 import { Clock, Effect, type Layer, Ref } from "effect"
-import { Abort } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { UniqueIds } from "../../../protocol/WorkloadCalls.ts"
-import { Node } from "../../../services/Node.ts"
+import { Abort, type RpcServer, UniqueIds } from "../../../protocol/index.ts"
+import { Node } from "../../../services/index.ts"
 
 /** The time 0 of these ids: 2020-01-01T00:00:00Z. 41 bits last until 2089. */
 export const epochMillis: number = 1_577_836_800_000

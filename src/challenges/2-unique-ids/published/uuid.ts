@@ -9,8 +9,7 @@
  * same seed return the same ids. The default generator is not cryptographic, so these ids are no secrets.
  */
 import { Effect, type Layer, Random } from "effect"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { UniqueIds } from "../../../protocol/WorkloadCalls.ts"
+import { type RpcServer, UniqueIds } from "../../../protocol/index.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer> = UniqueIds.toLayer({
   generate: () => Effect.map(uuid, (id) => ({ id }))

@@ -7,9 +7,9 @@
  * each value that it lacks, and all nodes behind it wait for these values too.
  */
 import { Effect, type Layer, Schedule, type Scope } from "effect"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import * as Topology from "../../../services/replication/Topology.ts"
+import type { RpcServer } from "../../../protocol/index.ts"
+import { Node } from "../../../services/index.ts"
+import { Topology } from "../../../services/replication/index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Repeats each message along the tree until it is acknowledged. */

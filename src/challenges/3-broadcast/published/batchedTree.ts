@@ -7,9 +7,8 @@
  * is latency: a value waits half a second on average before its first hop.
  */
 import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import type { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import type { RpcServer } from "../../../protocol/index.ts"
+import { type Node, Timers } from "../../../services/index.ts"
 import { joinTree } from "./ackedTree.ts"
 import * as Dissemination from "./Dissemination.ts"
 

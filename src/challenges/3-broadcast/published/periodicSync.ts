@@ -9,10 +9,8 @@
  * does. The author of `primaryBackup.ts` suggested this, or √n nodes. In a cluster of 25, both are five.
  */
 import { type Duration, Effect, type Layer, Random, Schedule, type Scope } from "effect"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import type { NodeId, RpcServer } from "../../../protocol/index.ts"
+import { Node, Timers } from "../../../services/index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 

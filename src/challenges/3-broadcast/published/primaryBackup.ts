@@ -11,12 +11,8 @@
  * few nodes only, a value that was lost twice on the way to a node may be missing there for more than ten seconds.
  */
 import { Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import * as OneWay from "../../../protocol/OneWay.ts"
-import * as Rpc from "../../../protocol/Rpc.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import { Json, OneWay, Rpc, type RpcServer } from "../../../protocol/index.ts"
+import { Node, Timers } from "../../../services/index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
 import * as periodicSync from "./periodicSync.ts"

@@ -11,10 +11,8 @@
  * time.
  */
 import { Chunk, Effect, type Layer, Ref, Schedule, type Schema } from "effect"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import type { NodeId, RpcServer } from "../../../protocol/index.ts"
+import { Node, Timers } from "../../../services/index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends the values of a queue every 150 ms, and as soon as there are `limit`. */

@@ -13,13 +13,9 @@
  * occupies a slot in every round.
  */
 import { Array, Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import * as OneWay from "../../../protocol/OneWay.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import { Count, VersionVector } from "../../../services/replication/VersionVector.ts"
-import { Timers } from "../../../services/Timers.ts"
+import { Json, type NodeId, OneWay, type RpcServer } from "../../../protocol/index.ts"
+import { Node, Timers } from "../../../services/index.ts"
+import { Count, VersionVector } from "../../../services/replication/index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends heartbeats with version vectors to half of the nodes, and replies to them with missing values. */

@@ -9,10 +9,8 @@
  * takes longer than 100 ms, values still arrive, but are repeated forever.
  */
 import { Effect, type Layer, Queue, Schedule } from "effect"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import type { NodeId, RpcServer } from "../../../protocol/index.ts"
+import { Node, Timers } from "../../../services/index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Dissemination.layer(

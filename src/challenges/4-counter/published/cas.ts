@@ -14,15 +14,8 @@
  * second or many messages are lost.
  */
 import { Effect, type Layer, Option, Schedule, Schema } from "effect"
-import { Counter } from "../../../protocol/WorkloadCalls.ts"
-import { NodeId } from "../../../protocol/NodeId.ts"
-import type { RpcError } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import * as GroupCommit from "../../../services/shared/GroupCommit.ts"
-import { idGenerator } from "../../../services/shared/Incarnation.ts"
-import { SeqKv } from "../../../services/Kv.ts"
-import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
+import { Counter, NodeId, type RpcError, type RpcServer } from "../../../protocol/index.ts"
+import { GroupCommit, idGenerator, Node, Policy, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | Node | SeqKv> =>

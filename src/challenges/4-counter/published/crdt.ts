@@ -10,16 +10,9 @@
  * crashes before it has sent its total. At the other levels, each addition is published before it is acknowledged.
  */
 import { Effect, Layer, Option, Schedule, SynchronizedRef } from "effect"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Counter } from "../../../protocol/WorkloadCalls.ts"
-import { Durability } from "../../../services/storage/Durability.ts"
-import type { Node } from "../../../services/Node.ts"
-import * as Flush from "../../../services/replication/Flush.ts"
-import * as Replicated from "../../../services/replication/Replicated.ts"
-import * as Topology from "../../../services/replication/Topology.ts"
-import type { Storage } from "../../../services/storage/Storage.ts"
-import type { StorageError } from "../../../services/storage/StorageError.ts"
-import { Timers } from "../../../services/Timers.ts"
+import { Counter, type RpcServer } from "../../../protocol/index.ts"
+import { Durability, type Node, type Storage, type StorageError, Timers } from "../../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
 import * as Delta from "../Delta.ts"
 import * as LogTotals from "../LogTotals.ts"
 

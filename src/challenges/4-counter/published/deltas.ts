@@ -9,15 +9,9 @@
  * crashes before it has sent the batch.
  */
 import { Effect, Layer, Option, Result } from "effect"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Counter } from "../../../protocol/WorkloadCalls.ts"
-import type { Node } from "../../../services/Node.ts"
-import * as Flush from "../../../services/replication/Flush.ts"
-import * as Replicated from "../../../services/replication/Replicated.ts"
-import * as Topology from "../../../services/replication/Topology.ts"
-import type { Storage } from "../../../services/storage/Storage.ts"
-import type { StorageError } from "../../../services/storage/StorageError.ts"
-import type { Timers } from "../../../services/Timers.ts"
+import { Counter, type RpcServer } from "../../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
 import * as Delta from "../Delta.ts"
 import * as LogTotals from "../LogTotals.ts"
 

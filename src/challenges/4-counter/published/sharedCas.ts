@@ -14,16 +14,18 @@
  * 10,000 of them wait for the store or for a peer, and a client waits for at most `Policy.DurableTimeout`.
  */
 import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
-import { maxQueuedRequests } from "../../../protocol/Limits.ts"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import * as Rpc from "../../../protocol/Rpc.ts"
-import { Crash, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Counter } from "../../../protocol/WorkloadCalls.ts"
-import { SeqKv } from "../../../services/Kv.ts"
-import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
-import { whileUnavailable } from "../../../services/whileUnavailable.ts"
+import {
+  Counter,
+  Crash,
+  maxQueuedRequests,
+  type NodeId,
+  Rpc,
+  type RpcError,
+  type RpcServer,
+  TemporarilyUnavailable,
+  Timeout
+} from "../../../protocol/index.ts"
+import { Node, Policy, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
@@ -89,7 +91,7 @@ const Add = Rpc.make("count", { request: { delta: Schema.Int } })
 const untilAcknowledged = Schedule.spaced("2 seconds")
 
 /** A peer that refuses an addition has not counted it. */
-const whileRefused = untilAcknowledged.pipe(whileUnavailable)
+const whileRefused = untilAcknowledged.pipe(Policy.whileUnavailable)
 
 /** Fails if there is no room for a further addition among these. */
 const admit = (additions: FiberSet.FiberSet<unknown, RpcError>): Effect.Effect<void, TemporarilyUnavailable> =>

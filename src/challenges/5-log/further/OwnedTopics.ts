@@ -3,11 +3,8 @@
  * The items of a restarted node are applied after those of its earlier incarnations.
  */
 import { HashMap, HashSet, Option, Schema, SchemaTransformation } from "effect"
-import { isList, Json } from "../../../protocol/Json.ts"
-import { Offset, Offsets } from "../../../protocol/WorkloadCalls.ts"
-import * as CausalOrder from "../../../services/replication/CausalOrder.ts"
-import * as Replicated from "../../../services/replication/Replicated.ts"
-import type { Origin } from "../../../services/replication/Replication.ts"
+import { isList, Json, Offset, Offsets } from "../../../protocol/index.ts"
+import { CausalOrder, type Origin, Replicated } from "../../../services/replication/index.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 /** The logs, and the items that wait for items of an earlier incarnation. */

@@ -13,14 +13,9 @@
  * that another node has just acknowledged. A node survives a crash only with `Durability` `synced`.
  */
 import { Effect, type Layer } from "effect"
-import { isList } from "../../../protocol/Json.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka } from "../../../protocol/WorkloadCalls.ts"
-import type { Node } from "../../../services/Node.ts"
+import { isList, Kafka, type RpcServer } from "../../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { Storage } from "../../../services/storage/Storage.ts"
-import type { StorageError } from "../../../services/storage/StorageError.ts"
-import type { Timers } from "../../../services/Timers.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Kafka.toLayer(

@@ -16,22 +16,17 @@
  * before its next batch, which is at most 50 ms later.
  */
 import { Effect, Layer, Option, Result, Schedule, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import * as Rpc from "../../../protocol/Rpc.ts"
-import { TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
-import { Durability } from "../../../services/storage/Durability.ts"
-import { idGenerator } from "../../../services/shared/Incarnation.ts"
-import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
-import * as Flush from "../../../services/replication/Flush.ts"
-import * as Replicated from "../../../services/replication/Replicated.ts"
-import * as Topology from "../../../services/replication/Topology.ts"
-import type { Storage } from "../../../services/storage/Storage.ts"
-import type { StorageError } from "../../../services/storage/StorageError.ts"
-import type { Timers } from "../../../services/Timers.ts"
-import { whileUnavailable } from "../../../services/whileUnavailable.ts"
+import { Json, Kafka, Offset, Rpc, type RpcServer, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
+import {
+  Durability,
+  idGenerator,
+  Node,
+  Policy,
+  type Storage,
+  type StorageError,
+  type Timers
+} from "../../../services/index.ts"
+import { Flush, Replicated, Topology } from "../../../services/replication/index.ts"
 import { Ownership, rendezvous } from "../Ownership.ts"
 import * as Startup from "../../shared/Startup.ts"
 import * as Topics from "../../shared/Topics.ts"
@@ -96,7 +91,7 @@ const Forward = Rpc.make("forward_send", {
 })
 
 /** An owner refuses sends while it starts. This schedule lasts longer than that usually takes. */
-const whileRefused = Schedule.spaced("100 millis").pipe(Schedule.upTo({ times: 3 }), whileUnavailable)
+const whileRefused = Schedule.spaced("100 millis").pipe(Schedule.upTo({ times: 3 }), Policy.whileUnavailable)
 
 /**
  * The maximum number of an owner's items that no peer has reported. A crash loses no more than these, so an owner skips

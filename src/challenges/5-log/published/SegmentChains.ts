@@ -13,12 +13,8 @@
  * appends to its log are refused.
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import { Abort, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/RpcError.ts"
-import { idGenerator } from "../../../services/shared/Incarnation.ts"
-import { LinKv, Reconnections } from "../../../services/Kv.ts"
-import type { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
+import { Abort, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
+import { idGenerator, LinKv, type Node, Policy, Reconnections } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
 export class SegmentChains extends Context.Service<

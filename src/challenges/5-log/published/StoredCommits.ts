@@ -5,13 +5,8 @@
  * compare-and-set therefore reads the value again. Offsets only grow, so a write can be repeated after a timeout.
  */
 import { Array, Context, Effect, Layer, Option, Schema } from "effect"
-import { NodeId } from "../../../protocol/NodeId.ts"
-import type { RpcError } from "../../../protocol/RpcError.ts"
-import { Offsets } from "../../../protocol/WorkloadCalls.ts"
-import * as GroupCommit from "../../../services/shared/GroupCommit.ts"
-import { LinKv } from "../../../services/Kv.ts"
-import { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
+import { NodeId, Offsets, type RpcError } from "../../../protocol/index.ts"
+import { GroupCommit, LinKv, Node, Policy } from "../../../services/index.ts"
 import * as Topics from "../../shared/Topics.ts"
 
 export class StoredCommits extends Context.Service<

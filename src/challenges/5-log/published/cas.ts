@@ -8,11 +8,8 @@
  * An acknowledged record is in the store, and survives every crash. Not guaranteed: any request without the store.
  */
 import { Effect, Layer } from "effect"
-import { maxCallsOfRequest } from "../../../protocol/Limits.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka } from "../../../protocol/WorkloadCalls.ts"
-import type { LinKv } from "../../../services/Kv.ts"
-import type { Node } from "../../../services/Node.ts"
+import { Kafka, maxCallsOfRequest, type RpcServer } from "../../../protocol/index.ts"
+import type { LinKv, Node } from "../../../services/index.ts"
 import * as Poll from "../../shared/Poll.ts"
 import { SegmentChains } from "./SegmentChains.ts"
 import { StoredCommits } from "./StoredCommits.ts"

@@ -3,11 +3,8 @@
  * the same limits. Its segments are fuller, which saves messages, but one node does most of the work.
  */
 import { Layer } from "effect"
-import type { RpcError } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import type { LinKv } from "../../../services/Kv.ts"
-import type { Node } from "../../../services/Node.ts"
-import type { Timers } from "../../../services/Timers.ts"
+import type { RpcError, RpcServer } from "../../../protocol/index.ts"
+import type { LinKv, Node, Timers } from "../../../services/index.ts"
 import { firstNode, Ownership } from "../Ownership.ts"
 import { handlers } from "../sharded.ts"
 import { StoredLogs } from "../StoredLog.ts"

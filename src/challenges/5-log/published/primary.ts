@@ -12,13 +12,17 @@
  * records twice.
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import { maxCallsOfRequest } from "../../../protocol/Limits.ts"
-import { Crash, type RpcError } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka, Offset, type Offsets } from "../../../protocol/WorkloadCalls.ts"
-import { type Kv, LinKv, type SeqKv } from "../../../services/Kv.ts"
-import { Node } from "../../../services/Node.ts"
+import {
+  Crash,
+  Json,
+  Kafka,
+  maxCallsOfRequest,
+  Offset,
+  type Offsets,
+  type RpcError,
+  type RpcServer
+} from "../../../protocol/index.ts"
+import { type Kv, LinKv, Node, type SeqKv } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 

@@ -9,14 +9,8 @@
  * unreachable, a replica answers only polls. A send that the network duplicates is appended twice.
  */
 import { Effect, Layer, Ref, Schedule, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import type { NodeId } from "../../../protocol/NodeId.ts"
-import * as Rpc from "../../../protocol/Rpc.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { Kafka, Offset } from "../../../protocol/WorkloadCalls.ts"
-import * as MessageBudget from "../../../services/shared/MessageBudget.ts"
-import { Node } from "../../../services/Node.ts"
-import { Timers } from "../../../services/Timers.ts"
+import { Json, Kafka, type NodeId, Offset, Rpc, type RpcServer } from "../../../protocol/index.ts"
+import { MessageBudget, Node, Timers } from "../../../services/index.ts"
 import * as OffsetTree from "../../shared/OffsetTree.ts"
 import * as Topics from "../../shared/Topics.ts"
 

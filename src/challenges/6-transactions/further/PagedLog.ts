@@ -4,7 +4,7 @@
  * key.
  */
 import { Schema } from "effect"
-import { isLongerThan } from "../../../protocol/JsonText.ts"
+import { isLongerThan } from "../../../protocol/index.ts"
 import * as Registers from "../Registers.ts"
 
 /** The writes of a batch of transactions. */

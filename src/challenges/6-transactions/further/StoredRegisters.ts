@@ -1,11 +1,7 @@
 /** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's copy of them. */
 import { Cache, Context, Effect, Layer, Option, Ref, Schema } from "effect"
-import { canonicalText } from "../../../protocol/Json.ts"
-import type { RpcError } from "../../../protocol/RpcError.ts"
-import { idGenerator } from "../../../services/shared/Incarnation.ts"
-import { LinKv, Reconnections } from "../../../services/Kv.ts"
-import type { Node } from "../../../services/Node.ts"
-import * as Policy from "../../../services/Policy.ts"
+import { canonicalText, type RpcError } from "../../../protocol/index.ts"
+import { idGenerator, LinKv, type Node, Policy, Reconnections } from "../../../services/index.ts"
 import * as Registers from "../Registers.ts"
 import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"

@@ -12,14 +12,9 @@
  * `Durability` `synced`.
  */
 import { Effect, type Layer, Result, Schema } from "effect"
-import { Json } from "../../../protocol/Json.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
-import type { Node } from "../../../services/Node.ts"
+import { Json, MicroOperation, type RpcServer, Txn } from "../../../protocol/index.ts"
+import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import type { Storage } from "../../../services/storage/Storage.ts"
-import type { StorageError } from "../../../services/storage/StorageError.ts"
-import type { Timers } from "../../../services/Timers.ts"
 import { mayAbort } from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 

@@ -16,11 +16,14 @@
  * The design follows the Datomic chapter of Maelstrom's guide, with checkpoints instead of a chain of thunks.
  */
 import { Array, Effect, Layer, Option, Result } from "effect"
-import type { RpcError } from "../../../protocol/RpcError.ts"
-import type { RpcServer } from "../../../protocol/Rpcs.ts"
-import { type CompletedMicroOperation, type MicroOperation, Txn } from "../../../protocol/WorkloadCalls.ts"
-import type { LinKv } from "../../../services/Kv.ts"
-import type { Node } from "../../../services/Node.ts"
+import {
+  type CompletedMicroOperation,
+  type MicroOperation,
+  type RpcError,
+  type RpcServer,
+  Txn
+} from "../../../protocol/index.ts"
+import type { LinKv, Node } from "../../../services/index.ts"
 import * as Registers from "../Registers.ts"
 import * as Optimistic from "../../shared/Optimistic.ts"
 import { type Copy, StoredRegisters } from "./StoredRegisters.ts"

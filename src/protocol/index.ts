@@ -1,0 +1,11 @@
+/** What a solution needs of the protocol: the calls of the workloads, their errors and limits, and calls of its own. */
+export * from "./Json.ts"
+export { isLongerThan } from "./JsonText.ts"
+export * from "./Limits.ts"
+export * from "./NodeId.ts"
+export * as OneWay from "./OneWay.ts"
+export * as Rpc from "./Rpc.ts"
+export * from "./RpcError.ts"
+export { RpcServer } from "./Rpcs.ts"
+export * from "./Services.ts"
+export * from "./WorkloadCalls.ts"

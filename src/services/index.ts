@@ -1,0 +1,27 @@
+/**
+ * What a solution builds on. Replication and Raft are not included, so only the strategies that use them import them:
+ * see `replication/index.ts` and `raft/Raft.ts`.
+ */
+
+// The three services, and the default schedules of their calls.
+export { Node } from "./Node.ts"
+export { type Collection, type Kv, LinKv, LwwKv, Reconnections, SeqKv } from "./Kv.ts"
+export { sleep, Timers } from "./Timers.ts"
+export * as Policy from "./Policy.ts"
+
+// The type of a solution.
+export type { NodeLayer } from "./node/NodeProgram.ts"
+
+// Batches, ids that survive a restart, the size of messages, and hashes.
+export * as GroupCommit from "./shared/GroupCommit.ts"
+export { idGenerator } from "./shared/Incarnation.ts"
+export * as Incarnation from "./shared/Incarnation.ts"
+export * as MessageBudget from "./shared/MessageBudget.ts"
+export { fnv1a, murmurMix } from "./shared/hash.ts"
+
+// The node's own disk.
+export { Durability } from "./storage/Durability.ts"
+export * as Folded from "./storage/Folded.ts"
+export * as StateJournal from "./storage/StateJournal.ts"
+export type { Storage } from "./storage/Storage.ts"
+export type { StorageError } from "./storage/StorageError.ts"

@@ -1,0 +1,24 @@
+/** Stops a node whose state machine has died, because its state may then be anything. */
+import { Cause, Context, Effect } from "effect"
+
+/** Throws unless a condition holds. In a step, that stops the node. `statement` says what should have been true. */
+export const invariant: (condition: boolean, statement: string) => asserts condition = (condition, statement) => {
+  if (!condition) {
+    throw new Error(`Broken invariant: ${statement}`)
+  }
+}
+
+/** Stops the node. `NodeProgram` provides it; by default it does nothing. */
+export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>(
+  "glomers/services/Machine/Halt",
+  { defaultValue: () => () => Effect.void }
+)
+
+/** Stops the node if the effect dies. */
+export const haltOnDefect = <A, R>(effect: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+  Effect.tapCauseIf(effect, Cause.hasDies, (cause) =>
+    Effect.andThen(
+      Effect.logFatal("A state machine died", cause),
+      Effect.flatMap(Halt, (halt) => halt(cause))
+    )
+  )

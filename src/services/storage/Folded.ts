@@ -1,0 +1,110 @@
+/**
+ * State as a pure fold over a log of items, and its simplest form: the state of one node, with its log on the disk.
+ * `Replicated.gossip` shares such a state between nodes.
+ */
+import { Effect, MutableRef, Option, Result, Schema, type Scope } from "effect"
+import type { RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import { Node } from "../Node.ts"
+import type { Origin } from "../shared/Incarnation.ts"
+import * as Backpressure from "./Backpressure.ts"
+import { Durability } from "./Durability.ts"
+import * as StateJournal from "./StateJournal.ts"
+import type { Storage } from "./Storage.ts"
+import type { StorageError } from "./StorageError.ts"
+
+/** Like a `Ref` that is changed by items. Its operations return once what they saw is as safe as `Durability` asks. */
+export interface Replicated<State, Item> {
+  readonly get: Effect.Effect<State, RpcError>
+  /**
+   * Decides on a result and perhaps an item, which is applied and appended to this node's log, all in one step. While
+   * the disk is too far behind, an item is refused with `TemporarilyUnavailable`, and nothing changes.
+   */
+  modify<A>(decide: (state: State, log: OwnLog) => Decision<A, Item>): Effect.Effect<A, RpcError>
+  /** Like `modify`, but `decide` may refuse. Then nothing changes, and the effect fails at once. */
+  modifyOrFail<A, E>(
+    decide: (state: State, log: OwnLog) => Result.Result<Decision<A, Item>, E>
+  ): Effect.Effect<A, E | RpcError>
+  /** The state, without waiting. A crash may undo its latest items, so do not show it to a client. */
+  readonly peek: Effect.Effect<State>
+  /** Fails while the disk is too far behind for a further item. */
+  readonly admit: Effect.Effect<void, TemporarilyUnavailable>
+  /** Like `modify`, but it neither refuses nor waits. A client's request needs `admit` before, and `durable` after. */
+  submit<A>(decide: (state: State, log: OwnLog) => Decision<A, Item>): Effect.Effect<A>
+  /** Completes once the items so far are as safe as `Durability` asks. */
+  readonly durable: Effect.Effect<void, RpcError>
+}
+
+export type Decision<A, Item> = readonly [result: A, item: Option.Option<Item>]
+
+/** The log to which this node appends. */
+export interface OwnLog extends Origin {
+  /** How many of this node's items no peer has reported yet. */
+  readonly unconfirmed: number
+}
+
+/** All functions are pure, and `State` is immutable. If `apply` throws for a peer's item, the node stops. */
+export interface Fold<State, Item> {
+  readonly initial: State
+  readonly item: Schema.Codec<Item, Schema.Json>
+  /** Receives every item once, including this node's own, and the items of one log in their order. */
+  readonly apply: (state: State, item: Item, source: Source) => State
+  /** Items that build the state from `initial`. They replace the journal of {@link local} when it has grown long. */
+  readonly compact?: (state: State) => ReadonlyArray<Item>
+}
+
+/** The log that an item is from, and whether this node is appending the item right now. */
+export interface Source extends Origin {
+  readonly isOwn: boolean
+}
+
+/** The services that {@link local} needs. */
+export type Local = Node | Storage
+
+/** A state of this node alone. With `Durability` `synced` it survives a crash. */
+export const local = Effect.fnUntraced(function* <State, Item>(
+  name: string,
+  { apply, compact, initial, item }: Fold<State, Item>
+): Effect.fn.Return<Replicated<State, Item>, StorageError, Local | Scope.Scope> {
+  const log = { node: (yield* Node).id, incarnation: 0, isOwn: true, unconfirmed: 0 }
+  // Not a `Ref`: the state changes in the step that appends to the journal, so both have the items in the same order.
+  const state = MutableRef.make(initial)
+  const redo = (item: Item) => MutableRef.set(state, apply(state.current, item, log))
+  const journal = yield* StateJournal.open(name, item, redo, compact && (() => compact(state.current)))
+  // The journal throws for an item that does not match its schema. Such an item must not change the state either.
+  const check = (yield* Durability) === "synced" ? Schema.encodeSync(item) : undefined
+  const submit: Replicated<State, Item>["submit"] = (decide) =>
+    journal.appendIf(() => {
+      const decision = decide(state.current, log)
+      if (Option.isSome(decision[1])) {
+        check?.(decision[1].value)
+        redo(decision[1].value)
+      }
+      return decision
+    })
+  return operations(state, submit, journal)
+})
+
+/** The operations of a state whose items are appended by `submit`, and made safe by `journal`. */
+export const operations = <State, Item>(
+  state: MutableRef.MutableRef<State>,
+  submit: Replicated<State, Item>["submit"],
+  journal: Pick<StateJournal.StateJournal<Item>, "durable" | "hasRoomUnsafe">
+): Replicated<State, Item> => {
+  const peek = Effect.sync(() => state.current)
+  const answer = <A>(decision: Decision<A, Item>) => StateJournal.withAnswer(journal, decision)
+  return {
+    peek,
+    admit: Effect.suspend(() => (journal.hasRoomUnsafe() ? Effect.void : Backpressure.refuse)),
+    submit,
+    durable: journal.durable,
+    get: Effect.flatMap(peek, (seen) => Effect.mapEager(journal.durable, () => seen)),
+    modify: (decide) => Effect.flatten(submit((state, log) => answer(decide(state, log)))),
+    modifyOrFail: <A, E>(decide: (state: State, log: OwnLog) => Result.Result<Decision<A, Item>, E>) =>
+      Effect.flatten(
+        submit((state, log): Decision<Effect.Effect<A, E | RpcError>, Item> => {
+          const decided = decide(state, log)
+          return Result.isSuccess(decided) ? answer(decided.success) : [Effect.fail(decided.failure), Option.none()]
+        })
+      )
+  }
+}
