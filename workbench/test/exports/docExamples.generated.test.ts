@@ -32,20 +32,6 @@ return { layer }
   }))
 )
 
-it.live("src/services/storage/Durability.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-Layer.succeed(Durability, "synced")
-  }))
-)
-
-it.live("src/services/shared/GroupCommit.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
-const id = yield* rows.submit(row)
-return { rows, id }
-  }))
-)
-
 it.live("src/services/Kv.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
@@ -95,12 +81,11 @@ Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
   }))
 )
 
-it.live("src/services/storage/Storage.ts", () =>
+it.live("src/services/Timers.ts", () =>
   inNodes(() => Effect.gen(function* () {
-const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)
-log.append(7)
-yield* log.sync.pipe(Effect.mapError(StorageError.toCrash)) // now it may be acknowledged
-return { log, recovered }
+const timers = yield* Timers
+yield* timers.recur("gossip", Schedule.jittered(Schedule.spaced("1 second")), gossip)
+return { timers }
   }))
 )
 
@@ -110,20 +95,6 @@ it.effect("returns a value that was broadcast", () =>
     yield* node.call(Broadcast.broadcast, { message: 7 })
     assert.deepStrictEqual(yield* node.call(Broadcast.read, {}), { messages: [7] })
   })
-)
-
-it.live("src/services/Timers.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const timers = yield* Timers
-yield* timers.recur("gossip", Schedule.jittered(Schedule.spaced("1 second")), gossip)
-return { timers }
-  }))
-)
-
-it.live("src/services/transport/Transport.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-Effect.provide(NodeProgram.run(layer), Layer.provide(Transport.layerStdio, NodeStdio.layer))
-  }))
 )
 
 it.live("src/services/raft/Raft.ts", () =>
@@ -200,6 +171,29 @@ return { additions }
   }))
 )
 
+it.live("src/services/shared/GroupCommit.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
+const id = yield* rows.submit(row)
+return { rows, id }
+  }))
+)
+
+it.live("src/services/storage/Durability.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Layer.succeed(Durability, "synced")
+  }))
+)
+
+it.live("src/services/storage/Storage.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const { log, recovered } = yield* (yield* Storage).open("values", Schema.Int)
+log.append(7)
+yield* log.sync.pipe(Effect.mapError(StorageError.toCrash)) // now it may be acknowledged
+return { log, recovered }
+  }))
+)
+
 it.live("src/services/transport/TestTransport.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const program = Effect.gen(function* () {
@@ -211,6 +205,12 @@ const program = Effect.gen(function* () {
 })
 yield* program.pipe(Effect.scoped, Effect.provide(Transport.layerTest()))
 return { program }
+  }))
+)
+
+it.live("src/services/transport/Transport.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Effect.provide(NodeProgram.run(layer), Layer.provide(Transport.layerStdio, NodeStdio.layer))
   }))
 )
 
