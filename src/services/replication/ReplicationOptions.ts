@@ -5,7 +5,7 @@ import type * as Flush from "./Flush.ts"
 import type * as RepairPolicy from "./RepairPolicy.ts"
 import type { Topology } from "./Topology.ts"
 
-export type { Origin }
+export type { Origin } from "../shared/Incarnation.ts"
 
 /** How the application's state is transferred to a node that lacks items which are no longer kept. */
 export interface Snapshots<S> {
