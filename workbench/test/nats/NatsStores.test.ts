@@ -14,14 +14,17 @@ import * as NatsServer from "./NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 
+/** Repeats a call until the services are up, and gives it more time in each attempt, as a busy machine needs. */
+const onceServed = <A, E>(call: Effect.Effect<A, E>, millis = 100): Effect.Effect<A> =>
+  Effect.catch(Effect.timeout(call, millis), () => Effect.delay(onceServed(call, 2 * millis), 10))
+
 describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
   it.live("give increasing timestamps as lin-tso", () =>
     Effect.gen(function* () {
       yield* Effect.forkScoped(NatsStores.serve(cluster))
       const client = yield* NatsNode.makeClient(cluster)
       const next = Effect.map(client.call(Timestamp, NodeId.make("lin-tso"), {}), ({ ts }) => ts)
-      // Repeated until the services are up.
-      let last = yield* Effect.retry(Effect.timeout(next, "100 millis"), { times: 50 })
+      let last = yield* onceServed(next)
       for (const _ of Array.range(1, 5)) {
         const together = yield* Effect.all(Array.replicate(next, 20), { concurrency: "unbounded" })
         assert.strictEqual(new Set(together).size, 20)
@@ -51,8 +54,9 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
       })
       yield* Effect.forkScoped(Effect.provideService(NatsStores.serve(cluster), Nats, lossy))
       const client = yield* NatsNode.makeClient(cluster)
-      const timestamp = Effect.timeout(client.call(Timestamp, NodeId.make("lin-tso"), {}), "100 millis")
-      yield* Effect.retry(timestamp, { times: 50 })
+      const { ts } = yield* onceServed(client.call(Timestamp, NodeId.make("lin-tso"), {}))
+      assert.isAtLeast(ts, 0)
+      assert.isAbove(requests, away)
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 

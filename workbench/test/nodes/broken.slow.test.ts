@@ -45,19 +45,20 @@ const find = Effect.fnUntraced(function* (scenario: Trial, broken: BrokenNode) {
 })
 
 describe.each(scenarios)("$name", (scenario) => {
-  let seeds = fewestSeeds
+  /** Each search runs once, for the first test that needs it. */
+  const searches = scenario.broken.map((node) => ({
+    node,
+    search: Effect.runSync(Effect.cached(find(scenario, node)))
+  }))
 
-  for (const node of scenario.broken) {
-    it.effect(`finds ${node.finds} in a node that ${node.bug}`, () =>
-      Effect.gen(function* () {
-        seeds = Math.max(seeds, yield* find(scenario, node))
-      })
-    )
+  for (const { node, search } of searches) {
+    it.effect(`finds ${node.finds} in a node that ${node.bug}`, () => search)
   }
 
   for (const [name, node] of Object.entries({ "is correct": scenario.control, ...scenario.controls })) {
     it.effect(`finds nothing on the same seeds in a node that ${name}`, () =>
       Effect.gen(function* () {
+        const seeds = Math.max(fewestSeeds, ...(yield* Effect.forEach(searches, ({ search }) => search)))
         for (let seed = 0; seed < seeds; seed++) {
           const { anomalies, warnings, valid } = (yield* run(scenario, node, seed))(true)
           assert.deepStrictEqual(

@@ -1,5 +1,5 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Effect, Random, Result, Schema } from "effect"
+import { Duration, Effect, Random, Result, Schema } from "effect"
 import { Init } from "../../../../src/protocol/Message.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
@@ -14,6 +14,9 @@ export const n1 = NodeId.make("n1")
 
 /** How often the fixture `echo.mjs` was asked for something since it was started, and how it was asked now. */
 export const Count = Rpc.make("count", { reply: { asked: Schema.Int, pid: Schema.Int, line: Schema.String } })
+
+/** A client's timeout that no test reaches. */
+export const untilReply = Duration.hours(1)
 
 /** The path of a node among the fixtures. */
 export const fixture = (name: string): string => `${import.meta.dirname}/../../fixtures/nodes/${name}`
@@ -36,7 +39,8 @@ export const make = Effect.fnUntraced(function* (
     ...options
   })
   const connect = Client.make(network, timeline)
-  const init = (id: NodeId) => connect(id).call(Init, { node_id: id, node_ids: [n0, n1] })
+  // A process can take long to start on a busy machine, so only the test's own limit ends the wait for its first reply.
+  const init = (id: NodeId) => connect(id, untilReply).call(Init, { node_id: id, node_ids: [n0, n1] })
   return { network, host, connect, init }
 }, Effect.provide(NodeServices.layer))
 

@@ -14,10 +14,13 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })("a process that store
       const acknowledged: Array<number> = []
       for (let life = 0; life < 4; life++) {
         yield* init(Cluster.n0)
-        const { messages } = yield* connect(Cluster.n0).call(Broadcast.read, {})
+        const { messages } = yield* connect(Cluster.n0, Cluster.untilReply).call(Broadcast.read, {})
         assert.includeMembers([...messages], acknowledged)
         const send = (message: number) =>
-          Effect.map(connect(Cluster.n0).call(Broadcast.broadcast, { message }), () => void acknowledged.push(message))
+          Effect.map(
+            connect(Cluster.n0, Cluster.untilReply).call(Broadcast.broadcast, { message }),
+            () => void acknowledged.push(message)
+          )
         const from = 100 * life
         const first = Array.from({ length: 50 }, (_, index) => from + index)
         yield* Effect.forEach(first, send, { concurrency: 5, discard: true })
