@@ -11,7 +11,7 @@ import * as LockOwner from "../../../src/services/storage/LockOwner.ts"
 const gone = "99999999"
 
 /** Runs a command as process 1 of a new PID namespace, as a container does. */
-const container = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
+const container = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"]
 const hasContainers = spawnSync(container[0]!, [...container.slice(1), "true"]).status === 0
 
 /** A new folder. With `holder`, it has the lock file of release 0.2.0. */

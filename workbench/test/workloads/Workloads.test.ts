@@ -77,13 +77,15 @@ describe("Workloads", () => {
     const runOf = (seed: string) =>
       run({ workload: workloads[name], connection: node().connection, operations: 1000, seed })
 
-    it.effect.runIf(recorded !== undefined)("records entries with the same keys as Maelstrom", () =>
-      Effect.gen(function* () {
-        const theirs = shape((yield* loadRun(recorded!)).history)
-        const { history } = yield* runOf("0")
-        assert.deepStrictEqual(shape(history), theirs)
-      })
-    )
+    if (recorded !== undefined) {
+      it.effect("records entries with the same keys as Maelstrom", () =>
+        Effect.gen(function* () {
+          const theirs = shape((yield* loadRun(recorded)).history)
+          const { history } = yield* runOf("0")
+          assert.deepStrictEqual(shape(history), theirs)
+        })
+      )
+    }
 
     it.effect("gives the same history for the same seed", () =>
       Effect.gen(function* () {

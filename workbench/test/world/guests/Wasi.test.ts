@@ -3,11 +3,11 @@ import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Schema } from "effect"
+import { Effect, Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../../src/protocol/Rpc.ts"
 import { faults } from "../../../world/disk/SimulatedDisk.ts"
-import { check, type ProgramFile } from "../../../world/guests/ProgramFile.ts"
+import type { ProgramFile } from "../../../world/guests/ProgramFile.ts"
 import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 import * as Toolchains from "../../cli/Toolchains.ts"
@@ -135,15 +135,15 @@ describe.each([
   )
 })
 
-const inRuby = { program: join(root, "workbench/test/fixtures/guests/set.rb") }
-
-/** Whether an interpreter of Ruby in WebAssembly is installed, which this project does not need otherwise. */
-const hasRuby = Exit.isSuccess(Effect.runSyncExit(check(inRuby.program)))
-
-describe.skipIf(!hasRuby)("a program in Ruby", () => {
+describe("a program in Ruby", () => {
   it.effect("keeps synced data after a crash", () =>
     Effect.gen(function* () {
-      assert.deepStrictEqual(yield* afterCrash(inRuby, [3, 1, 2], "0"), [3, 1, 2])
+      // The project does not depend on the interpreter, so the test installs it beside the script, as a user does.
+      const cwd = mkdtempSync(join(folder, "ruby-"))
+      execFileSync("npm", ["install", "--prefix", ".", "--prefer-offline", "@ruby/3.4-wasm-wasi@2.10.1"], { cwd })
+      const program = join(cwd, "set.rb")
+      copyFileSync(join(root, "workbench/test/fixtures/guests/set.rb"), program)
+      assert.deepStrictEqual(yield* afterCrash({ program }, [3, 1, 2], "0"), [3, 1, 2])
     })
   )
 })

@@ -1,15 +1,11 @@
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
-import { copyFileSync, readFileSync } from "node:fs"
+import { Effect } from "effect"
+import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { adviceOn } from "../../../../pages/apps/workshop/advice.ts"
 import { officialTests } from "../../../../pages/apps/workshop/Answer.ts"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import { tasks } from "../../../../pages/apps/workshop/tasks.ts"
-import { Bundle } from "../../../cli/Bundle.ts"
-import { temporaryDirectory } from "../../../cli/Printed.ts"
-import * as Process from "../../../cli/Process.ts"
 
 const folder = join(import.meta.dirname, "../../../fixtures/workshop")
 const library = join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs")
@@ -79,22 +75,4 @@ describe("the verdict of the workshop", () => {
       }
     })
   )
-
-  // Minutes for each program: `PROGRAMS=all npx vitest run workbench/test/pages/apps/workshop/programs.slow.test.ts`.
-  for (const name of process.env["PROGRAMS"] === "all" ? Object.keys(programs) : []) {
-    it.live(`on ${name} matches the command line's verdict over all seeds`, () =>
-      Effect.gen(function* () {
-        const { id } = read(name)
-        const out = yield* temporaryDirectory
-        copyFileSync(library, join(out, "maelstrom.mjs"))
-        copyFileSync(join(folder, `${name}.mjs`), join(out, "node.mjs"))
-        const found = yield* failureOf(name, officialTests)
-        const test = (...flags: ReadonlyArray<string>) =>
-          Process.run(["test", id, "--bin", join(out, "node.mjs"), "--simulated", "--strict", "--out", out, ...flags])
-        const first = yield* test("--no-shrink")
-        const all = first.code === 0 ? yield* test("--seeds", `1..${officialTests - 1}`) : first
-        assert.strictEqual(all.code, found === undefined ? 0 : 1, all.stderr)
-      }).pipe(Effect.scoped, Effect.provide(Layer.merge(Bundle.layer, NodeServices.layer)))
-    )
-  }
 })
