@@ -7,7 +7,10 @@ const hasWorkbench = existsSync(`${import.meta.dirname}/workbench`)
 /** Builds the program once for all files that run it as it is shipped. */
 const globalSetup = ["workbench/test/cli/buildProgram.ts"]
 
-/** Tests that are slow by nature: much simulated time, long lines, many processes, pages in a browser. */
+/**
+ * Tests that are slow by nature: much simulated time, long lines, many processes, pages in a browser. The short gate runs
+ * them in turn.
+ */
 const slow = "{test,workbench/test}/**/*.slow.test.ts"
 
 /**
@@ -22,7 +25,7 @@ const processes = [
   "workbench/test/stored-runs/{Maelstrom*,SweepRecord}.test.ts"
 ]
 
-/** Property tests over many seeds. */
+/** Property tests over many seeds, of which the short gate runs a tenth. */
 const sweeps = "workbench/test/**/*.sweep.test.ts"
 
 /** Every command line of the docs, as it is written there. */
@@ -31,7 +34,7 @@ const docs = "workbench/test/docs/docs.test.ts"
 /** The workbench's tests that simulate little or nothing. `npm test` runs them beside the tests of the solutions. */
 const quick = [
   "workbench/test/architecture.test.ts",
-  "workbench/test/{data,docs,plan,record}/**/!(TestPlan).test.ts",
+  "workbench/test/{data,docs,gate,plan,record}/**/!(TestPlan).test.ts",
   "workbench/test/workloads/CustomWorkload.test.ts",
   "workbench/test/cli/**/{surface,maelstromPage}.test.ts",
   "examples/!(account|bank).test.ts"
@@ -58,7 +61,7 @@ const longProjects = [
   },
   { name: "program", include: processes, exclude: [slow, sweeps], globalSetup },
   { name: "slow", include: [slow], exclude: exported, globalSetup, experimental },
-  { name: "sweeps", include: [sweeps], env: { SWEEP: "all" }, globalSetup, experimental },
+  { name: "sweeps", include: [sweeps], globalSetup, experimental },
   {
     name: "workbench",
     include: ["workbench/test/**/*.test.ts"],

@@ -1,8 +1,14 @@
+/** The seeds of tests that repeat a simulation. */
+import * as Share from "./gate/Share.ts"
+
 /**
- * The seeds of a property test: all of them with `SWEEP=all`, which the project `sweeps` sets. Otherwise the first ten,
- * or the first `quick`.
+ * The seeds from 1 to `count`, of which the short gate runs a tenth. It always runs the seeds `found`, which have once
+ * found a bug.
  */
-export const sweep = (count: number, quick = 10): ReadonlyArray<string> =>
-  Array.from({ length: process.env["SWEEP"] === "all" ? count : Math.min(count, quick) }, (_, index) =>
-    String(index + 1)
-  )
+export const sweep = (count: number, found: ReadonlyArray<string> = []): ReadonlyArray<string> => [
+  ...new Set([...Share.tenth(Share.current, seeds(count)), ...found])
+]
+
+/** The seeds from 1 to `count` in both forms of the gate, for a test that is quick or counts over all its runs. */
+export const seeds = (count: number): ReadonlyArray<string> =>
+  Array.from({ length: count }, (_, index) => String(index + 1))

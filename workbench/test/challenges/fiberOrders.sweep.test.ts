@@ -29,10 +29,10 @@ const distinct = Array.dedupeWith(
   (a, b) => a.layer === b.layer && a.nodeCount === b.nodeCount && a.challenge.workload === b.challenge.workload
 ).toReversed()
 
-describe("a small test finds no race in 50 random orders of fibers", () => {
+describe("a small test finds no race in random orders of fibers", () => {
   it.effect.each(distinct)("$challenge.id: $name", ({ challenge, layer, name, nodeCount }) =>
     Effect.gen(function* () {
-      for (const seed of sweep(50)) {
+      for (const seed of sweep(50, ["21"])) {
         const { history, problems } = yield* run(layer, challenge.workload, {
           ...official(challenge),
           nodeCount,

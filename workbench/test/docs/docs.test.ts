@@ -3,6 +3,7 @@ import { dirname, join } from "node:path"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
 import { go } from "../cli/Toolchains.ts"
+import * as Share from "../gate/Share.ts"
 import * as Markdown from "./Markdown.ts"
 import { isPrinted } from "./Output.ts"
 import { type Ending, root, Workplace } from "./Workplace.ts"
@@ -61,6 +62,29 @@ const missing = (page: string): string | undefined =>
     ? ": Go 1.21 or later is not here"
     : undefined
 
+/** Comparisons and the test of all challenges run at full length, which takes up to minutes. */
+const isLong = ({ line }: Markdown.Command) => /^npx glomers (compare |test all$)/.test(line)
+
+/** Each line runs once, and must satisfy every comment that its page has for it. */
+const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Markdown.Command> =>
+  Array.from(
+    Map.groupBy(commands, ({ line }) => line),
+    ([line, same]) => ({ line, comment: same.find(({ comment }) => comment !== "")?.comment ?? "" })
+  )
+
+const commandsOf = (page: string) => distinct(Markdown.commands(page)).map(withoutNpm)
+
+/**
+ * The short gate runs the long commands of a page in turn, and whenever the page has changed, or the folder of a source
+ * file that it links to.
+ */
+const isDue = (name: string, page: string): boolean => {
+  const long = [...pages.keys()].filter((each) => commandsOf(pages.get(each)!).some(isLong))
+  const linked = Markdown.links(page).map(({ file }) => join(dirname(name), file))
+  const folders = linked.flatMap((file) => /^src\/\w+\/[^/]+\//.exec(file)?.[0] ?? [])
+  return !long.includes(name) || Share.isDue(Share.current, long.indexOf(name), [name, ...folders])
+}
+
 const isRealTime = (line: string) => line.includes("--bin ")
 
 layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it) => {
@@ -78,8 +102,10 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
   })
 
   for (const [name, page] of pages) {
+    const isWhole = isDue(name, page)
+    const claim = isWhole ? "exit and print as documented" : "exit as documented, except for the long ones"
     it.effect.skipIf(missing(page) !== undefined)(
-      `commands in ${name} exit and print as documented${missing(page) ?? ""}`,
+      `commands in ${name} ${claim}${missing(page) ?? ""}`,
       () =>
         Effect.gen(function* () {
           const { folder, replace, run } = yield* Workplace
@@ -87,9 +113,9 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
           let cwd = yield* folder(new Map([...programs, ...assumed]))
           const problems: Array<string> = []
           let printed = ""
-          for (const command of distinct(Markdown.commands(page)).map(withoutNpm)) {
+          for (const command of commandsOf(page)) {
             const { line } = command
-            if (isLeftOut(line)) {
+            if (isLeftOut(line) || (isLong(command) && !isWhole)) {
               continue
             }
             const ending = Effect.gen(function* () {
@@ -106,6 +132,9 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
             if (code !== exitCode(command)) {
               problems.push(`${line}: exit code ${code}\n${stdout}${stderr}`)
             }
+          }
+          if (!isWhole) {
+            return assert.deepStrictEqual(problems, [])
           }
           problems.push(
             ...Markdown.shown(page)
@@ -155,13 +184,6 @@ describe("the documentation's links", () => {
     assert.includeMembers([index, ...linked], pagesOf(manual))
   })
 })
-
-/** Each line runs once, and must satisfy every comment that its page has for it. */
-const distinct = (commands: ReadonlyArray<Markdown.Command>): ReadonlyArray<Markdown.Command> =>
-  Array.from(
-    Map.groupBy(commands, ({ line }) => line),
-    ([line, same]) => ({ line, comment: same.find(({ comment }) => comment !== "")?.comment ?? "" })
-  )
 
 /** The challenges of README's table, each with its default strategy and its simulated figures. */
 const resultsIn = (readme: string): ReadonlyArray<string> =>

@@ -1,13 +1,19 @@
-/** The thread that tests some designs for `right.slow.test.ts`. It answers with everything that a test called wrong. */
+/** The thread that tests some designs for `right.sweep.test.ts`. It answers with everything that a test called wrong. */
 import { Effect } from "effect"
 import { parentPort, workerData } from "node:worker_threads"
+import * as Share from "../../gate/Share.ts"
 import type { Design } from "./designs.ts"
 import { run, searchesFor } from "./run.ts"
 
 const seeds = ["1", "2", "3"]
-const tests = (workerData as ReadonlyArray<Design>).flatMap((design) =>
-  (["none", ...design.survives] as const).flatMap((fault) =>
-    searchesFor(fault).map((search) => ({ design, fault, search }))
+
+/** The short gate runs a tenth of each design's tests. Each design has another offset, so every fault and search occurs. */
+const tests = (workerData as ReadonlyArray<Design>).flatMap((design, index) =>
+  Share.tenth(
+    Share.current && { ...Share.current, number: Share.current.number + 2 * index },
+    (["none", ...design.survives] as const).flatMap((fault) =>
+      searchesFor(fault).map((search) => ({ design, fault, search }))
+    )
   )
 )
 

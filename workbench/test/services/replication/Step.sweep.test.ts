@@ -1,13 +1,14 @@
 import { describe, it } from "@effect/vitest"
 import { deliversEverything, dropsEverything, Fate } from "../../../../test/services/replication/fates.ts"
+import { sweep } from "../../sweep.ts"
 
 describe("step, in many more sequences of events than `test` has time for", () => {
   it.prop(
     "delivers every item of a live node everywhere once and in order, despite loss, duplicates, delays and restarts",
     [Fate],
     deliversEverything,
-    { arbitrary: { runs: 500 } }
+    { arbitrary: { runs: sweep(500).length } }
   )
 
-  it.prop("keeps no item once all nodes have it", [Fate], dropsEverything, { arbitrary: { runs: 200 } })
+  it.prop("keeps no item once all nodes have it", [Fate], dropsEverything, { arbitrary: { runs: sweep(200).length } })
 })

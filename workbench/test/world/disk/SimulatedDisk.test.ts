@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import { SimulatedFile } from "../../../world/disk/SimulatedDisk.ts"
-import { sweep } from "../../sweep.ts"
+import { seeds } from "../../sweep.ts"
 import { fork, run } from "./machine.ts"
 
 describe("SimulatedDisk", () => {
@@ -105,7 +105,7 @@ describe("SimulatedDisk", () => {
   it.effect("drops the data of a failed sync, so the next sync does not restore it", () =>
     Effect.gen(function* () {
       let lost = 0
-      for (const seed of sweep(20, 20)) {
+      for (const seed of seeds(20)) {
         yield* run(seed, ({ disk }) =>
           Effect.gen(function* () {
             const fileSystem = disk.mount((wake) => wake())
@@ -129,7 +129,7 @@ describe("SimulatedDisk", () => {
   it.effect("may forget a file that was created or renamed, until the folder is synced", () =>
     Effect.gen(function* () {
       const sizes: Array<string> = []
-      for (const seed of sweep(50, 50)) {
+      for (const seed of seeds(50)) {
         yield* run(seed, ({ disk }) =>
           Effect.gen(function* () {
             const fileSystem = disk.mount((wake) => wake())

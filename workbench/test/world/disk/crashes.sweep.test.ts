@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import * as Draw from "../../../world/time/Draw.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { sweep } from "../../sweep.ts"
+import { seeds, sweep } from "../../sweep.ts"
 import { fork, run } from "./machine.ts"
 
 /**
@@ -65,7 +65,7 @@ describe("a log on a simulated disk", () => {
 
   it.effect("sometimes recovers records that were being written during the crash", () =>
     Effect.gen(function* () {
-      const found = (yield* Effect.forEach(sweep(20), (seed) => crashes(seed))).flat() as Array<[number, number]>
+      const found = (yield* Effect.forEach(seeds(20), (seed) => crashes(seed))).flat() as Array<[number, number]>
       const survived = found.filter(([, count]) => count > 0)
       assert.isAbove(survived.length, 3)
       assert.isBelow(survived.length, found.length / 2)
