@@ -9,11 +9,18 @@ on:
 
 permissions:
   contents: read
-  id-token: write
 
 jobs:
+  # For a tag, this workflow runs the long gate.
+  gate:
+    uses: ./.github/workflows/ci.yml
+
   publish:
+    needs: gate
     runs-on: ubuntu-latest
+    permissions:
+      contents: read
+      id-token: write
     steps:
       - uses: actions/checkout@v6
         with:
