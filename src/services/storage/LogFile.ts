@@ -20,10 +20,12 @@ export interface StorageLog<A> {
   readonly sync: Effect.Effect<void, StorageError>
 
   /**
-   * A checkpoint: when the effect runs, these records replace all that were appended before this call. Records that
-   * were appended later follow them, however late the effect runs. After a crash, either the old or the new log is on
-   * the disk. Completes and fails like {@link sync}. After a failure the old log is still valid, and the next sync
-   * writes the records appended to it.
+   * Replaces the whole log by these records: a checkpoint. The replacement begins with the call, whether or not the
+   * returned effect is run, so records that are appended later follow it. After a crash, either the old or the new log
+   * is on the disk.
+   *
+   * The effect completes and fails like {@link sync}. After a failure the old log is still valid, and the next sync
+   * writes the records appended to it. Running the effect again repeats the failed replacement.
    */
   replace(records: Iterable<A>): Effect.Effect<void, StorageError>
 
@@ -103,9 +105,12 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
       upTo === newest.current && isDurable ? Effect.void : syncUpTo(newest.current)
     ),
     replace: (values) => {
-      // The records describe the log as it is now. Another fiber may append before the effect runs.
-      const [records, covers] = [Array.from(values), newest.current]
-      return Effect.suspend(() => commits.submit({ end: covers, replacement: { texts: records.map(encode), covers } }))
+      const request = {
+        end: newest.current,
+        replacement: { texts: Array.from(values, encode), covers: newest.current }
+      }
+      const attempt = Ref.makeUnsafe(commits.submitUnsafe(request))
+      return Effect.tapError(Effect.flatten(Ref.get(attempt)), () => Ref.set(attempt, commits.submit(request)))
     },
     get length() {
       const { length, upTo } = Ref.getUnsafe(disk)

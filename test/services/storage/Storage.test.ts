@@ -2,7 +2,6 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, FileSystem, Layer, PlatformError, Schema, Scope } from "effect"
 import { Storage } from "../../../src/services/storage/Storage.ts"
-import * as LogFile from "../../../src/services/storage/LogFile.ts"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
 import { withoutRawJson } from "../../protocol/withoutRawJson.ts"
 import * as LogRecorder from "../LogRecorder.ts"
@@ -171,34 +170,40 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("replaces nothing until the effect runs, and then keeps the records that were synced meanwhile", () =>
+  it.effect("begins a replacement with the call, and does not repeat it when its effect runs", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { log } = yield* open(folder)
       log.append(1)
-      const replace = log.replace(["1"])
+      const replaced = log.replace(["1"])
+      log.append(2)
+      yield* log.sync
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2])
+      yield* log.replace(["1 and 2"])
+      yield* Effect.replicateEffect(replaced, 2)
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["1 and 2"])
+    })
+  )
+
+  it.effect("repeats a failed replacement when its effect runs again, and keeps the records synced meanwhile", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const { failing, layer } = yield* makeWatched
+      const { log } = yield* Effect.provide(open(folder), layer)
+      log.append(1)
+      failing.add("rename")
+      const replaced = log.replace(["1"])
+      yield* Effect.flip(replaced)
+      failing.clear()
       log.append(2)
       yield* log.sync
       assert.deepStrictEqual(yield* recoveredOf(folder), [1, 2])
       log.append(3)
-      yield* Effect.replicateEffect(replace, 2)
+      yield* replaced
       assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2])
       yield* log.sync
       assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2, 3])
       assert.strictEqual(log.length, 3)
-    })
-  )
-
-  it.effect("encodes the records of a replacement only when its effect runs", () =>
-    Effect.gen(function* () {
-      const folder = yield* temporaryFolder
-      const encoded: Array<number> = []
-      const counted = Schema.Int.check(Schema.makeFilter((record) => encoded.push(record) > 0))
-      const { log } = yield* LogFile.open(folder, "counted", counted)
-      const replace = log.replace([1, 2])
-      assert.deepStrictEqual(encoded, [])
-      yield* replace
-      assert.includeMembers(encoded, [1, 2])
     })
   )
 
