@@ -1,9 +1,11 @@
 /** The namespace `Raft` of the package: the module in `src`, with a replaceable step whose types stay as they are. */
-import { Context, Effect, type Scope } from "effect"
+import { Context, Effect, Random, Schedule, type Scope } from "effect"
 import type { Node } from "../../../src/services/Node.ts"
 import * as Raft from "../../../src/services/raft/Raft.ts"
+import * as Timing from "../../../src/services/raft/Timing.ts"
 import type { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
+import { Timers, withAnyTimers } from "../../../src/services/Timers.ts"
 import * as PublicStep from "./PublicStep.ts"
 
 export type { Fold, Options, Raft, ReplicatedState, StateMachine } from "../../../src/services/raft/Raft.ts"
@@ -14,16 +16,31 @@ export const make = <C, A, S>(
   options: Raft.Options<C, A, S>
 ): Effect.Effect<Raft.Raft<C, A>, StorageError, Node | Storage | Scope.Scope> =>
   Effect.flatMap(StepOfServer, (step) =>
-    step === PublicStep.standard
-      ? Raft.make(options)
-      : Effect.provideService(Raft.make(options), Raft.StepOfServer, PublicStep.adapt(step, options.timing))
+    step === PublicStep.standard ? Raft.make(options) : withAnyTimers(makeWith(step, options))
   )
 
 /**
  * The state machine that {@link make} runs. A test can wrap the default, to observe a server or to plant a bug.
  *
- * The delays of timers come from `Timing`. The step reports their nominal values, and changing those has no effect.
+ * The step decides when timers fire: each action `Arm` makes its timer fire once, after `millis`.
  */
 export const StepOfServer = Context.Reference<PublicStep.Step>("glomers/raft/Raft/StepOfServer", {
   defaultValue: () => PublicStep.standard
+})
+
+/** Runs a program's step. The delays that the step asks for take the place of Raft's schedules. */
+const makeWith = Effect.fnUntraced(function* <C, A, S>(step: PublicStep.Step, options: Raft.Options<C, A, S>) {
+  const [timers, random] = [yield* Timers, yield* Random.Random]
+  const delays = new Map<string, Schedule.Schedule<unknown>>()
+  const adapted = PublicStep.adapt(step, {
+    timing: options.timing ?? Timing.standard,
+    chance: () => random.nextDoubleUnsafe(),
+    setDelay: (timer, millis) => delays.set(timer, Schedule.duration(millis))
+  })
+  return yield* Raft.make(options).pipe(
+    Effect.provideService(Raft.StepOfServer, adapted),
+    Effect.provideService(Timers, {
+      recur: (name, schedule, effect) => timers.recur(name, delays.get(name) ?? schedule, effect)
+    })
+  )
 })

@@ -1,5 +1,4 @@
 /** The server as `Raft.StepOfServer` shows it: a live view of the server in `src`, under other names. */
-import { Duration } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import type * as Persistent from "../../../src/services/raft/Persistent.ts"
 import type { Progress } from "../../../src/services/raft/Progress.ts"
@@ -7,7 +6,6 @@ import type { Timer } from "../../../src/services/raft/RaftEvent.ts"
 import type { Position } from "../../../src/services/raft/RaftLog.ts"
 import type { ReadAnswer } from "../../../src/services/raft/RaftMessage.ts"
 import type { Leader, PendingCommand, Server, Settings } from "../../../src/services/raft/ServerState.ts"
-import type { Timing } from "../../../src/services/raft/Timing.ts"
 
 export interface PublicServer extends Pick<Server, "now" | "term" | "vote" | "log" | "commit" | "applied" | "leader"> {
   settings: Omit<Settings, "maxUncommitted"> & { readonly heartbeatMillis: number; readonly retryMillis: number }
@@ -54,16 +52,23 @@ interface PublicProgress extends Pick<Progress, "next" | "match" | "sentRound" |
   awaitsCommit: number
 }
 
+/** The state that decides when timers fire, in milliseconds. The server in `src` leaves that to its schedules. */
+export interface Delays {
+  heartbeatMillis: number
+  retryMillis: number
+  electionAt: number
+  electionTimeout: number
+}
+
 /** A view of a server that also has the fields of `extra`. */
 export const publicServer = <Extra extends object>(
   server: Server,
-  timing: Timing,
+  delays: Delays,
   extra: Extra
 ): PublicServer & Extra => {
-  const { electionMillis } = server.settings
   const settings = view<PublicServer["settings"]>(server.settings, {
-    heartbeatMillis: { get: () => Duration.toMillis(timing.heartbeat) },
-    retryMillis: { get: () => Duration.toMillis(timing.retry) }
+    heartbeatMillis: field(delays, "heartbeatMillis"),
+    retryMillis: field(delays, "retryMillis")
   })
   const requests = view<PublicServer["requests"]>(server, {
     commands: field(server, "pending"),
@@ -79,7 +84,7 @@ export const publicServer = <Extra extends object>(
   })
   return view<PublicServer>(server, {
     ...Object.fromEntries(Object.keys(extra).map((key) => [key, field(extra, key as keyof Extra)])),
-    settings: { get: () => settings, set: (changed) => void Object.assign(server.settings, changed) },
+    settings: { get: () => settings, set: (changed) => void Object.assign(settings, changed) },
     requests: { get: () => requests, set: (changed) => void Object.assign(requests, changed) },
     armed: field(server, "timers"),
     snapshot: mapped(field(server, "snapshot"), publicSnapshot, innerSnapshot),
@@ -95,8 +100,8 @@ export const publicServer = <Extra extends object>(
       (role) => (role._tag === "Leader" ? innerLeader(role) : role)
     ),
     heardAt: field(server, "leaderSeenAt"),
-    electionAt: { get: () => server.leaderSeenAt + electionMillis },
-    electionTimeout: { get: () => electionMillis }
+    electionAt: field(delays, "electionAt"),
+    electionTimeout: field(delays, "electionTimeout")
   }) as PublicServer & Extra
 }
 

@@ -1,4 +1,5 @@
 /** Translates between the events and actions of `Raft.StepOfServer` and those of the Raft server in `src`. */
+import { Duration } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Persistent from "../../../src/services/raft/Persistent.ts"
 import type * as Inner from "../../../src/services/raft/RaftEvent.ts"
@@ -6,7 +7,8 @@ import type { Position } from "../../../src/services/raft/RaftLog.ts"
 import type { Of, RaftMessage, ReadAnswer } from "../../../src/services/raft/RaftMessage.ts"
 import { step as innerStep } from "../../../src/services/raft/Server.ts"
 import type { Server } from "../../../src/services/raft/ServerState.ts"
-import * as Timing from "../../../src/services/raft/Timing.ts"
+import type { Timing } from "../../../src/services/raft/Timing.ts"
+import * as PublicDelays from "./PublicDelays.ts"
 import { innerSnapshot, type PublicServer, publicServer, publicSnapshot, type Snapshot } from "./PublicServer.ts"
 
 export type Step = (server: PublicServer & Output, event: Event, now: number) => ReadonlyArray<Action>
@@ -47,19 +49,28 @@ export const standard: Step = (view, event, now) => {
   if (adapter === undefined) {
     throw new Error("The default step requires the server that Raft has passed to your step, not a copy")
   }
-  const actions = innerStep(adapter.server, innerEvent(event), now)
+  const actions = PublicDelays.around(view, event, now, () => innerStep(adapter.server, innerEvent(event), now))
   return (view.actions = actions.flatMap((action) => publicActions(adapter, action)))
 }
 
+/** What a step needs from the shell that runs it. */
+export interface Shell {
+  readonly timing: Timing
+  /** Draws a random number from 0 to 1. */
+  readonly chance: () => number
+  /** Sets the delay that a timer has when it is started next. */
+  readonly setDelay: (timer: Inner.Timer, millis: number) => void
+}
+
 /** Turns a program's step into the step of one server in `src`. */
-export const adapt = (step: Step, timing: Timing.Timing = Timing.standard): typeof innerStep => {
+export const adapt = (step: Step, shell: Shell): typeof innerStep => {
   let known: Adapter | undefined
   return (server, event, now) => {
     if (event._tag === "CheckpointFailed") {
       return innerStep(server, event, now)
     }
-    const adapter = (known ??= makeAdapter(server, timing))
-    const actions = step(adapter.view, publicEvent(server, event), now)
+    const adapter = (known ??= makeAdapter(server, shell, now))
+    const actions = step(adapter.view, publicEvent(adapter, event), now)
     // A timer that was started again after its stop keeps running.
     const hidden = adapter.hidden.splice(0).filter((one) => one._tag !== "StopTimer" || !server.timers.has(one.timer))
     return [...actions.flatMap((action) => innerActions(adapter, action)), ...hidden]
@@ -68,6 +79,7 @@ export const adapt = (step: Step, timing: Timing.Timing = Timing.standard): type
 
 interface Adapter {
   readonly server: Server
+  readonly shell: Shell
   readonly view: PublicServer & Output
   /** The actions of the current step that have no public form. */
   readonly hidden: Array<Inner.Action>
@@ -79,21 +91,27 @@ interface Adapter {
 
 const adapters = new WeakMap<PublicServer, Adapter>()
 
-const makeAdapter = (server: Server, timing: Timing.Timing): Adapter => {
-  const view = publicServer<Output>(server, timing, { actions: [] })
-  const adapter: Adapter = { server, view, hidden: [], originals: new WeakMap(), lastRead: 0 }
+const makeAdapter = (server: Server, shell: Shell, now: number): Adapter => {
+  const delays = {
+    heartbeatMillis: Duration.toMillis(shell.timing.heartbeat),
+    retryMillis: Duration.toMillis(shell.timing.retry),
+    electionAt: now,
+    electionTimeout: server.settings.electionMillis
+  }
+  const view = publicServer<Output>(server, delays, { actions: [] })
+  const adapter: Adapter = { server, shell, view, hidden: [], originals: new WeakMap(), lastRead: 0 }
   adapters.set(view, adapter)
   return adapter
 }
 
-const publicEvent = (server: Server, event: Exclude<Inner.Event, { _tag: "CheckpointFailed" }>): Event => {
+const publicEvent = ({ server, shell }: Adapter, event: Exclude<Inner.Event, { _tag: "CheckpointFailed" }>): Event => {
   switch (event._tag) {
     case "Started":
-      return { ...event, chance: 0, isNew: server.term === 0 }
+      return { ...event, chance: shell.chance(), isNew: server.term === 0 }
     case "Received":
       return { ...event, message: publicMessage(event.message) }
     case "TimerFired":
-      return { ...event, chance: 0 }
+      return { ...event, chance: shell.chance() }
     case "ReadWanted":
       return { _tag: "ReadWanted", upTo: event.number }
     default:
@@ -112,8 +130,7 @@ const innerEvent = (event: Event): Inner.Event => {
   }
 }
 
-const publicActions = ({ hidden, originals, view }: Adapter, action: Inner.Action): ReadonlyArray<Action> => {
-  const standsForOriginal = (form: Action) => (originals.set(form, action), [form])
+const publicActions = ({ hidden, originals }: Adapter, action: PublicDelays.Action): ReadonlyArray<Action> => {
   switch (action._tag) {
     case "Send":
       return [{ ...action, message: publicMessage(action.message) }]
@@ -123,12 +140,13 @@ const publicActions = ({ hidden, originals, view }: Adapter, action: Inner.Actio
         { ...action, change: "snapshot" in change ? { ...change, snapshot: publicSnapshot(change.snapshot) } : change }
       ]
     }
-    case "Checkpoint":
-      return standsForOriginal({ _tag: "Compact" })
+    case "Checkpoint": {
+      const compact: Action = { _tag: "Compact" }
+      originals.set(compact, action)
+      return [compact]
+    }
     case "Readable":
       return [{ _tag: "Readable", upTo: action.last }]
-    case "StartTimer":
-      return standsForOriginal({ _tag: "Arm", timer: action.timer, millis: view.settings[`${action.timer}Millis`] })
     case "Fail":
     case "StopTimer":
       if (action._tag === "Fail" && action.reason === "result lost") {
@@ -142,7 +160,7 @@ const publicActions = ({ hidden, originals, view }: Adapter, action: Inner.Actio
 }
 
 const innerActions = (adapter: Adapter, action: Action): ReadonlyArray<Inner.Action> => {
-  const { lastRead, originals, server } = adapter
+  const { lastRead, originals, server, shell } = adapter
   const original = originals.get(action)
   switch (action._tag) {
     case "Send":
@@ -161,7 +179,8 @@ const innerActions = (adapter: Adapter, action: Action): ReadonlyArray<Inner.Act
       adapter.lastRead = Math.max(lastRead, action.upTo)
       return action.upTo > lastRead ? [{ _tag: "Readable", first: lastRead + 1, last: action.upTo }] : []
     case "Arm":
-      return [original ?? { _tag: "StartTimer", timer: action.timer, isEager: false }]
+      shell.setDelay(action.timer, action.millis)
+      return [{ _tag: "StartTimer", timer: action.timer, isEager: false }]
     default:
       return [action]
   }

@@ -26,6 +26,69 @@ const start = Effect.fnUntraced(function* (step) {
   return { cluster, nodes }
 })
 
+const standard = Raft.StepOfServer.defaultValue()
+
+/** The times between the first firings of one timer of a node. `step` may change what the standard step does. */
+const delaysOf = Effect.fnUntraced(function* (node: number, timer: string, step: typeof standard, cutOff?: string) {
+  const times: Array<number> = []
+  const { cluster } = yield* start((server, event, now) => {
+    if (server.self === node && event._tag === "TimerFired" && event.timer === timer) {
+      times.push(now)
+    }
+    return step(server, event, now)
+  })
+  yield* cutOff === undefined ? Effect.void : cluster.isolate(cutOff)
+  yield* pass("5 seconds")
+  return times.slice(-3).map((time, index) => Math.round(time - times.at(index - 4)!))
+})
+
+describe("the delays of a replacement of Raft.StepOfServer", () => {
+  it.effect("are those of its actions, each time that a timer fires", () =>
+    Effect.gen(function* () {
+      const slowBeats: typeof standard = (server, event, now) =>
+        standard(server, event, now).map((action) =>
+          action._tag === "Arm" && action.timer === "heartbeat"
+            ? { _tag: "Arm", timer: "heartbeat", millis: 2 * action.millis }
+            : action
+        )
+      assert.deepStrictEqual(yield* delaysOf(0, "heartbeat", slowBeats), [240, 240, 240])
+    })
+  )
+
+  it.effect("follow the settings of the server", () =>
+    Effect.gen(function* () {
+      const quickBeats: typeof standard = (server, event, now) => {
+        server.settings = { ...server.settings, heartbeatMillis: 50 }
+        return standard(server, event, now)
+      }
+      assert.deepStrictEqual(yield* delaysOf(0, "heartbeat", quickBeats), [50, 50, 50])
+    })
+  )
+
+  it.effect("follow the chance of an event, which is random unless the step changes it", () =>
+    Effect.gen(function* () {
+      const fixed: typeof standard = (server, event, now) =>
+        standard(server, "chance" in event ? { ...event, chance: 0.5 } : event, now)
+      assert.deepStrictEqual(yield* delaysOf(2, "election", fixed, "n2"), [750, 750, 750])
+      assert.isAbove(new Set(yield* delaysOf(2, "election", standard, "n2")).size, 1)
+    })
+  )
+
+  it.effect("follow the time that the step sets for an election", () =>
+    Effect.gen(function* () {
+      const { cluster } = yield* start((server, event, now) => {
+        server.electionAt = 3_000
+        return standard(server, event, now)
+      })
+      const hasAskedForVotes = () => cluster.sent.some(({ body }) => body.type === "sum RequestVote")
+      yield* pass("2700 millis")
+      assert.isFalse(hasAskedForVotes())
+      yield* pass("200 millis")
+      assert.isTrue(hasAskedForVotes())
+    })
+  )
+})
+
 describe("a replacement of Raft.StepOfServer", () => {
   it.effect("sees the released events, actions and fields of a server, and no others", () =>
     Effect.gen(function* () {
