@@ -7,7 +7,7 @@
  * ```
  */
 import { Cause, Clock, Context, Duration, Effect, Schedule } from "effect"
-import type { RpcError } from "../protocol/RpcError.ts"
+import { type RpcError, Timeout } from "../protocol/RpcError.ts"
 
 /**
  * How long a call waits for its reply before it fails with `Timeout`. Two round trips with a second per hop, the
@@ -155,6 +155,12 @@ const monotonic = <Output, Input>(schedule: Schedule.Schedule<Output, Input>): S
         Effect.flatMap(Clock.monotonicTimeNanos, (nanos) => step(Number(nanos) / 1e6, input))
     )
   )
+
+/** Gives an effect a deadline. It is then interrupted, and fails with a `Timeout` that has this text. */
+export const within =
+  (duration: Duration.Input, text: string) =>
+  <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E | Timeout, R> =>
+    Effect.timeoutOrElse(effect, { duration, orElse: () => Effect.fail(new Timeout({ text })) })
 
 /**
  * How long a request waits for its data to become durable, or for its node to start, before it fails. Shorter than

@@ -47,7 +47,7 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
     return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
   })
   const batches = yield* GroupCommit.bounded({
-    run: (txns: ReadonlyArray<Txn>) => Effect.timeoutOrElse(Policy.retry(attempt(txns), afterConflict), batchTimeout)
+    run: (txns: ReadonlyArray<Txn>) => inTime(Policy.retry(attempt(txns), afterConflict))
   })
   return Effect.fnUntraced(function* ({ txn }) {
     if (txn.some(([f]) => f !== "r")) {
@@ -79,7 +79,4 @@ const afterConflict = Schedule.spaced("1 millis").pipe(
 )
 
 /** A batch that waits for a value which the store has lost must not block the later batches for ever. */
-const batchTimeout = {
-  duration: "30 seconds",
-  orElse: () => Effect.fail(new Timeout({ text: "the store has not answered" }))
-} as const
+const inTime = Policy.within("30 seconds", "the store has not answered")

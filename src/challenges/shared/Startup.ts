@@ -1,6 +1,7 @@
 /** Makes requests wait until a node that has just started has caught up with its peers. */
 import { type Duration, Effect, Fiber, type Scope } from "effect"
 import { TemporarilyUnavailable } from "../../protocol/index.ts"
+import { Policy } from "../../services/index.ts"
 
 /**
  * Starts to catch up, and returns the effect with which a request waits for that. The wait fails after `timeout`, which
@@ -11,10 +12,10 @@ export const begin = Effect.fnUntraced(function* (
   timeout: Duration.Input = "4 seconds"
 ): Effect.fn.Return<Effect.Effect<void, TemporarilyUnavailable>, never, Scope.Scope> {
   const fiber = yield* Effect.forkScoped(catchUp)
-  const wait = Effect.timeoutOrElse(Fiber.join(fiber), {
-    duration: timeout,
-    orElse: () => Effect.fail(new TemporarilyUnavailable({ text: "this node has just started" }))
-  })
+  const wait = Fiber.join(fiber).pipe(
+    Policy.within(timeout, "this node has just started"),
+    Effect.mapError(({ text }) => new TemporarilyUnavailable({ text }))
+  )
   // Once the node has caught up, a request needs no timer.
   return Effect.suspend(() => fiber.pollUnsafe() ?? wait)
 })

@@ -8,8 +8,8 @@
  */
 import { Deferred, Duration, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
 import { maxQueuedRequests } from "../../protocol/Limits.ts"
-import { TemporarilyUnavailable, Timeout } from "../../protocol/RpcError.ts"
-import { DurableTimeout } from "../Policy.ts"
+import { TemporarilyUnavailable, type Timeout } from "../../protocol/RpcError.ts"
+import { DurableTimeout, within } from "../Policy.ts"
 import { logged } from "../Timers.ts"
 
 /** Collects items into batches. */
@@ -86,11 +86,9 @@ export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
   const waiting = yield* start(options)
   const unbounded = submitTo(waiting)
   const full = Effect.failSync(() => new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` }))
-  const late = Effect.failSync(() => new Timeout({ text: `not committed within ${Duration.format(duration)}` }))
+  const inTime = within(duration, `not committed within ${Duration.format(duration)}`)
   const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> =>
-    Queue.sizeUnsafe(waiting) >= capacity
-      ? full
-      : Effect.timeoutOrElse(unbounded.submitUnsafe(item), { duration, orElse: () => late })
+    Queue.sizeUnsafe(waiting) >= capacity ? full : inTime(unbounded.submitUnsafe(item))
   return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
 })
 

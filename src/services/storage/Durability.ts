@@ -1,6 +1,6 @@
 /** The levels of durability: when a node may acknowledge a write. */
 import { Context, Effect, Schema } from "effect"
-import { type RpcError, Timeout } from "../../protocol/RpcError.ts"
+import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { StorageError } from "./StorageError.ts"
 
@@ -35,11 +35,5 @@ export const durably = (level: DurabilityLevel) =>
     Policy.DurableTimeout,
     (duration) =>
       (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
-        wait.pipe(
-          Effect.mapError(StorageError.toCrash),
-          Effect.timeoutOrElse({
-            duration,
-            orElse: () => Effect.fail(new Timeout({ text: `it is not ${level} yet` }))
-          })
-        )
+        wait.pipe(Effect.mapError(StorageError.toCrash), Policy.within(duration, `it is not ${level} yet`))
   )

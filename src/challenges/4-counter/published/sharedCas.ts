@@ -72,10 +72,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           yield* Effect.andThen(admit(uncounted), admit(unacknowledged))
           const tellAll = Effect.forEach(node.peers, (peer) => tell(peer, delta), { concurrency: "unbounded" })
           yield* FiberSet.run(unacknowledged, tellAll, { startImmediately: false })
-          return yield* Effect.timeoutOrElse(count(delta), {
-            duration: timeout,
-            orElse: () => Effect.fail(new Timeout({ text: "the store does not have the addition yet" }))
-          })
+          return yield* count(delta).pipe(Policy.within(timeout, "the store does not have the addition yet"))
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }
