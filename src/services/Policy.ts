@@ -37,7 +37,7 @@ export const Idempotent = Context.Reference<boolean>("glomers/services/Policy/Id
  *
  * The request may then be executed several times, even after the reply has arrived, as on a network that duplicates
  * messages. So it must have the same result each time. The error of a failed compare-and-set proves nothing: an earlier
- * copy may have succeeded.
+ * copy may have succeeded. Fibers and timers that the effect starts inherit this, so their calls are repeated too.
  */
 export const idempotent = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.provideService(effect, Idempotent, true)
@@ -129,6 +129,10 @@ export const RetryForever = Context.Reference<Schedule.Schedule<unknown, RpcErro
  * Repeats {@link idempotent} calls until they succeed. The calls have no timeout, because a reply to any copy of the
  * request completes a call, however slow the network is. Fails only if the request itself is refused, as `NotSupported`
  * or `MalformedRequest`: every retry would be refused too.
+ *
+ * This holds for every call that the effect makes, however deeply nested, and also in the fibers and timers that it
+ * starts, even after it has returned. So wrap only the calls that may be repeated. A call with a `schedule` of its own
+ * keeps that schedule.
  */
 export const retryForever = <A, R>(effect: Effect.Effect<A, RpcError, R>): Effect.Effect<A, RpcError, R> =>
   Effect.flatMap(RetryForever, (schedule) =>

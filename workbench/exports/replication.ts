@@ -4,11 +4,11 @@
  *
  * @module glomers/replication
  */
-export * as CausalOrder from "../../src/services/replication/CausalOrder.ts"
+export * as CausalOrder from "./namespaces/CausalOrder.ts"
 export * as Flush from "../../src/services/replication/Flush.ts"
-export * as HybridLogicalClock from "../../src/services/replication/HybridLogicalClock.ts"
+export * as HybridLogicalClock from "./namespaces/HybridLogicalClock.ts"
 export * as RepairPolicy from "../../src/services/replication/RepairPolicy.ts"
 export * as Replicated from "../../src/services/replication/Replicated.ts"
 export * as Replication from "../../src/services/replication/Replication.ts"
 export * as Topology from "../../src/services/replication/Topology.ts"
-export * as VersionVector from "../../src/services/replication/VersionVector.ts"
+export * as VersionVector from "./namespaces/VersionVector.ts"

@@ -16,12 +16,6 @@ export const Count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 
 export const VersionVector = Schema.Array(Count)
 export type VersionVector = typeof VersionVector.Type
 
-/** The vector of a node without items, in a cluster of `size` nodes. */
-export const empty = (size: number): Array<number> => Array.from({ length: size }, () => 0)
-
-/** Whether both count the same items. */
-export const equals = (a: VersionVector, b: VersionVector): boolean => a.every((count, index) => count === b[index])
-
 /** Whether `a` counts an item that `b` does not. Counts that are missing at the end of `b` are 0. */
 export const isAhead = (a: VersionVector, b: VersionVector): boolean => {
   // Called several times for each message.
@@ -31,18 +25,4 @@ export const isAhead = (a: VersionVector, b: VersionVector): boolean => {
     }
   }
   return false
-}
-
-/** Raises `self`, in place, to the least upper bound of both: the element-wise maximum. */
-export const merge = (self: Array<number>, other: VersionVector): void => {
-  for (let i = 0; i < self.length; i++) {
-    self[i] = Math.max(self[i]!, other[i]!)
-  }
-}
-
-/** Lowers `self`, in place, to the greatest lower bound of both: the element-wise minimum. */
-export const meet = (self: Array<number>, other: VersionVector): void => {
-  for (let i = 0; i < self.length; i++) {
-    self[i] = Math.min(self[i]!, other[i]!)
-  }
 }

@@ -4,9 +4,13 @@
  * For work that costs the same for one item as for many, and runs one at a time: a write to a store, a round of
  * consensus. An item waits for at most the current batch and its own.
  *
+ * Effect's `RequestResolver` batches too, but cannot take this place. Its batches overlap, so two compare-and-sets of
+ * one node would race. They run in the context of the first caller, whose `Policy` would then hold for all. And it
+ * drops the entry of an interrupted caller, whereas an item here is committed even if its client has timed out.
+ *
  * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
-import { Deferred, Duration, Effect, Exit, Queue, type Scope, Semaphore } from "effect"
+import { Deferred, Duration, Effect, Exit, Queue, type Scope } from "effect"
 import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { TemporarilyUnavailable, type Timeout } from "../../protocol/RpcError.ts"
 import { DurableTimeout, within } from "../Policy.ts"
@@ -32,18 +36,6 @@ export interface Options<A, B, E = never, R = never> {
   readonly run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
   /** The maximum number of items in a batch. No limit by default. */
   readonly max?: number
-}
-
-/** A group commit whose batches start on demand. */
-export interface OnDemand<A, B, E = never> extends GroupCommit<A, B, E> {
-  /** Whether items wait for the next batch. */
-  isWaiting(): boolean
-
-  /**
-   * Commits the waiting items as one batch, after the current batch if there is one. Fails if the batch fails. The
-   * batch may be empty.
-   */
-  readonly commit: Effect.Effect<void, E>
 }
 
 /**
@@ -92,24 +84,8 @@ export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
   return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
 })
 
-/** Like {@link make}, but a batch starts when `commit` runs: on a timer, or together with other work. */
-export const makeOnDemand = Effect.fnUntraced(function* <A, B, E, R>(
-  run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
-): Effect.fn.Return<OnDemand<A, B, E>, never, R> {
-  const context = yield* Effect.context<R>()
-  const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
-  const oneAtATime = yield* Semaphore.make(1)
-  return {
-    ...submitTo(waiting),
-    isWaiting: () => Queue.sizeUnsafe(waiting) > 0,
-    commit: oneAtATime.withPermit(
-      Effect.flatMap(Queue.clear(waiting), (batch) => Effect.provide(commit(batch, run), context))
-    )
-  }
-})
-
 /** An item, and the result for which its submitter waits. */
-interface Submission<A, B, E> {
+export interface Submission<A, B, E> {
   readonly item: A
   readonly answer: Deferred.Deferred<B, E>
 }
@@ -133,7 +109,8 @@ const start = Effect.fnUntraced(function* <A, B, E, R>({
   return waiting
 })
 
-const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupCommit<A, B, E> => {
+/** Submits items to a queue, from which somebody takes the batches. */
+export const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupCommit<A, B, E> => {
   const submitUnsafe = (item: A) => {
     const answer = Deferred.makeUnsafe<B, E>()
     Queue.offerUnsafe(waiting, { item, answer })
@@ -143,7 +120,7 @@ const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupComm
 }
 
 /** Runs one batch and completes all its submitters. */
-const commit = <A, B, E, R>(
+export const commit = <A, B, E, R>(
   batch: ReadonlyArray<Submission<A, B, E>>,
   run: (batch: ReadonlyArray<A>) => Effect.Effect<ReadonlyArray<B>, E, R>
 ): Effect.Effect<void, E, R> =>

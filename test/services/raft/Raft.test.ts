@@ -13,7 +13,7 @@ import { pass, settle, withTime } from "../settle.ts"
 import * as TestCluster from "../TestCluster.ts"
 import { storedLog } from "./storedLog.ts"
 
-type Join = Effect.Effect<Raft.Raft<unknown, number>, StorageError, Effect.Services<ReturnType<typeof Raft.make>>>
+type Join = ReturnType<typeof Raft.replicate<void, unknown, number, unknown>>
 
 interface Options extends TestCluster.Options {
   /** Wraps the effect with which a node joins, to replace a service. */
@@ -24,16 +24,20 @@ interface Options extends TestCluster.Options {
 /** Three nodes that replicate a list of commands. The result of a command is its number. `apply` throws on "throw". */
 const start = Effect.fnUntraced(function* ({ around = (join) => join, command, ...options }: Options = {}) {
   const lists: Record<string, Array<unknown>> = {}
-  const rafts: Record<string, Raft.Raft<unknown, number>> = {}
+  const rafts: Record<string, Effect.Success<Join>> = {}
   const join = (id: string) =>
     Effect.suspend(() => {
       lists[id] = []
-      return Raft.make({
+      return Raft.replicate<void, unknown, number, unknown>({
         name: "list",
+        initial: undefined,
         command: command ?? Schema.Any,
-        apply: (item) => (item === "throw" ? assert.fail("a bug in the application") : lists[id]!.push(item)),
+        apply: (_, item) => [
+          item === "throw" ? assert.fail("a bug in the application") : lists[id]!.push(item),
+          undefined
+        ],
         element: Schema.Any,
-        take: () => [...lists[id]!],
+        snapshot: () => [...lists[id]!],
         restore: (items) => void (lists[id] = [...items])
       })
     })
@@ -45,7 +49,7 @@ const start = Effect.fnUntraced(function* ({ around = (join) => join, command, .
   const submit = (id: string, item: unknown) =>
     Effect.catch(rafts[id]!.submit(item), ({ _tag }) => Effect.succeed(_tag))
   const upToDate = (id: string) =>
-    Effect.match(rafts[id]!.upToDate, { onSuccess: () => "ok", onFailure: ({ _tag }) => _tag })
+    Effect.match(rafts[id]!.get, { onSuccess: () => "ok", onFailure: ({ _tag }) => _tag })
   yield* withTime(upToDate("n0"))
   return { cluster, lists, rafts, submit, upToDate }
 })

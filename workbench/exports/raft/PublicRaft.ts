@@ -6,17 +6,19 @@ import * as Timing from "../../../src/services/raft/Timing.ts"
 import type { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { Timers, withAnyTimers } from "../../../src/services/Timers.ts"
+import * as CallbackRaft from "./CallbackRaft.ts"
 import * as PublicStep from "./PublicStep.ts"
 
-export type { Fold, Options, Raft, ReplicatedState, StateMachine } from "../../../src/services/raft/Raft.ts"
+export type { Fold, ReplicatedState } from "../../../src/services/raft/Raft.ts"
+export type { Options, Raft, StateMachine } from "./CallbackRaft.ts"
 export { replicate } from "../../../src/services/raft/Raft.ts"
 
 /** Like {@link replicate}, for an application that keeps its own state and changes it in place. */
 export const make = <C, A, S>(
-  options: Raft.Options<C, A, S>
-): Effect.Effect<Raft.Raft<C, A>, StorageError, Node | Storage | Scope.Scope> =>
+  options: CallbackRaft.Options<C, A, S>
+): Effect.Effect<CallbackRaft.Raft<C, A>, StorageError, Node | Storage | Scope.Scope> =>
   Effect.flatMap(StepOfServer, (step) =>
-    step === PublicStep.standard ? Raft.make(options) : withAnyTimers(makeWith(step, options))
+    step === PublicStep.standard ? CallbackRaft.make(options) : withAnyTimers(makeWith(step, options))
   )
 
 /**
@@ -29,7 +31,7 @@ export const StepOfServer = Context.Reference<PublicStep.Step>("glomers/raft/Raf
 })
 
 /** Runs a program's step. The delays that the step asks for take the place of Raft's schedules. */
-const makeWith = Effect.fnUntraced(function* <C, A, S>(step: PublicStep.Step, options: Raft.Options<C, A, S>) {
+const makeWith = Effect.fnUntraced(function* <C, A, S>(step: PublicStep.Step, options: CallbackRaft.Options<C, A, S>) {
   const [timers, random] = [yield* Timers, yield* Random.Random]
   const delays = new Map<string, Schedule.Schedule<unknown>>()
   const adapted = PublicStep.adapt(step, {
@@ -37,7 +39,7 @@ const makeWith = Effect.fnUntraced(function* <C, A, S>(step: PublicStep.Step, op
     chance: () => random.nextDoubleUnsafe(),
     setDelay: (timer, millis) => delays.set(timer, Schedule.duration(millis))
   })
-  return yield* Raft.make(options).pipe(
+  return yield* CallbackRaft.make(options).pipe(
     Effect.provideService(Raft.StepOfServer, adapted),
     Effect.provideService(Timers, {
       recur: (name, schedule, effect) => timers.recur(name, delays.get(name) ?? schedule, effect)

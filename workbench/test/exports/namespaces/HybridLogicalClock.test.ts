@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import * as HybridLogicalClock from "../../../src/services/replication/HybridLogicalClock.ts"
+import * as HybridLogicalClock from "../../../exports/namespaces/HybridLogicalClock.ts"
 
 /** An event of a clock: the wall clock shows another time, or another node's timestamp is observed. */
 const Event = Schema.Union([

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
-import { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as CausalOrder from "../../../exports/namespaces/CausalOrder.ts"
 
 /** The `number`th item of a log, with the number of items that its node had applied of each log. */
 interface Item extends CausalOrder.Caused {

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import * as VersionVector from "../../../src/services/replication/VersionVector.ts"
+import * as VersionVector from "../../../exports/namespaces/VersionVector.ts"
 
 const { empty, isAhead, meet, merge } = VersionVector
 

@@ -1,0 +1,24 @@
+/** A version vector: how many items a node has of each node's log, counted from its beginning. */
+import type { VersionVector } from "../../../src/services/replication/VersionVector.ts"
+
+export * from "../../../src/services/replication/VersionVector.ts"
+
+/** The vector of a node without items, in a cluster of `size` nodes. */
+export const empty = (size: number): Array<number> => Array.from({ length: size }, () => 0)
+
+/** Whether both count the same items. */
+export const equals = (a: VersionVector, b: VersionVector): boolean => a.every((count, index) => count === b[index])
+
+/** Raises `self`, in place, to the least upper bound of both: the element-wise maximum. */
+export const merge = (self: Array<number>, other: VersionVector): void => {
+  for (let i = 0; i < self.length; i++) {
+    self[i] = Math.max(self[i]!, other[i]!)
+  }
+}
+
+/** Lowers `self`, in place, to the greatest lower bound of both: the element-wise minimum. */
+export const meet = (self: Array<number>, other: VersionVector): void => {
+  for (let i = 0; i < self.length; i++) {
+    self[i] = Math.min(self[i]!, other[i]!)
+  }
+}
