@@ -109,8 +109,7 @@ const listCommitted =
   (keys: ReadonlyArray<string>) =>
   (topics: Topics.Topics): { readonly offsets: Offsets } => ({ offsets: Topics.committed(topics, keys) })
 
-const timeOut = (peer: NodeId): Effect.Effect<never, Timeout> =>
-  Effect.fail(new Timeout({ text: `neither ${peer} nor the store has answered` }))
+const unanswered = (peer: NodeId): string => `neither ${peer} nor the store has answered`
 
 /**
  * Returns a function that asks a peer, and also runs `fallback` if the peer refuses or does not answer within a second.
@@ -127,7 +126,7 @@ const makeAskOrFallBack = Effect.gen(function* () {
       const fallBack = Ref.update(silent, HashSet.add(peer)).pipe(
         Effect.andThen(fallback),
         // A full queue is no definite failure here: the peer may have executed the request.
-        Effect.catchTag("TemporarilyUnavailable", () => timeOut(peer))
+        Effect.catchTag("TemporarilyUnavailable", () => Effect.fail(new Timeout({ text: unanswered(peer) })))
       )
       const isSilent = HashSet.has(yield* Ref.get(silent), peer)
       return yield* Effect.raceFirst(
@@ -135,6 +134,6 @@ const makeAskOrFallBack = Effect.gen(function* () {
         isSilent ? fallBack : Effect.andThen(sleep(timers, `fall back from ${peer}`, "1 second"), fallBack)
       )
     },
-    (effect, peer) => Effect.timeoutOrElse(effect, { duration, orElse: () => timeOut(peer) })
+    (effect, peer) => Policy.within(duration, unanswered(peer))(effect)
   )
 })

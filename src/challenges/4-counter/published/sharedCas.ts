@@ -22,8 +22,7 @@ import {
   Rpc,
   type RpcError,
   type RpcServer,
-  TemporarilyUnavailable,
-  Timeout
+  TemporarilyUnavailable
 } from "../../../protocol/index.ts"
 import { Node, Policy, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
