@@ -115,26 +115,6 @@ return { counter, total, latest }
   }))
 )
 
-it.live("src/services/raft/Raft.ts, 2", () =>
-  inNodes(() => Effect.gen(function* () {
-let sum = 0
-const counter = yield* Raft.make({
-  name: "counter",
-  command: Schema.Int,
-  apply: (delta) => (sum += delta),
-  element: Schema.Int,
-  take: () => [sum],
-  restore: ([taken = 0]) => {
-    sum = taken
-  }
-})
-
-const total = yield* counter.submit(7)
-yield* counter.upToDate // from here on `sum` includes all earlier commands
-return { counter, total }
-  }))
-)
-
 it.live("src/services/replication/Replicated.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const highest = yield* Replicated.gossip("highest", {
@@ -234,6 +214,26 @@ it.live("workbench/exports/protocol.ts", () =>
   inNodes(() => Effect.gen(function* () {
 const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
 return { layer }
+  }))
+)
+
+it.live("workbench/exports/raft/CallbackRaft.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+let sum = 0
+const counter = yield* Raft.make({
+  name: "counter",
+  command: Schema.Int,
+  apply: (delta) => (sum += delta),
+  element: Schema.Int,
+  take: () => [sum],
+  restore: ([taken = 0]) => {
+    sum = taken
+  }
+})
+
+const total = yield* counter.submit(7)
+yield* counter.upToDate // from here on `sum` includes all earlier commands
+return { counter, total }
   }))
 )
 
