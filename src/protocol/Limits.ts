@@ -1,6 +1,6 @@
 /**
- * The limits that hold for every node. They are far above what Maelstrom sends. A request past a limit gets an error at
- * once, and the node goes on. A limit that only one strategy needs is defined beside that strategy.
+ * The fixed limits of messages. They are far above what Maelstrom sends. A request past a limit gets an error at
+ * once, and the node goes on. The limits of batches, queues and journals are in `services/shared/NodeLimits.ts`.
  */
 
 /** The characters in the JSON text of any message, such as a reply. */
@@ -29,12 +29,3 @@ export const maxOperations: number = 100_000
 
 /** The appends in a transaction, for a strategy that reserves a position for each. */
 export const maxAppends: number = 1_000
-
-/** The requests that wait in one queue, such as for a store that does not answer. */
-export const maxQueuedRequests: number = 10_000
-
-/** The requests whose handlers wait, for whatever reason. It leaves room for a full queue and a batch of that size. */
-export const maxWaitingRequests: number = 2 * maxQueuedRequests
-
-/** The calls that one request has in flight, if it needs a call for each of its keys. */
-export const maxCallsOfRequest: number = 1_000

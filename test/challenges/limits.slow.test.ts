@@ -5,13 +5,14 @@ import * as sharedCas from "../../src/challenges/4-counter/published/sharedCas.t
 import * as replicated from "../../src/challenges/5-log/further/replicated.ts"
 import * as sharded from "../../src/challenges/5-log/sharded.ts"
 import { find } from "../../src/challenges/registry.ts"
-import { maxCallsOfRequest, maxQueuedRequests, maxRequestLength } from "../../src/protocol/Limits.ts"
+import { maxRequestLength } from "../../src/protocol/Limits.ts"
 import { encodeMessage } from "../../src/protocol/Line.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../services/replies.ts"
 import { pass, withTime } from "../services/settle.ts"
 import * as TestCluster from "../services/TestCluster.ts"
 import { key, strategies } from "./5-log/owners.ts"
+import { defaultLimits } from "../../src/services/shared/NodeLimits.ts"
 
 describe("while the store is silent", () => {
   it.effect("10,000 additions wait, and the next one is refused and never counted", () =>
@@ -23,14 +24,14 @@ describe("while the store is silent", () => {
       yield* Effect.forkChild(add(1))
       yield* pass("100 millis")
       const waiting = yield* Effect.forkChild(
-        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
+        Effect.all(Array.replicate(add(1), defaultLimits.queuedRequests), { concurrency: "unbounded" })
       )
       yield* pass("100 millis")
       isError(yield* add(1_000_000), 11, "already waiting")
 
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "add_ok"))
-      assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 1 + maxQueuedRequests })
+      assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 1 + defaultLimits.queuedRequests })
     })
   )
 
@@ -44,7 +45,7 @@ describe("while the store is silent", () => {
       yield* pass("100 millis")
       const waiting = yield* Effect.forkChild(
         Effect.all(
-          Array.makeBy(maxQueuedRequests, (msg) => send("n0", msg)),
+          Array.makeBy(defaultLimits.queuedRequests, (msg) => send("n0", msg)),
           { concurrency: "unbounded" }
         )
       )
@@ -52,7 +53,7 @@ describe("while the store is silent", () => {
       assert.deepInclude(yield* send("n0", "refused"), { code: 11 })
       yield* cluster.heal
       assert.isTrue((yield* withTime(Fiber.join(waiting))).every(({ type }) => type === "send_ok"))
-      assert.deepInclude(yield* withTime(send("n0", "next")), { offset: maxQueuedRequests + 1 })
+      assert.deepInclude(yield* withTime(send("n0", "next")), { offset: defaultLimits.queuedRequests + 1 })
     })
   )
 
@@ -63,11 +64,11 @@ describe("while the store is silent", () => {
   ])("a $type of $strategy asks for 1,000 of its keys at a time", ({ strategy, type }) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(find("5b")!.strategies[strategy]!.layer, { nodes: 1 })
-      const offsets = Object.fromEntries(Array.makeBy(maxCallsOfRequest + 1, (index) => [`k${index}`, 0]))
+      const offsets = Object.fromEntries(Array.makeBy(defaultLimits.callsOfRequest + 1, (index) => [`k${index}`, 0]))
       yield* cluster.isolate("lin-kv")
       const reply = yield* Effect.forkChild(cluster.node("n0").ask({ type, offsets }))
       yield* pass(0)
-      assert.strictEqual(cluster.sent.length, maxCallsOfRequest)
+      assert.strictEqual(cluster.sent.length, defaultLimits.callsOfRequest)
       yield* cluster.heal
       assert.strictEqual((yield* withTime(Fiber.join(reply))).type, `${type}_ok`)
     })
@@ -81,7 +82,7 @@ describe("a counter in one shared key", () => {
       const add = (delta: number) => cluster.node("n0").ask({ type: "add", delta })
       yield* cluster.cut("n0", silent)
       const waiting = yield* Effect.forkChild(
-        Effect.all(Array.replicate(add(1), maxQueuedRequests), { concurrency: "unbounded" })
+        Effect.all(Array.replicate(add(1), defaultLimits.queuedRequests), { concurrency: "unbounded" })
       )
       yield* pass("100 millis")
       isError(yield* withTime(add(1_000_000), "100 millis"), 11, "already waiting")

@@ -2,10 +2,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
 import { find } from "../../src/challenges/registry.ts"
-import { MaxUnwritten } from "../../src/services/storage/Backpressure.ts"
 import { isError } from "../services/replies.ts"
 import { pass, withTime } from "../services/settle.ts"
 import * as TestCluster from "../services/TestCluster.ts"
+import { makeLimits, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 
 const max = 20
 
@@ -13,7 +13,7 @@ const start = (id: string, strategy: string, nodes: number) =>
   TestCluster.start(find(id)!.strategies[strategy]!.layer, {
     nodes,
     durability: "synced",
-    settings: Layer.succeed(MaxUnwritten, max)
+    settings: Layer.succeed(NodeLimits, makeLimits({ unwrittenRecords: max }))
   }).pipe(Effect.tap(pass("2 seconds")))
 
 /** How a workload writes a number, and reads how many numbers were written. */

@@ -1,7 +1,7 @@
 /** The logs and committed offsets of a single node, and the journal from which it recovers them. */
 import { Context, Effect, Layer, Option, type Schema } from "effect"
 import { isList, type Offsets, type RpcError } from "../../protocol/index.ts"
-import { StateJournal, type Storage, type StorageError } from "../../services/index.ts"
+import { NodeLimits, StateJournal, type Storage, type StorageError } from "../../services/index.ts"
 import type { Entry } from "../shared/OffsetTree.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Change } from "../shared/Topics.ts"
@@ -23,6 +23,7 @@ export class LocalLogs extends Context.Service<
   static readonly layer: Layer.Layer<LocalLogs, StorageError, Storage> = Layer.effect(
     LocalLogs,
     Effect.gen(function* () {
+      const limits = yield* NodeLimits
       // These maps and arrays are changed in place, and never leave this layer. As a fold over the immutable `Topics`,
       // 100,000 sends took half as much CPU time again: this node does little else for a request.
       const logs = new Map<string, Array<Entry>>()
@@ -67,7 +68,11 @@ export class LocalLogs extends Context.Service<
         append: (key, record) => step(() => [logs.get(key)?.length ?? 0, Option.some([key, record])]),
         poll: (offsets) =>
           read(() =>
-            Poll.select(Object.entries(offsets), (from, max, key) => logs.get(key)?.slice(from, from + max) ?? [])
+            Poll.select(
+              limits,
+              Object.entries(offsets),
+              (from, max, key) => logs.get(key)?.slice(from, from + max) ?? []
+            )
           ),
         commit: (offsets) => step(() => [undefined, higher(offsets).length > 0 ? Option.some(offsets) : Option.none()]),
         committed: (keys) =>

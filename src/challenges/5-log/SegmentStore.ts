@@ -16,7 +16,15 @@
  */
 import { Array, Chunk, Effect, Option, Ref, Schedule, Schema, Stream } from "effect"
 import { MalformedRequest, type Offsets, type RpcError } from "../../protocol/index.ts"
-import { idGenerator, LinKv, MessageBudget, type Node, Policy, Reconnections } from "../../services/index.ts"
+import {
+  idGenerator,
+  LinKv,
+  MessageBudget,
+  type Node,
+  NodeLimits,
+  Policy,
+  Reconnections
+} from "../../services/index.ts"
 import * as Segment from "./Segment.ts"
 import * as Topics from "../shared/Topics.ts"
 
@@ -41,6 +49,8 @@ export interface SegmentStore {
 
 /** Opens the log of this name. Nothing is replayed yet. */
 export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return<SegmentStore, never, Node | LinKv> {
+  const limits = yield* NodeLimits
+  const { blockSegments: blockSize, readAhead } = limits
   const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment })
   const connection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
@@ -66,8 +76,11 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
     const exists = Option.isSome(yield* read(segmentKey(0)))
     const blocks = exists ? yield* readFrom(0, blockKey, readAhead) : []
     const segments = exists ? yield* readFrom(blocks.length * blockSize, segmentKey, readAhead) : []
+    if (Math.max(blocks.length, segments.length) >= readAhead) {
+      limits.reached("readAhead")
+    }
     if (yield* isValid(empty)) {
-      yield* Ref.set(copy, segments.reduce(withSegment, blocks.reduce(withBlock, empty)))
+      yield* Ref.set(copy, segments.reduce(withSegment, blocks.reduce(withBlock(blockSize), empty)))
     }
   })
 
@@ -80,7 +93,7 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
 
   /** Creates a value that follows from a copy. Returns false if the key exists, or if the copy is no longer valid. */
   const create = Effect.fnUntraced(function* (known: Copy, key: string, value: Segment.Segment) {
-    if (MessageBudget.partsOf(value.records, Infinity).length > 1) {
+    if (MessageBudget.partsOf(value.records, MessageBudget.of(limits)).length > 1) {
       return yield* new MalformedRequest({ text: `${key} is too long for one message` })
     }
     return yield* Effect.when(values.createIfNotExists(key, value), isValid(known)).pipe(
@@ -122,9 +135,11 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
         Effect.asVoid
       ),
     mergeBlocks: Effect.gen(function* () {
-      const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks)
+      const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks(blockSize))
       const first = (known.length - known.unmerged.length) / blockSize
-      const blocks = Array.chunksOf(known.unmerged, blockSize).filter(({ length }) => length === blockSize)
+      const blocks = Array.chunksOf(known.unmerged, blockSize).filter(({ length }) =>
+        limits.isReached("blockSegments", length)
+      )
       yield* Effect.forEach(blocks, (segments, index) =>
         Effect.ignore(create(known, blockKey(first + index), Segment.concat(segments)))
       )
@@ -150,11 +165,13 @@ const emptyCopy = (connection: number | undefined): Copy => ({
   unmerged: Chunk.empty()
 })
 
-const withBlock = (copy: Copy, block: Segment.Segment): Copy => ({
-  ...copy,
-  state: Segment.apply(copy.state, block),
-  length: copy.length + blockSize
-})
+const withBlock =
+  (blockSize: number) =>
+  (copy: Copy, block: Segment.Segment): Copy => ({
+    ...copy,
+    state: Segment.apply(copy.state, block),
+    length: copy.length + blockSize
+  })
 
 const withSegment = (copy: Copy, segment: Segment.Segment): Copy => ({
   ...copy,
@@ -163,13 +180,9 @@ const withSegment = (copy: Copy, segment: Segment.Segment): Copy => ({
   unmerged: Chunk.append(copy.unmerged, segment)
 })
 
-const withoutCompleteBlocks = (copy: Copy): Copy => ({
-  ...copy,
-  unmerged: Chunk.takeRight(copy.unmerged, copy.length % blockSize)
-})
-
-/** The number of segments in a block. */
-const blockSize = 64
-
-/** The number of concurrent reads during a full replay. */
-const readAhead = 32
+const withoutCompleteBlocks =
+  (blockSize: number) =>
+  (copy: Copy): Copy => ({
+    ...copy,
+    unmerged: Chunk.takeRight(copy.unmerged, copy.length % blockSize)
+  })

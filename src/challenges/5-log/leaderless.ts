@@ -20,7 +20,7 @@
  */
 import { Effect, Layer, Option, Result } from "effect"
 import { Kafka, type RpcServer } from "../../protocol/index.ts"
-import { Node, type Storage, type StorageError, type Timers } from "../../services/index.ts"
+import { Node, NodeLimits, type Storage, type StorageError, type Timers } from "../../services/index.ts"
 import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
 import * as OrderedTopics from "./OrderedTopics.ts"
@@ -30,6 +30,7 @@ import * as Topics from "../shared/Topics.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const { id, nodeIds } = yield* Node
     const state = yield* Replicated.gossip("log", OrderedTopics.fold(nodeIds), { outputCommit: true })
     const caughtUp = yield* Startup.begin(state.caughtUp)
@@ -46,7 +47,7 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> 
       }),
       poll: Effect.fnUntraced(function* ({ offsets }) {
         const { order, topics } = yield* state.get
-        return { msgs: Topics.poll(topics, offsets, LamportOrder.horizon(order, nodeIds, yield* state.origin)) }
+        return { msgs: Topics.poll(limits, topics, offsets, LamportOrder.horizon(order, nodeIds, yield* state.origin)) }
       }),
       commit_offsets: ({ offsets }) => state.modify(({ topics }) => [{}, Topics.uncommitted(topics, offsets)]),
       list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {

@@ -27,7 +27,7 @@ import {
   type RpcServer,
   Timeout
 } from "../../protocol/index.ts"
-import { idGenerator, type LinKv, Node, Policy, sleep, Timers } from "../../services/index.ts"
+import { idGenerator, type LinKv, Node, NodeLimits, Policy, sleep, Timers } from "../../services/index.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Send } from "./Segment.ts"
@@ -36,6 +36,7 @@ import * as Topics from "../shared/Topics.ts"
 
 export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Ownership | StoredLogs> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const node = yield* Node
     const ownerOf = yield* Ownership
     const logOf = yield* StoredLogs
@@ -65,11 +66,16 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
           ([owner, entries]) => {
             const offsets = Object.fromEntries(entries)
             const ask = node.call(Kafka.poll, owner, { offsets })
-            return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(topics, offsets) }))
+            return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) }))
           },
           { concurrency: "unbounded" }
         )
-        return { msgs: Poll.limit(replies.flatMap(({ msgs }) => Object.entries(msgs))) }
+        return {
+          msgs: Poll.limit(
+            limits,
+            replies.flatMap(({ msgs }) => Object.entries(msgs))
+          )
+        }
       }),
 
       commit_offsets: ({ offsets }) => Effect.as(own.commit(offsets), {}),

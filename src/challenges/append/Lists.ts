@@ -60,9 +60,9 @@ export const Entry = Schema.Tuple([Json, Schema.Array(Json)])
 export type Entry = typeof Entry.Type
 
 /** All lists. A list that is too long for one message is split into consecutive entries. */
-export const toEntries = (lists: Lists): ReadonlyArray<Entry> =>
+export const toEntries = (lists: Lists, budget: MessageBudget.MessageBudget): ReadonlyArray<Entry> =>
   HashMap.toValues(lists).flatMap(({ key, list }) =>
-    MessageBudget.partsOf(Chunk.toReadonlyArray(list), list.length).map((part): Entry => [key, part])
+    MessageBudget.partsOf(Chunk.toReadonlyArray(list), budget).map((part): Entry => [key, part])
   )
 
 export const fromEntries = (entries: ReadonlyArray<Entry>): Lists =>

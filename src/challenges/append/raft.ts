@@ -16,16 +16,18 @@ import type { Node, Storage, StorageError, Timers } from "../../services/index.t
 import * as Raft from "../../services/raft/Raft.ts"
 import { mayAbort } from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
+import { MessageBudget, NodeLimits } from "../../services/index.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = ListAppend.toLayer(
   Effect.gen(function* () {
+    const budget = MessageBudget.of(yield* NodeLimits)
     const lists = yield* Raft.replicate({
       name: "transactions",
       initial: Lists.empty,
       command: Schema.Array(ListOperation),
       apply: Lists.execute,
       element: Lists.Entry,
-      snapshot: Lists.toEntries,
+      snapshot: (all) => Lists.toEntries(all, budget),
       restore: Lists.fromEntries
     })
     return {

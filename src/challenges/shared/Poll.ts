@@ -1,16 +1,10 @@
 /** The limits of the reply to a poll. A consumer gets the remaining records with its next poll. */
 import { Array } from "effect"
-import { MessageBudget } from "../../services/index.ts"
+import { MessageBudget, type NodeLimits } from "../../services/index.ts"
 import type { Entry } from "./OffsetTree.ts"
 
 /** Records of several logs, each in order of their offsets. */
 export type Records = { readonly [key: string]: ReadonlyArray<Entry> }
-
-/** The maximum number of records of one log in a reply. */
-export const maxRecordsPerLog: number = 512
-
-/** The maximum number of records in a reply. */
-export const maxRecords: number = 4_096
 
 /**
  * Takes the first records of each log, as many as fit into a reply. `read` returns at most `max` records of a log. Logs
@@ -20,17 +14,23 @@ export const maxRecords: number = 4_096
  * records. Long records end the reply early, but never before its first record.
  */
 export const select = <A>(
+  limits: NodeLimits,
   logs: ReadonlyArray<readonly [key: string, log: A]>,
   read: (log: A, max: number, key: string) => ReadonlyArray<Entry>
 ): Records => {
-  const [, selected] = Array.mapAccum(logs, MessageBudget.of(maxRecords), (budget, [key, log], index) => {
+  const [, selected] = Array.mapAccum(logs, MessageBudget.of(limits, "pollRecords"), (budget, [key, log], index) => {
     const share = Math.ceil(budget.items / (logs.length - index))
-    const [left, records] = MessageBudget.take(budget, read(log, Math.min(share, maxRecordsPerLog), key))
+    const [left, records] = MessageBudget.take(budget, read(log, Math.min(share, limits.pollRecordsPerLog), key))
+    if (records.length === limits.pollRecordsPerLog) {
+      limits.reached("pollRecordsPerLog")
+    }
     return [left, [key, records] as const]
   })
   return Object.fromEntries(selected.filter(([, records]) => records.length > 0))
 }
 
 /** Applies the limits to records that were already read, for example from several nodes. */
-export const limit = (logs: ReadonlyArray<readonly [key: string, records: ReadonlyArray<Entry>]>): Records =>
-  select(logs, (records, max) => records.slice(0, max))
+export const limit = (
+  limits: NodeLimits,
+  logs: ReadonlyArray<readonly [key: string, records: ReadonlyArray<Entry>]>
+): Records => select(limits, logs, (records, max) => records.slice(0, max))

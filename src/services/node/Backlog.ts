@@ -2,11 +2,11 @@
  * The requests that arrive while a node starts. They keep their order, their number is bounded, and every wait ends.
  */
 import { Chunk, Effect, FiberSet, Ref, type Scope } from "effect"
-import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import type { Message } from "../../protocol/Message.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { sleep, type Timers } from "../Timers.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Backlog {
   /**
@@ -30,6 +30,7 @@ export const make = Effect.fnUntraced(function* (
   timers: Timers["Service"],
   refuse: (request: Message, error: RpcError) => Effect.Effect<void>
 ): Effect.fn.Return<Backlog, never, Scope.Scope> {
+  const limits = yield* NodeLimits
   const timeout = yield* Policy.DurableTimeout
   const state = yield* Ref.make(holding(Chunk.empty()))
   const timeouts = yield* FiberSet.make()
@@ -51,9 +52,9 @@ export const make = Effect.fnUntraced(function* (
       if (now._tag === "Drained") {
         return [Effect.suspend(() => now.handle(request)), now]
       }
-      return now.requests.length < maxQueuedRequests
-        ? [FiberSet.run(timeouts, expireLater), holding(Chunk.append(now.requests, request))]
-        : [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
+      return limits.isReached("startingRequests", now.requests.length)
+        ? [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
+        : [FiberSet.run(timeouts, expireLater), holding(Chunk.append(now.requests, request))]
     })
 
   const drain: Backlog["drain"] = (handle) =>

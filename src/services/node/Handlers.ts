@@ -1,7 +1,7 @@
 /** Server side of a node: dispatches messages to their handlers and answers with the result. */
 import { Cause, Effect, Exit, FiberSet, Option, Ref, Schema, type Scope } from "effect"
 import { isLongerThan } from "../../protocol/JsonText.ts"
-import { maxLineLength, maxWaitingRequests } from "../../protocol/Limits.ts"
+import { maxLineLength } from "../../protocol/Limits.ts"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
 import type { AnyOneWay, Receiver } from "../../protocol/OneWay.ts"
@@ -19,6 +19,7 @@ import type { Handler } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** The registered handlers of a node, and the fibers in which they run. */
 export interface Handlers {
@@ -49,10 +50,14 @@ export interface Handlers {
 export const make = Effect.fnUntraced(function* (
   transport: Connection
 ): Effect.fn.Return<Handlers, never, Scope.Scope> {
+  const limits = yield* NodeLimits
   const running = yield* FiberSet.make<unknown, unknown>()
   const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
   /** A timeout ends each wait, but only a count bounds how many requests arrive until then. */
-  const isFull = () => running.state._tag === "Open" && running.state.backing.size >= maxWaitingRequests
+  const isFull = () => running.state._tag === "Open" && limits.isReached("waitingRequests", running.state.backing.size)
+  const overloaded = Effect.failSync(
+    () => new TemporarilyUnavailable({ text: `${limits.waitingRequests} requests are already waiting` })
+  )
 
   /** Runs `handler` for each message of a type, and then `finish`, which is not interrupted. */
   const register = Effect.fnUntraced(function* <A, Env>(
@@ -109,10 +114,6 @@ export const make = Effect.fnUntraced(function* (
     interruptAll: FiberSet.clear(running)
   }
 })
-
-const overloaded = Effect.failSync(
-  () => new TemporarilyUnavailable({ text: `${maxWaitingRequests} requests are already waiting` })
-)
 
 /** How the messages of one type are handled. */
 interface Route {

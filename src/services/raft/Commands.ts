@@ -8,7 +8,7 @@ import { invariant } from "../shared/Halt.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Proposal } from "./RaftMessage.ts"
-import { emit, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
+import { budgetOf, emit, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
 import * as Sessions from "./Sessions.ts"
 
 export const onSubmitted = (server: Server, number: number, command: Schema.Json): void => {
@@ -44,7 +44,7 @@ const propose = (server: Server, commands: ReadonlyArray<PendingCommand>): void 
   if (leader === settings.self) {
     return onPropose(server, proposals)
   }
-  for (const part of MessageBudget.partsOf(proposals, settings.maxItems)) {
+  for (const part of MessageBudget.partsOf(proposals, budgetOf(server))) {
     send(server, leader, { _tag: "Propose", commands: part })
   }
 }
@@ -65,6 +65,8 @@ export const onPropose = (server: Server, proposals: ReadonlyArray<Proposal>): v
     if (!isKnown && role.unapplied.size < settings.maxUncommitted) {
       role.unapplied.add(name)
       entries.push({ term, command, request })
+    } else if (!isKnown) {
+      settings.limits.reached("raftUncommitted")
     }
   }
   if (entries.length > 0) {

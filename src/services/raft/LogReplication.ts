@@ -11,7 +11,16 @@ import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
-import { emit, followLeader, type Leader, send, sendAfterSync, type Server, storeEntries } from "./ServerState.ts"
+import {
+  budgetOf,
+  emit,
+  followLeader,
+  type Leader,
+  send,
+  sendAfterSync,
+  type Server,
+  storeEntries
+} from "./ServerState.ts"
 import * as Snapshots from "./Snapshots.ts"
 
 // The leader
@@ -41,8 +50,9 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   const { flow, match, next } = progress
   const maySend =
     (flow._tag === "Probe" && !flow.isSent) ||
-    (flow._tag === "Replicate" && next - match <= maxMessagesAhead * settings.maxItems)
-  const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), settings.maxItems) : []
+    (flow._tag === "Replicate" &&
+      !settings.limits.isReached("raftMessagesAhead", (next - match - 1) / settings.maxItems))
+  const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), budgetOf(server)) : []
   if (entries.length === 0 && progress.sentRound === leader.round) {
     return false
   }
@@ -57,9 +67,6 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(commit, previous.index + entries.length))
   return true
 }
-
-/** How many full messages a leader sends ahead of their responses. */
-const maxMessagesAhead = 8
 
 export const onAppended = (server: Server, from: NodeId, response: RaftMessage.Of<"Appended">): void => {
   const { index, isRefused, previous, round } = response

@@ -3,9 +3,9 @@
  * steps. A full outbox drops messages. The network may do that too, so Raft repeats whatever it needs.
  */
 import { Effect, Queue, type Scope } from "effect"
-import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { haltOnDefect } from "../shared/Halt.ts"
 import type { StorageError } from "../storage/StorageError.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Outbox {
   /** Queues the effect that sends a message, and does not wait. */
@@ -16,7 +16,8 @@ export interface Outbox {
 export const make = Effect.fnUntraced(function* (
   sync: Effect.Effect<void, StorageError> = Effect.void
 ): Effect.fn.Return<Outbox, never, Scope.Scope> {
-  const queue = yield* Queue.dropping<Effect.Effect<unknown>>(maxQueuedRequests)
+  const limits = yield* NodeLimits
+  const queue = yield* Queue.dropping<Effect.Effect<unknown>>(limits.raftOutbox)
   yield* Queue.takeAll(queue).pipe(
     Effect.tap(sync),
     Effect.flatMap((batch) => Effect.all(batch, { discard: true })),
@@ -25,5 +26,8 @@ export const make = Effect.fnUntraced(function* (
     haltOnDefect,
     Effect.forkScoped
   )
-  return { add: (send) => Effect.asVoid(Queue.offer(queue, send)) }
+  return {
+    add: (send) =>
+      Effect.map(Queue.offer(queue, send), (isQueued) => (isQueued ? undefined : limits.reached("raftOutbox")))
+  }
 })

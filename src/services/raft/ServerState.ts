@@ -14,6 +14,8 @@ import type { Action, Timer } from "./RaftEvent.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { RaftMessage, ReadAnswer } from "./RaftMessage.ts"
 import * as Sessions from "./Sessions.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
+import type { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** Every change of the persistent fields is accompanied by an action that stores it. */
 export interface Server extends Persistent {
@@ -67,6 +69,8 @@ export interface Settings {
   readonly snapshotAfter: number
   /** Whether reads rely on clocks that run at the same speed. See `Reads.ts`. */
   readonly hasLeases: boolean
+  /** The remaining limits of the node. */
+  readonly limits: NodeLimits
 }
 
 type Role = { readonly _tag: "Follower" } | { readonly _tag: "Candidate"; readonly votes: Set<NodeId> } | Leader
@@ -128,6 +132,10 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   reads: { last: 0, released: 0, answers: [] },
   forwardedTo: undefined
 })
+
+/** What fits into one message. */
+export const budgetOf = ({ settings }: Server): MessageBudget.MessageBudget =>
+  MessageBudget.of(settings.limits, "raftItems", settings.maxItems)
 
 // Actions
 

@@ -8,7 +8,7 @@ import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
 import * as Rounds from "./Rounds.ts"
-import { emit, followLeader, type Leader, send, sendAfterSync, type Server } from "./ServerState.ts"
+import { budgetOf, emit, followLeader, type Leader, send, sendAfterSync, type Server } from "./ServerState.ts"
 import * as Sessions from "./Sessions.ts"
 
 // Every server
@@ -17,6 +17,7 @@ import * as Sessions from "./Sessions.ts"
 export const takeIfDue = (server: Server): void => {
   const { applied, settings, snapshot } = server
   if (applied - snapshot.lastIncluded.index >= Math.max(settings.snapshotAfter, 2 * snapshot.elements.length)) {
+    settings.limits.reached("raftSnapshotEntries")
     emit(server, { _tag: "TakeSnapshot" })
   }
 }
@@ -46,7 +47,7 @@ export const sendPart = (server: Server, leader: Leader, peer: NodeId, progress:
     return false
   }
   const { of, received } = flow._tag === "Snapshot" && flow.received > 0 ? flow : { of: snapshot, received: 0 }
-  const elements = MessageBudget.firstPart(of.elements.slice(received, received + settings.maxItems), settings.maxItems)
+  const elements = MessageBudget.firstPart(of.elements.slice(received, received + settings.maxItems), budgetOf(server))
   const part = { first: received, size: of.elements.length, snapshot: { ...of, elements } }
   send(server, peer, { _tag: "InstallSnapshot", term, ...part, round: leader.round })
   progress.flow = { _tag: "Snapshot", of, received, sentIn: leader.round }

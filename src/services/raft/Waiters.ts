@@ -1,7 +1,7 @@
 /** The clients that wait for a server, by the numbers of their requests. The set is bounded, and every wait ends. */
 import { Array, Deferred, type Duration, Effect, Exit, HashMap, Option, Order, Ref, Semaphore } from "effect"
-import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Waiters<A> {
   /** Numbers a request, starting from 1, and waits for its answer. Fails at once if too many requests wait. */
@@ -21,6 +21,7 @@ interface Request {
 }
 
 export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration): Effect.fn.Return<Waiters<A>> {
+  const limits = yield* NodeLimits
   const lastNumber = yield* Ref.make(0)
   const answers = yield* Ref.make(HashMap.empty<number, Deferred.Deferred<A, RpcError>>())
   const inOrder = yield* Semaphore.make(1)
@@ -35,8 +36,8 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
   const register = Effect.fnUntraced(function* ({ start }: Request) {
     const number = yield* Ref.updateAndGet(lastNumber, (last) => last + 1)
     const answer = yield* Deferred.make<A, RpcError>()
-    const waiting = yield* Ref.updateAndGet(answers, HashMap.set(number, answer))
-    if (HashMap.size(waiting) > maxQueuedRequests || !(yield* start(number))) {
+    const waiting = yield* Ref.getAndUpdate(answers, HashMap.set(number, answer))
+    if (limits.isReached("raftWaiters", HashMap.size(waiting)) || !(yield* start(number))) {
       yield* complete(number, Exit.fail(overloaded))
     }
     return { number, answer }
@@ -61,7 +62,7 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
       const completeAll = (numbers: ReadonlyArray<number>) =>
         Effect.forEach(numbers, (number) => complete(number, exit), { discard: true })
       // After a long partition, the range has a number for every request that has arrived in all that time.
-      return last - first < maxQueuedRequests
+      return last - first < limits.raftWaiters
         ? completeAll(Array.range(first, last))
         : Effect.flatMap(Ref.get(answers), (waiting) =>
             completeAll(Array.sort(HashMap.keys(waiting), Order.Number).filter((n) => first <= n && n <= last))

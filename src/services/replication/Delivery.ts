@@ -213,7 +213,7 @@ export const answer = (replica: Replica, peer: Peer, question: "always" | "diffe
 const partsFrom = (replica: Replica, have: ReplicaLogs.Counts): ReadonlyArray<ReadonlyArray<Run>> => {
   const from = replica.logs.all.map((_, position) => have[position] ?? 0)
   const parts: Array<ReadonlyArray<Run>> = []
-  while (parts.length < maxParts) {
+  while (!replica.settings.limits.isReached("gossipParts", parts.length)) {
     const runs = runsFrom(replica, from)
     if (runs.length === 0) {
       break
@@ -297,9 +297,6 @@ export const onRepair = (replica: Replica): void => {
     arm(replica, "repair", "next")
   }
 }
-
-/** The maximum number of messages in a reply. A peer that lacks more items asks again. */
-const maxParts = 10
 
 /** The minimum number of comparisons after a repair. */
 const minComparisons = 5

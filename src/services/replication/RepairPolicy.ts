@@ -1,5 +1,6 @@
 /** When a replica repairs losses: the timeouts and schedules of anti-entropy, and the size of its messages. */
 import { Duration, Schedule } from "effect"
+import { defaultLimits } from "../shared/NodeLimits.ts"
 
 /** Shorter delays repair losses sooner, and cost more messages. */
 export interface RepairPolicy {
@@ -58,7 +59,7 @@ export const standard: RepairPolicy = {
   gapAfter: Duration.millis(300),
   confirmAfter: Duration.seconds(1),
   confirmAtMost: Duration.seconds(2),
-  maxItems: 1_000
+  maxItems: defaultLimits.gossipItems
 }
 
 /**

@@ -9,6 +9,8 @@ import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, LogName } from "./Gossip.ts"
 import type { Role, Topology } from "./Topology.ts"
 import type { VersionVector } from "./VersionVector.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
+import type { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Settings {
   /** All nodes, in the same order at every node. */
@@ -21,6 +23,8 @@ export interface Settings {
   readonly hasSnapshots: boolean
   /** Whether each push asks one of its receivers to confirm it at once. */
   readonly wantsConfirmation: boolean
+  /** The remaining limits of the node. */
+  readonly limits: NodeLimits
 }
 
 /** How many items of each log a state includes. */
@@ -264,6 +268,10 @@ export const learn = ({ logs, peers, settings }: Replica, name: LogName): number
   }
   return position
 }
+
+/** What fits into one message. */
+export const budgetOf = ({ settings }: Replica): MessageBudget.MessageBudget =>
+  MessageBudget.of(settings.limits, "gossipItems", settings.maxItems)
 
 export const peersOf = ({ peers }: Replica): ReadonlyArray<Peer> => [...peers.values()]
 

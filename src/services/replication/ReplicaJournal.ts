@@ -42,9 +42,9 @@ export const open = Effect.fnUntraced(function* (
   replica: Replica.Replica,
   application: Pick<Application<unknown>, "originOf" | "take">
 ): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
-  const { hasSnapshots, nodeIds } = replica.settings
+  const { hasSnapshots, limits, nodeIds } = replica.settings
   /** The number of entries above which another checkpoint is worth its cost. It changes within a step. */
-  const maxEntries = MutableRef.make(minEntries)
+  const maxEntries = MutableRef.make(limits.journalRecords)
   /** When a failed checkpoint may be written again. On the monotonic clock, as the wall clock may be set back. */
   const renewAt = yield* Ref.make(0n)
 
@@ -54,7 +54,7 @@ export const open = Effect.fnUntraced(function* (
       const includes = Replica.includes(replica)
       const elements = application.take()
       const view = { logs: includes.map(([log]) => log) }
-      MutableRef.set(maxEntries, minEntries + 2 * elements.length)
+      MutableRef.set(maxEntries, limits.journalRecords + 2 * elements.length)
       journal.checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count), elements }])
     }
   }
@@ -90,7 +90,10 @@ export const open = Effect.fnUntraced(function* (
           append(action.log, action.first, action.items)
         }
       }
-      if (actions.some(({ _tag }) => _tag === "Merge") || journal.isLongerThan(maxEntries.current)) {
+      if (actions.some(({ _tag }) => _tag === "Merge")) {
+        checkpoint()
+      } else if (journal.isLongerThan(maxEntries.current)) {
+        limits.reached("journalRecords")
         checkpoint()
       }
     },
@@ -118,9 +121,6 @@ const Entry = Schema.Union([Checkpoint, Items])
 
 /** While the disk keeps failing, not every request should encode the whole state. */
 const renewalNanos = 100_000_000n
-
-/** Without a checkpoint, the journal may grow to this many entries. A starting node reads them quickly. */
-const minEntries = 1_000
 
 const recover = (entries: ReadonlyArray<typeof Entry.Type>, nodeIds: ReadonlyArray<NodeId>): Recovered => {
   const checkpoint = entries.findLast((entry) => "elements" in entry)

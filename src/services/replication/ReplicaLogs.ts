@@ -13,6 +13,7 @@ import type { Schema } from "effect"
 import type { Incarnation } from "../shared/Incarnation.ts"
 import { murmurMix } from "../shared/hash.ts"
 import { isReadable, type LogName } from "./Gossip.ts"
+import type { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** A log. Its items are numbered from 0. */
 export interface Log {
@@ -85,12 +86,13 @@ export const add = (
   logs: Logs,
   position: number,
   first: number,
-  items: ReadonlyArray<Schema.Json>
+  items: ReadonlyArray<Schema.Json>,
+  limits: NodeLimits
 ): readonly [first: number, items: ReadonlyArray<Schema.Json>] => {
   const log = logs.all[position]!
   for (const [index, item] of items.entries()) {
     const seq = first + index
-    if (seq >= log.count && seq < log.count + maxEarly) {
+    if (seq >= log.count && !limits.isReached("earlyItems", seq - log.count)) {
       log.items[seq - log.start] = isReadable(item) ? item : tombstone(nameOf(log), seq)
     }
   }
@@ -160,19 +162,14 @@ export const viewOf = (logs: Logs, positions: ReadonlyArray<number>, counts: Cou
 export const currentView = (logs: Logs): View => (logs.view ??= viewOf(logs, [...logs.all.keys()], counts(logs)))
 
 /** The view of this replica. Remembers the view, because a message is about to report it. */
-export const reportView = (logs: Logs): View => {
+export const reportView = (logs: Logs, limits: NodeLimits): View => {
   const view = currentView(logs)
   if (logs.reported[0] !== view) {
-    logs.reported = [view, ...logs.reported].slice(0, keptViews)
+    const isFull = limits.isReached("keptViews", logs.reported.length)
+    logs.reported = [view, ...(isFull ? logs.reported.slice(0, -1) : logs.reported)]
   }
   return view
 }
 
 const hash = (node: number, incarnation: Incarnation, count: number): number =>
   [node, incarnation, Math.floor(incarnation / 2 ** 32), count].reduce((bits, number) => murmurMix(bits ^ number), 1)
-
-/** How far beyond `count` early items are kept. Items further ahead are requested again. */
-const maxEarly = 10_000
-
-/** How many of the reported views are remembered. Peers refer to recent views. */
-const keptViews = 8

@@ -33,6 +33,7 @@ import * as ReplicaTimers from "./ReplicaTimers.ts"
 import type { Options, Origin } from "./ReplicationOptions.ts"
 import * as StateTransfer from "./StateTransfer.ts"
 import { step } from "./Step.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface ReplicaShell<A> {
   /** For reading only. */
@@ -61,12 +62,14 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const scope = yield* Effect.scope
   const context = yield* Effect.context()
   const durability = yield* Durability
+  const limits = yield* NodeLimits
   const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
   const settings: Replica.Settings = {
     nodeIds: node.nodeIds,
     self: node.id,
     topology: options.topology,
-    maxItems: repair.maxItems,
+    limits,
+    maxItems: options.repair?.maxItems ?? limits.gossipItems,
     hasSnapshots: options.snapshots !== undefined,
     wantsConfirmation: durability === "replicated"
   }

@@ -7,7 +7,7 @@
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, Run } from "./Gossip.ts"
-import { collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
+import { budgetOf, collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
 
 /** Sends a peer the given fields, together with a report. */
 export const send = (replica: Replica, to: Peer, fields: Partial<Gossip>) => {
@@ -35,7 +35,7 @@ export const write = (
   include: { readonly isInFull: boolean; readonly hasStable: boolean; readonly hasSettled: boolean }
 ): Gossip => {
   const { logs, settled } = replica
-  const { id, present } = ReplicaLogs.reportView(logs)
+  const { id, present } = ReplicaLogs.reportView(logs, replica.settings.limits)
   // After an id, a message can only refer to present logs.
   const isInFull = include.isInFull || runs.some(([position]) => ReplicaLogs.isClosed(logs, position))
   const positions = isInFull ? [...logs.all.keys()] : present
@@ -57,7 +57,7 @@ export const runsFrom = (
 ): ReadonlyArray<Run> => {
   const { maxItems } = replica.settings
   const runs: Array<Run> = []
-  let budget = MessageBudget.of(maxItems)
+  let budget = budgetOf(replica)
   for (const position of positions) {
     const { items, start } = replica.logs.all[position]!
     const first = Math.max(from[position] ?? 0, start)

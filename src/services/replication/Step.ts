@@ -19,7 +19,7 @@
  *
  * **Truncation.** An item is stable once all nodes have reported it (Wuu and Bernstein, 1984). Nodes drop stable items,
  * as no node will request them. A node that cannot be reached does not report new items, so the others keep those
- * items, up to `maxRetained` of each log. Any node can find out which items are stable, but most receive few reports.
+ * items, up to a limit for each log. Any node can find out which items are stable, but most receive few reports.
  * So all nodes report to the first node, and messages pass the stable counts on.
  *
  * **Restarts.** Now n2 is cut off, and n1 restarts with empty memory. It is a new incarnation, and opens a new log,
@@ -305,7 +305,7 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
   if (log === undefined || replica.own.includes(position)) {
     return false
   }
-  const [next, added] = ReplicaLogs.add(replica.logs, position, first, items)
+  const [next, added] = ReplicaLogs.add(replica.logs, position, first, items, replica.settings.limits)
   if (added.length > 0) {
     emit(replica, { _tag: "Deliver", log: ReplicaLogs.nameOf(log), first: next, items: added })
     limitRetained(replica, log)
@@ -383,8 +383,8 @@ const truncate = (replica: Replica) => {
  * a snapshot, so a node that is down for long does not fill the memory of the others.
  */
 const limitRetained = ({ settings }: Replica, log: ReplicaLogs.Log): void => {
-  if (settings.hasSnapshots && log.count - log.start > maxRetained) {
-    ReplicaLogs.drop(log, log.count - maxRetained / 2)
+  if (settings.hasSnapshots && settings.limits.isReached("retainedItems", log.count - log.start - 1)) {
+    ReplicaLogs.drop(log, log.count - Math.floor(settings.limits.retainedItems / 2))
   }
 }
 
@@ -413,9 +413,6 @@ const settle = (replica: Replica) => {
 
 /** How often a node asks its peers after its start before it continues without those that do not reply. */
 const maxAttempts = 3
-
-/** The most items of one log that a replica keeps, if snapshots can replace them. */
-export const maxRetained: number = 100_000
 
 /**
  * Milliseconds from one truncation to the next. A request that is in flight for longer is answered with a snapshot,

@@ -11,10 +11,10 @@
  * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
 import { Deferred, Duration, Effect, Exit, Queue, type Scope } from "effect"
-import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import { TemporarilyUnavailable, type Timeout } from "../../protocol/RpcError.ts"
 import { DurableTimeout, within } from "../Policy.ts"
 import { logged } from "../Timers.ts"
+import { NodeLimits } from "./NodeLimits.ts"
 
 /** Collects items into batches. */
 export interface GroupCommit<A, B, E = never> {
@@ -67,17 +67,22 @@ export const make = Effect.fnUntraced(function* <A, B, E, R>(
  *   queue.
  */
 export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
-  capacity = maxQueuedRequests,
+  capacity: chosen,
   ...options
 }: Options<A, B, E, R> & { readonly capacity?: number }): Effect.fn.Return<
   GroupCommit<A, B, E | TemporarilyUnavailable | Timeout>,
   never,
   R | Scope.Scope
 > {
+  const limits = yield* NodeLimits
+  const capacity = chosen ?? limits.queuedRequests
   const duration = yield* DurableTimeout
   const waiting = yield* start(options)
   const unbounded = submitTo(waiting)
-  const full = Effect.failSync(() => new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` }))
+  const full = Effect.failSync(() => {
+    limits.reached("queuedRequests")
+    return new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` })
+  })
   const inTime = within(duration, `not committed within ${Duration.format(duration)}`)
   const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> =>
     Queue.sizeUnsafe(waiting) >= capacity ? full : inTime(unbounded.submitUnsafe(item))

@@ -1,45 +1,53 @@
 /** Limits the size of a message that carries a list of items: by their number, and by the length of their JSON. */
+import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 
 /** What still fits into a message. */
 export interface MessageBudget {
   readonly items: number
   readonly characters: number
+  readonly limits: NodeLimits
+  /** The limit from which `items` stems, if there is one. */
+  readonly itemLimit: LimitName | undefined
 }
 
-/** The budget of an empty message. */
-export const of = (maxItems: number): MessageBudget => ({ items: maxItems, characters: maxCharacters })
+/** The budget of an empty message. It has as many items as a limit allows, or any number without one. */
+export const of = (
+  limits: NodeLimits,
+  itemLimit?: LimitName,
+  items: number = itemLimit === undefined ? Infinity : limits[itemLimit]
+): MessageBudget => ({ items, characters: limits.messageCharacters, limits, itemLimit })
 
 /** Takes the first items that fit, and returns the budget that is left. An empty message takes even a longer item. */
 export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonly [MessageBudget, ReadonlyArray<A>] => {
+  const { itemLimit, limits } = budget
   const most = Math.min(items.length, budget.items)
   let { characters } = budget
   for (let count = 0; count < most; count++) {
-    const isEmpty = characters === maxCharacters
+    const isEmpty = characters === limits.messageCharacters
     characters -= lengthOf(items[count])
     if (characters < 0) {
-      return [{ items: 0, characters: 0 }, items.slice(0, isEmpty ? 1 : count)]
+      limits.reached("messageCharacters")
+      return [{ items: 0, characters: 0, limits, itemLimit }, items.slice(0, isEmpty ? 1 : count)]
     }
   }
-  return [{ items: budget.items - most, characters }, most === items.length ? items : items.slice(0, most)]
+  if (itemLimit !== undefined && most > 0 && most === budget.items) {
+    limits.reached(itemLimit)
+  }
+  const left = { items: budget.items - most, characters, limits, itemLimit }
+  return [left, most === items.length ? items : items.slice(0, most)]
 }
 
-/** The first items that fit into one message. */
-export const firstPart = <A>(items: ReadonlyArray<A>, maxItems: number): ReadonlyArray<A> =>
-  take(of(maxItems), items)[1]
+/** The first items that fit into a message. */
+export const firstPart = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<A> => take(budget, items)[1]
 
 /** Splits items into parts that each fit into a message. */
-export const partsOf = <A>(items: ReadonlyArray<A>, maxItems: number): ReadonlyArray<ReadonlyArray<A>> => {
+export const partsOf = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<ReadonlyArray<A>> => {
   const parts: Array<ReadonlyArray<A>> = []
   for (let from = 0; from < items.length; from += parts.at(-1)!.length) {
-    parts.push(firstPart(items.slice(from, from + maxItems), maxItems))
+    parts.push(firstPart(items.slice(from, from + budget.items), budget))
   }
   return parts
 }
-
-/**
- * Far below `Limits.maxLineLength`, because several messages may wait for one node, and delay everything behind them.
- */
-const maxCharacters = 2 << 20
 
 /** Estimates the length of a value's JSON text. */
 const lengthOf = (value: unknown): number => {

@@ -4,16 +4,17 @@
  * A state machine appends records within its step, where it can neither wait nor fail. So the node asks beforehand
  * whether there is room. If there is none, it refuses a client's write, and drops a peer's message as the network may.
  */
-import { Context, Effect, FiberHandle, MutableRef, type Scope } from "effect"
+import { Effect, FiberHandle, MutableRef, type Scope } from "effect"
 import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import type { StorageError } from "./StorageError.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Backpressure {
   /** Counts a record or a checkpoint that the journal has accepted. */
   countUnsafe(): void
 
   /**
-   * Whether fewer than {@link MaxUnwritten} records wait for the disk. From half of that number on, it also starts a
+   * Whether fewer than `unwrittenRecords` wait for the disk. From half of that number on, it also starts a
    * sync in the background: a node that only receives items from peers, or refuses all writes, has no other reason to.
    */
   hasRoomUnsafe(): boolean
@@ -21,11 +22,6 @@ export interface Backpressure {
   /** The sync of the journal. Once it has succeeded, the records that were counted before it no longer wait. */
   readonly sync: Effect.Effect<void, StorageError>
 }
-
-/** How many records may wait for the disk. A healthy disk writes that many in one sync, so a burst is not refused. */
-export const MaxUnwritten = Context.Reference<number>("glomers/services/storage/Backpressure/MaxUnwritten", {
-  defaultValue: () => 100_000
-})
 
 /** Refuses a write for which there is no room. The error is definite, so the write must not have changed anything. */
 export const refuse: Effect.Effect<never, TemporarilyUnavailable> = Effect.failSync(
@@ -36,7 +32,7 @@ export const refuse: Effect.Effect<never, TemporarilyUnavailable> = Effect.failS
 export const make = Effect.fnUntraced(function* (
   syncJournal: Effect.Effect<void, StorageError>
 ): Effect.fn.Return<Backpressure, never, Scope.Scope> {
-  const max = yield* MaxUnwritten
+  const limits = yield* NodeLimits
   const inBackground = yield* FiberHandle.makeRuntime<never>()
   // Not `Ref`s: a state machine counts and checks within its step. Both numbers stay in this function.
   const counted = MutableRef.make(0)
@@ -50,11 +46,11 @@ export const make = Effect.fnUntraced(function* (
   return {
     countUnsafe: () => void MutableRef.increment(counted),
     hasRoomUnsafe: () => {
-      if (counted.current - written.current >= max / 2) {
+      if (counted.current - written.current >= limits.unwrittenRecords / 2) {
         // After a failure, the next call tries again.
         inBackground(Effect.ignore(sync), { onlyIfMissing: true })
       }
-      return counted.current - written.current < max
+      return !limits.isReached("unwrittenRecords", counted.current - written.current)
     },
     sync
   }

@@ -5,6 +5,7 @@ import { Durability, Storage } from "./Storage.ts"
 import * as Backpressure from "./Backpressure.ts"
 import { StorageError } from "./StorageError.ts"
 import { durably } from "./Durability.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** The journal of a strategy on a single node, as durable as `Durability` requires. */
 export interface StateJournal<A> {
@@ -66,14 +67,16 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
   const inTime = yield* durably(durability)
   const backpressure = yield* Backpressure.make(log.sync)
   const inBackground = yield* FiberSet.makeRuntime()
-  const compactAbove = MutableRef.make(minLength)
+  const limits = yield* NodeLimits
+  const compactAbove = MutableRef.make(limits.journalRecords)
 
   const compactIfLong = (): void => {
     if (compacted !== undefined && log.length > compactAbove.current) {
+      limits.reached("journalRecords")
       const changes = compacted()
       MutableRef.set(compactAbove, Number.POSITIVE_INFINITY)
       // After a failure the old journal is still valid, and the next attempt waits until that has doubled.
-      const allowDoubling = Effect.sync(() => MutableRef.set(compactAbove, minLength + 2 * log.length))
+      const allowDoubling = Effect.sync(() => MutableRef.set(compactAbove, limits.journalRecords + 2 * log.length))
       inBackground(log.replace(changes).pipe(Effect.catch(logFailedCheckpoint), Effect.andThen(allowDoubling)))
     }
   }
@@ -93,9 +96,6 @@ export const open = Effect.fn("StateJournal.open")(function* <A>(
     durable: inTime(backpressure.sync)
   }
 })
-
-/** A journal of up to this many changes is not compacted. A starting node reads them quickly. */
-const minLength = 1_000
 
 const logFailedCheckpoint = ({ text }: StorageError): Effect.Effect<void> =>
   Effect.logWarning("Could not write a checkpoint", text)

@@ -16,18 +16,19 @@ import {
   Stdio,
   Stream
 } from "effect"
-import { maxQueuedRequests } from "../../protocol/Limits.ts"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
 import { excerpt, explain } from "../../protocol/Text.ts"
 import * as Policy from "../Policy.ts"
 import type { Connection } from "./Connection.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** Connects to stdin and stdout until the scope closes. */
 export const make: Effect.Effect<Connection, never, Stdio.Stdio | Scope.Scope> = Effect.gen(function* () {
   const stdio = yield* Stdio.Stdio
+  const limits = yield* NodeLimits
   const output = yield* makeOutput(stdio)
-  const blocked = yield* Semaphore.make(maxQueuedRequests)
+  const blocked = yield* Semaphore.make(limits.blockedMessages)
 
   /**
    * Replies end when stdin is no longer read, but timers and repeated calls go on. So while stdout is overfull, their
@@ -37,7 +38,10 @@ export const make: Effect.Effect<Connection, never, Stdio.Stdio | Scope.Scope> =
     output.isOverfull() && message.body.in_reply_to === undefined
       ? Effect.flatMap(
           blocked.withPermitsIfAvailable(1)(output.awaitRoom),
-          Option.match({ onNone: () => Effect.void, onSome: () => send(message) })
+          Option.match({
+            onNone: () => Effect.sync(() => limits.reached("blockedMessages")),
+            onSome: () => send(message)
+          })
         )
       : write(message)
   const write = (message: Message): Effect.Effect<void> =>
@@ -127,7 +131,7 @@ const maxLogged = 100
 /** The lines that wait for stdout, and the fiber that writes them. */
 interface Output {
   readonly writeUnsafe: (text: string) => void
-  /** Completes when fewer than {@link maxWaiting} characters wait. */
+  /** Completes when fewer than `outputCharacters` wait. */
   readonly awaitRoom: Effect.Effect<void>
   /** Whether so much waits that not even the rest of a chunk of input may be answered. False once stdout is closed. */
   readonly isOverfull: () => boolean
@@ -135,6 +139,7 @@ interface Output {
 }
 
 const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Output, never, Scope.Scope> {
+  const limits = yield* NodeLimits
   const grace = yield* Policy.OutputGrace
   const lines = yield* Queue.unbounded<string, Cause.Done>()
   const room = yield* Latch.make(true)
@@ -147,7 +152,7 @@ const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.R
     Stream.tap(({ length }) =>
       Effect.suspend(() => {
         written.current += length
-        return waiting() < maxWaiting ? room.open : Effect.void
+        return waiting() < limits.outputCharacters ? room.open : Effect.void
       })
     ),
     Stream.run(stdio.stdout({ endOnDone: true })),
@@ -174,19 +179,16 @@ const makeOutput = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.R
       const line = `${text}\n`
       if (Queue.offerUnsafe(lines, line)) {
         queued.current += line.length
-        if (waiting() >= maxWaiting) {
+        if (limits.isReached("outputCharacters", waiting())) {
           room.closeUnsafe()
         }
       }
     },
     awaitRoom: room.await,
-    isOverfull: () => waiting() >= 16 * maxWaiting && !room.isOpen(),
+    isOverfull: () => !room.isOpen() && limits.isReached("overfullCharacters", waiting()),
     awaitClosed
   }
 })
-
-/** The number of characters that may wait for stdout before senders and further input have to wait as well. */
-const maxWaiting = 1 << 20
 
 /** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
 const writeSize = 1 << 16

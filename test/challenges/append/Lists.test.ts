@@ -4,6 +4,8 @@ import { maxContentLength } from "../../../src/protocol/Limits.ts"
 import * as Lists from "../../../src/challenges/append/Lists.ts"
 import * as OrderedLists from "../../../src/challenges/append/OrderedLists.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as MessageBudget from "../../../src/services/shared/MessageBudget.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 describe("lists", () => {
   it("are split into entries that fit into messages, and are joined again", () => {
@@ -12,7 +14,8 @@ describe("lists", () => {
       Lists.fromEntries([
         ["long", long],
         ["short", [1, 2]]
-      ])
+      ]),
+      MessageBudget.of(defaultLimits)
     )
     assert.isAbove(entries.length, 3)
     assert.deepInclude(entries, ["short", [1, 2]])

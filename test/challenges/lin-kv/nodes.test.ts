@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Logger, Scheduler } from "effect"
 import { linKv } from "../../../src/challenges/lin-kv/challenge.ts"
-import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import { KeyValue } from "../../../src/protocol/Services.ts"
 import { storedLog } from "../../services/raft/storedLog.ts"
 import { isError } from "../../services/replies.ts"
 import { settle, withTime } from "../../services/settle.ts"
 import * as TestCluster from "../../services/TestCluster.ts"
 import * as TestNode from "../../services/TestNode.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const start = (strategy: string, options?: TestCluster.Options) =>
   TestCluster.start(linKv.strategies[strategy]!.layer, { nodes: 3, durability: "synced", ...options })
@@ -109,13 +109,13 @@ describe("a store over Raft", () => {
     Effect.gen(function* () {
       const node = yield* TestNode.start(linKv.strategies["raft"]!.layer, { settings: Logger.layer([]) })
       const write = (msg_id: number) => node.deliver("c2", "n1", { type: "write", msg_id, key: 1, value: 2 })
-      yield* Effect.forEach(Array.range(0, maxQueuedRequests), write).pipe(
+      yield* Effect.forEach(Array.range(0, defaultLimits.raftWaiters), write).pipe(
         Effect.provideService(Scheduler.PreventSchedulerYield, true)
       )
       yield* settle
       assert.lengthOf(
         node.sent.filter(({ body }) => body.type === "write_ok"),
-        maxQueuedRequests + 1
+        defaultLimits.raftWaiters + 1
       )
     })
   )

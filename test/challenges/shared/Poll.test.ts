@@ -1,21 +1,27 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Record } from "effect"
 import * as Poll from "../../../src/challenges/shared/Poll.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const records = (count: number, record = "record") =>
   Array.makeBy(count, (offset) => [offset, record] as const).slice(0, count)
 
 /** How many records a reply has of logs with these numbers of records. */
 const counts = (sizes: ReadonlyArray<number>) =>
-  Object.values(Poll.limit(sizes.map((size, index) => [`k${index}`, records(size)]))).map(({ length }) => length)
+  Object.values(
+    Poll.limit(
+      defaultLimits,
+      sizes.map((size, index) => [`k${index}`, records(size)])
+    )
+  ).map(({ length }) => length)
 
 const countOfLength = (length: number) =>
-  Record.map(Poll.limit([["k", records(512, "m".repeat(length))]]), (taken) => taken.length)
+  Record.map(Poll.limit(defaultLimits, [["k", records(512, "m".repeat(length))]]), (taken) => taken.length)
 
 describe("the reply to a poll", () => {
   it("has the first 512 records of a log", () => {
     assert.deepStrictEqual(counts([511, 512, 513]), [511, 512, 512])
-    assert.deepStrictEqual(Poll.limit([["k", records(513)]]), { k: records(512) })
+    assert.deepStrictEqual(Poll.limit(defaultLimits, [["k", records(513)]]), { k: records(512) })
   })
 
   it("has 4,096 records, in equal shares of all logs", () => {

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import * as Topics from "../../../src/challenges/shared/Topics.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const after = (changes: ReadonlyArray<Topics.Change>) => changes.reduce(Topics.apply, Topics.empty)
 
@@ -10,7 +11,10 @@ const Commit = Schema.Record(Key, Schema.optionalKey(Schema.Int.check(Schema.isB
 const Changes = Schema.Array(Schema.Union([Schema.Tuple([Key, Schema.String]), Commit]))
 
 /** Everything that clients can see. */
-const visible = (topics: Topics.Topics) => [Topics.poll(topics, { a: 0, b: 0, c: 0 }), Topics.committed(topics, keys)]
+const visible = (topics: Topics.Topics) => [
+  Topics.poll(defaultLimits, topics, { a: 0, b: 0, c: 0 }),
+  Topics.committed(topics, keys)
+]
 
 describe("Topics", () => {
   it("numbers the records of each log separately, and returns them from an offset on", () => {
@@ -24,13 +28,13 @@ describe("Topics", () => {
       keys.map((key) => Topics.nextOffset(topics, key)),
       [3, 1, 0]
     )
-    assert.deepStrictEqual(Topics.poll(topics, { a: 1, b: 1, unknown: 0 }), {
+    assert.deepStrictEqual(Topics.poll(defaultLimits, topics, { a: 1, b: 1, unknown: 0 }), {
       a: [
         [1, "a1"],
         [2, "a2"]
       ]
     })
-    assert.deepStrictEqual(Topics.poll(topics, { a: Number.MAX_SAFE_INTEGER }), {})
+    assert.deepStrictEqual(Topics.poll(defaultLimits, topics, { a: Number.MAX_SAFE_INTEGER }), {})
   })
 
   it("stores records at given offsets, each once, and appends after the last of them", () => {
@@ -54,7 +58,7 @@ describe("Topics", () => {
       ["a", "a0"],
       ["a", "a1"]
     ])
-    assert.deepStrictEqual(Topics.poll(topics, { a: 0 }, 1), { a: [[0, "a0"]] })
+    assert.deepStrictEqual(Topics.poll(defaultLimits, topics, { a: 0 }, 1), { a: [[0, "a0"]] })
     assert.deepStrictEqual(Topics.read(topics, "a", 1), [[0, "a0"]])
   })
 
@@ -62,7 +66,9 @@ describe("Topics", () => {
     const records = [null, 0, "", false, [[]], { a: null }]
     for (const key of ["", "constructor", "__proto__"]) {
       const topics = after([...records.map((record) => [key, record] as const), { [key]: 1 }])
-      assert.deepStrictEqual(Object.entries(Topics.poll(topics, { [key]: 0 })), [[key, [...records.entries()]]])
+      assert.deepStrictEqual(Object.entries(Topics.poll(defaultLimits, topics, { [key]: 0 })), [
+        [key, [...records.entries()]]
+      ])
       assert.deepStrictEqual(Object.entries(Topics.committed(topics, [key, "toString"])), [[key, 1]])
     }
   })

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber } from "effect"
-import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import type { Message } from "../../../src/protocol/Message.ts"
 import * as Backlog from "../../../src/services/node/Backlog.ts"
 import { Timers } from "../../../src/services/Timers.ts"
 import { pass, settle } from "../settle.ts"
 import { request } from "../TestStdio.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const makeBacklog = Effect.gen(function* () {
   const [refused, handled]: [Array<unknown>, Array<unknown>] = [[], []]
@@ -35,12 +35,12 @@ describe("the backlog of a starting node", () => {
   it.effect("holds the maximum number of requests, and makes the next one wait without losing it", () =>
     Effect.gen(function* () {
       const { add, drain, handled } = yield* makeBacklog
-      yield* Effect.forEach(Array.range(1, maxQueuedRequests), add)
-      const next = yield* Effect.forkChild(add(maxQueuedRequests + 1))
+      yield* Effect.forEach(Array.range(1, defaultLimits.startingRequests), add)
+      const next = yield* Effect.forkChild(add(defaultLimits.startingRequests + 1))
       yield* settle
       assert.isUndefined(next.pollUnsafe())
       yield* Effect.andThen(drain, Fiber.join(next))
-      assert.deepStrictEqual(handled, Array.range(1, maxQueuedRequests + 1))
+      assert.deepStrictEqual(handled, Array.range(1, defaultLimits.startingRequests + 1))
     })
   )
 })

@@ -2,7 +2,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Deferred, Duration, Effect, Fiber, Layer, Ref, Schema, Sink, Stdio, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { parseJson } from "../../../src/protocol/Json.ts"
-import { maxQueuedRequests, maxWaitingRequests } from "../../../src/protocol/Limits.ts"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
@@ -16,6 +15,7 @@ import { echo } from "../testChallenges.ts"
 import * as TestNode from "../TestNode.ts"
 import { brokenPipe, bytes, open, recording, request, textInput } from "../TestStdio.ts"
 import { pass, settle, withTime } from "../settle.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const init = `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}\n`
 
@@ -135,9 +135,9 @@ describe("a node whose handlers wait", () => {
       const node = yield* TestNode.start(
         Node.serve(Echo.echo, ({ echo }) => (started++, Effect.as(Deferred.await(released), { echo })))
       )
-      yield* Effect.replicateEffect(node.deliver("c2", "n1", { type: "echo", echo: 1 }), maxWaitingRequests)
+      yield* Effect.replicateEffect(node.deliver("c2", "n1", { type: "echo", echo: 1 }), defaultLimits.waitingRequests)
       isError(yield* withTime(node.ask({ type: "echo", echo: 2 }), "100 millis"), 11, "already waiting")
-      assert.strictEqual(started, maxWaitingRequests)
+      assert.strictEqual(started, defaultLimits.waitingRequests)
 
       yield* Effect.andThen(Deferred.succeed(released, undefined), settle)
       assert.deepInclude(yield* node.ask({ type: "echo", echo: 3 }), { echo: 3 })
@@ -245,11 +245,11 @@ describe("a stdout that is overfull", () => {
   it.effect("keeps the messages of 10,000 senders, and drops the next one", () =>
     Effect.gen(function* () {
       const { drain, transport } = yield* overfull
-      yield* Effect.forEach(Array.range(1, maxQueuedRequests + 1), (id) =>
+      yield* Effect.forEach(Array.range(1, defaultLimits.startingRequests + 1), (id) =>
         Effect.forkChild(transport.send(request(id)))
       )
       yield* settle
-      assert.strictEqual(yield* drain, maxQueuedRequests)
+      assert.strictEqual(yield* drain, defaultLimits.startingRequests)
     })
   )
 

@@ -11,6 +11,7 @@ import * as Server from "../../../src/services/raft/Server.ts"
 import * as ServerState from "../../../src/services/raft/ServerState.ts"
 import type { Chance } from "./Chance.ts"
 import * as Invariants from "./Invariants.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 export interface Machine {
   server: ServerState.Server
@@ -78,6 +79,7 @@ export const make = ({ hasLeases = false, chance, size, step = Server.step }: Se
         maxItems: 3,
         maxUncommitted: 8,
         snapshotAfter: 12,
+        limits: defaultLimits,
         hasLeases
       },
       persistent,

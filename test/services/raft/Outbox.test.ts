@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Latch } from "effect"
-import { maxQueuedRequests } from "../../../src/protocol/Limits.ts"
 import * as Outbox from "../../../src/services/raft/Outbox.ts"
 import { settle } from "../settle.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 describe("an outbox", () => {
   it.effect("holds a bounded number of messages while the disk stalls, and sends them in order afterwards", () =>
@@ -12,10 +12,10 @@ describe("an outbox", () => {
       const sent: Array<number> = []
       const add = (number: number) => outbox.add(Effect.sync(() => sent.push(number)))
       yield* Effect.andThen(add(0), settle)
-      yield* Effect.andThen(Effect.forEach(Array.range(1, maxQueuedRequests + 1), add), settle)
+      yield* Effect.andThen(Effect.forEach(Array.range(1, defaultLimits.raftOutbox + 1), add), settle)
       assert.isEmpty(sent)
       yield* Effect.andThen(disk.open, settle)
-      assert.deepStrictEqual(sent, Array.range(0, maxQueuedRequests))
+      assert.deepStrictEqual(sent, Array.range(0, defaultLimits.raftOutbox))
     })
   )
 })

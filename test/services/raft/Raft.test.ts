@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Duration, Effect, Exit, Fiber, Layer, Schema, SchemaGetter } from "effect"
-import { maxJsonDepth, maxLineLength, maxQueuedRequests } from "../../../src/protocol/Limits.ts"
+import { maxJsonDepth, maxLineLength } from "../../../src/protocol/Limits.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as Raft from "../../../src/services/raft/Raft.ts"
@@ -12,6 +12,7 @@ import { Timers } from "../../../src/services/Timers.ts"
 import { pass, settle, withTime } from "../settle.ts"
 import * as TestCluster from "../TestCluster.ts"
 import { storedLog } from "./storedLog.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 type Join = ReturnType<typeof Raft.replicate<void, unknown, number, unknown>>
 
@@ -203,7 +204,7 @@ describe("the clients that wait at a node", () => {
         const started = yield* start({ settings: Layer.succeed(Policy.RpcTimeout, Duration.infinity) })
         yield* started.cluster.isolate("n1")
         const request = () => inBackground<unknown>(started[kind]("n1", 1))
-        const waiting = yield* Effect.forEach(Array.range(1, maxQueuedRequests), request)
+        const waiting = yield* Effect.forEach(Array.range(1, defaultLimits.raftWaiters), request)
         const further = yield* request()
         yield* settle
         assert.deepStrictEqual(further.pollUnsafe(), Exit.succeed("TemporarilyUnavailable"))

@@ -7,6 +7,7 @@ import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
 import type { Of, RaftMessage } from "../../../src/services/raft/RaftMessage.ts"
 import { step } from "../../../src/services/raft/Server.ts"
 import * as ServerState from "../../../src/services/raft/ServerState.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const [n0, n1, n2] = [NodeId.make("n0"), NodeId.make("n1"), NodeId.make("n2")]
 const nodeIds = [n0, n1, n2]
@@ -18,6 +19,7 @@ const settings: ServerState.Settings = {
   maxItems: 3,
   maxUncommitted: 1_000,
   snapshotAfter: 12,
+  limits: defaultLimits,
   hasLeases: false
 }
 

@@ -11,6 +11,7 @@ import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step } from "../../../src/services/replication/Step.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../src/services/replication/Topology.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 type Item = readonly [log: string, seq: number]
 type State = Map<string, Array<Item>>
@@ -74,7 +75,15 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
 
   const begin = (index: number, clock: number): Machine => ({
     replica: Replica.make(
-      { nodeIds, self: nodeIds[index]!, topology, maxItems, hasSnapshots, wantsConfirmation: false },
+      {
+        nodeIds,
+        self: nodeIds[index]!,
+        topology,
+        maxItems,
+        hasSnapshots,
+        wantsConfirmation: false,
+        limits: defaultLimits
+      },
       clock * 2 ** 14 + started,
       started++,
       now

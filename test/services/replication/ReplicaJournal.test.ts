@@ -8,6 +8,7 @@ import * as Topology from "../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const nodeIds = ["n0", "n1"].map((id) => NodeId.make(id))
 
@@ -34,10 +35,14 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
       })
   })
   const settings = { nodeIds, self: nodeIds[0]!, topology: Topology.direct, maxItems: 1, hasSnapshots: true }
-  const journal = yield* ReplicaJournal.open("log", Replica.make({ ...settings, wantsConfirmation: false }, 9, 0, 0), {
-    originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
-    take: () => []
-  }).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
+  const journal = yield* ReplicaJournal.open(
+    "log",
+    Replica.make({ ...settings, wantsConfirmation: false, limits: defaultLimits }, 9, 0, 0),
+    {
+      originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
+      take: () => []
+    }
+  ).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
   return { journal, done }
 })
 

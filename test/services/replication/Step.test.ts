@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Replica from "../../../src/services/replication/Replica.ts"
-import { maxRetained } from "../../../src/services/replication/Step.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
 import { deliversEverything, dropsEverything, Fate } from "./fates.ts"
 import * as Machines from "./Machines.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const retained = ({ machines }: Machines.Machines) => machines.map(({ replica }) => Replica.retained(replica))
 
@@ -32,12 +32,12 @@ describe("step", () => {
     const cluster = Machines.make({ size: 2, topology: Topology.direct, maxItems: 1_000 })
     const append = () => cluster.run(0, { _tag: "Appended", item: 0 })
     cluster.settle(2)
-    Array.from({ length: maxRetained }, append)
-    assert.deepStrictEqual(retained(cluster), [maxRetained, 0])
+    Array.from({ length: defaultLimits.retainedItems }, append)
+    assert.deepStrictEqual(retained(cluster), [defaultLimits.retainedItems, 0])
     append()
-    assert.deepStrictEqual(retained(cluster), [maxRetained / 2, 0])
+    assert.deepStrictEqual(retained(cluster), [defaultLimits.retainedItems / 2, 0])
     cluster.settle(10)
-    assert.deepStrictEqual(Replica.version(cluster.machines[1]!.replica), [maxRetained + 1, 0])
+    assert.deepStrictEqual(Replica.version(cluster.machines[1]!.replica), [defaultLimits.retainedItems + 1, 0])
   })
 
   it("asks a peer for its view until the peer answers, even if the peer sends nothing else", () => {

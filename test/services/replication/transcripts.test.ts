@@ -10,6 +10,7 @@ import type { Gossip, LogName } from "../../../src/services/replication/Gossip.t
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step } from "../../../src/services/replication/Step.ts"
 import { direct } from "../../../src/services/replication/Topology.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const folder = new URL("transcripts/", import.meta.url)
 const nodeIds = ["n0", "n1", "n2"].map((name) => NodeId.make(name))
@@ -35,7 +36,15 @@ const makeReplicas = () => {
   let underWay: Array<{ readonly from: number; readonly to: number; readonly message: Gossip }> = []
   const begin = (index: number, incarnation: number) =>
     Replica.make(
-      { nodeIds, self: nodeIds[index]!, topology: direct, maxItems: 10, hasSnapshots: false, wantsConfirmation: false },
+      {
+        nodeIds,
+        self: nodeIds[index]!,
+        topology: direct,
+        maxItems: 10,
+        hasSnapshots: false,
+        wantsConfirmation: false,
+        limits: defaultLimits
+      },
       incarnation,
       index,
       now

@@ -16,6 +16,7 @@ import * as Sessions from "../../../src/services/raft/Sessions.ts"
 import type { Machine } from "./Machine.ts"
 import * as RaftHistory from "./RaftHistory.ts"
 import { tellEvent } from "./tellEvent.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 interface Node {
   server: ServerState.Server
@@ -65,7 +66,16 @@ export const make = ({
 
   const begin = (index: number, life: number, persistent: Persistent.Persistent) => {
     const self = nodeIds[index]!
-    const settings = { nodeIds, self, electionMillis, maxItems: 500, maxUncommitted: 500, snapshotAfter, hasLeases }
+    const settings = {
+      nodeIds,
+      self,
+      electionMillis,
+      maxItems: 500,
+      maxUncommitted: 500,
+      snapshotAfter,
+      hasLeases,
+      limits: defaultLimits
+    }
     return ServerState.make(settings, persistent, life)
   }
 

@@ -13,6 +13,7 @@ import { step as rightStep } from "../../../src/services/replication/Step.ts"
 import type { Topology } from "../../../src/services/replication/Topology.ts"
 import { type Machine, Wrong } from "./Machine.ts"
 import { tellEvent } from "./tellEvent.ts"
+import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 interface Node {
   replica: Replica.Replica
@@ -77,7 +78,8 @@ export const make = ({
       topology,
       maxItems: 1_000,
       hasSnapshots,
-      wantsConfirmation: false
+      wantsConfirmation: false,
+      limits: defaultLimits
     }
     return Replica.make(settings, (life + 1) * 2 ** 14 + index, 0, now)
   }

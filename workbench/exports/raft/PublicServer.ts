@@ -8,7 +8,10 @@ import type { ReadAnswer } from "../../../src/services/raft/RaftMessage.ts"
 import type { Leader, PendingCommand, Server, Settings } from "../../../src/services/raft/ServerState.ts"
 
 export interface PublicServer extends Pick<Server, "now" | "term" | "vote" | "log" | "commit" | "applied" | "leader"> {
-  settings: Omit<Settings, "maxUncommitted"> & { readonly heartbeatMillis: number; readonly retryMillis: number }
+  settings: Omit<Settings, "maxUncommitted" | "limits"> & {
+    readonly heartbeatMillis: number
+    readonly retryMillis: number
+  }
   peers: Array<NodeId>
   self: number
   armed: Set<Timer>

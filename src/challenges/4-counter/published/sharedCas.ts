@@ -17,14 +17,13 @@ import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef 
 import {
   Counter,
   Crash,
-  maxQueuedRequests,
   type NodeId,
   Rpc,
   type RpcError,
   type RpcServer,
   TemporarilyUnavailable
 } from "../../../protocol/index.ts"
-import { Node, Policy, SeqKv } from "../../../services/index.ts"
+import { Node, NodeLimits, Policy, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
@@ -91,8 +90,9 @@ const whileRefused = untilAcknowledged.pipe(Policy.whileUnavailable)
 
 /** Fails if there is no room for a further addition among these. */
 const admit = (additions: FiberSet.FiberSet<unknown, RpcError>): Effect.Effect<void, TemporarilyUnavailable> =>
-  Effect.flatMap(FiberSet.size(additions), (size) =>
-    size < maxQueuedRequests
-      ? Effect.void
-      : Effect.fail(new TemporarilyUnavailable({ text: `${maxQueuedRequests} additions are already waiting` }))
-  )
+  Effect.gen(function* () {
+    const limits = yield* NodeLimits
+    if (limits.isReached("queuedRequests", yield* FiberSet.size(additions))) {
+      return yield* new TemporarilyUnavailable({ text: `${limits.queuedRequests} additions are already waiting` })
+    }
+  })

@@ -17,9 +17,11 @@ import { isList, Kafka, type RpcServer } from "../../../protocol/index.ts"
 import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
 import * as Topics from "../../shared/Topics.ts"
+import { NodeLimits } from "../../../services/index.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const copy = yield* Raft.replicate({
       name: "log",
       initial: Topics.empty,
@@ -35,7 +37,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
     })
     return {
       send: ({ key, msg }) => Effect.map(copy.submit([key, msg]), (offset) => ({ offset })),
-      poll: ({ offsets }) => Effect.map(copy.getLocal, (topics) => ({ msgs: Topics.poll(topics, offsets) })),
+      poll: ({ offsets }) => Effect.map(copy.getLocal, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) })),
       commit_offsets: ({ offsets }) => Effect.as(copy.submit(offsets), {}),
       list_committed_offsets: ({ keys }) =>
         Effect.map(copy.getLocal, (topics) => ({ offsets: Topics.committed(topics, keys) }))

@@ -21,6 +21,7 @@ import {
   Durability,
   idGenerator,
   Node,
+  NodeLimits,
   Policy,
   type Storage,
   type StorageError,
@@ -34,6 +35,7 @@ import * as OwnedTopics from "./OwnedTopics.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const node = yield* Node
     const ownerOf = yield* Ownership
     const nextId = yield* idGenerator
@@ -52,7 +54,7 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
 
     return {
       send: ({ key, msg }) => (ownerOf(key) === node.id ? append({ key, record: msg }) : forward(key, msg)),
-      poll: ({ offsets }) => Effect.map(topics, (known) => ({ msgs: Topics.poll(known, offsets) })),
+      poll: ({ offsets }) => Effect.map(topics, (known) => ({ msgs: Topics.poll(limits, known, offsets) })),
       commit_offsets: ({ offsets }) => shared.modify((state, log) => [{}, OwnedTopics.commit(state, log, offsets)]),
       list_committed_offsets: ({ keys }) => Effect.map(topics, (known) => ({ offsets: Topics.committed(known, keys) }))
     }
@@ -68,17 +70,18 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage 
 /** Returns the function with which an owner appends a record to one of its logs. */
 const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedTopics.State, OwnedTopics.Item>) {
   const { peers } = yield* Node
+  const limits = yield* NodeLimits
   const canLoseRecords = (yield* Durability) !== "synced" && peers.length > 0
   // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
   const caughtUp = yield* Startup.begin(shared.caughtUp, "800 millis")
 
   return Effect.fnUntraced(function* (send: OwnedTopics.Send) {
     yield* caughtUp
-    const gap = (yield* shared.restarts) * maxUnconfirmed
+    const gap = (yield* shared.restarts) * limits.unconfirmedRecords
     return yield* shared.modifyOrFail((state, log) => {
       const [offset, item] = OwnedTopics.append(state, log, send, gap)
-      return Option.isSome(item) && canLoseRecords && log.unconfirmed >= maxUnconfirmed
-        ? Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${maxUnconfirmed} records` }))
+      return Option.isSome(item) && canLoseRecords && limits.isReached("unconfirmedRecords", log.unconfirmed)
+        ? Result.fail(new TemporarilyUnavailable({ text: `no peer has the last ${limits.unconfirmedRecords} records` }))
         : Result.succeed([{ offset }, item])
     })
   })
@@ -92,9 +95,3 @@ const Forward = Rpc.make("forward_send", {
 
 /** An owner refuses sends while it starts. This schedule lasts longer than that usually takes. */
 const whileRefused = Schedule.spaced("100 millis").pipe(Schedule.upTo({ times: 3 }), Policy.whileUnavailable)
-
-/**
- * The maximum number of an owner's items that no peer has reported. A crash loses no more than these, so an owner skips
- * this many offsets for each of its restarts. That leaves room for incarnations that sent nothing at all.
- */
-const maxUnconfirmed = 10_000

@@ -14,7 +14,7 @@
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Abort, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
-import { idGenerator, LinKv, type Node, Policy, Reconnections } from "../../../services/index.ts"
+import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
 export class SegmentChains extends Context.Service<
@@ -33,6 +33,8 @@ export class SegmentChains extends Context.Service<
 }
 
 const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effect.gen(function* () {
+  const limits = yield* NodeLimits
+  const segmentSize = limits.chainRecords
   const store = (yield* LinKv).collection({ key: SegmentName, value: Segment })
   const nextId = yield* idGenerator
   const cache = yield* makeCache
@@ -45,7 +47,7 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
     if (indexIn(segment, id) >= 0) {
       return segment
     }
-    const isLast = segment.length < segmentSize && (yield* cache.fullSegments(key)).length >= index
+    const isLast = !limits.isReached("chainRecords", segment.length) && (yield* cache.fullSegments(key)).length >= index
     return isLast ? [...segment, [id, record] as const] : yield* new OtherSegment({ text: "not the last segment" })
   })
 
@@ -91,9 +93,6 @@ const Segment = Schema.Array(Schema.Tuple([Schema.String, Json]))
 type Segment = typeof Segment.Type
 type Stored = Segment[number]
 
-/** The maximum number of records in a segment. */
-const segmentSize = 64
-
 const orEmpty = Option.getOrElse((): Segment => [])
 
 /** The index of a record in a segment, or −1. */
@@ -125,6 +124,7 @@ interface SegmentCache {
 
 const makeCache: Effect.Effect<SegmentCache> = Effect.gen(function* () {
   const currentConnection = Effect.sync(yield* Reconnections)
+  const { chainRecords } = yield* NodeLimits
   const cached = yield* Ref.make(emptyCache(yield* currentConnection))
   const valid = (cache: Cached, connection: number) =>
     cache.connection === connection ? cache : emptyCache(connection)
@@ -133,7 +133,11 @@ const makeCache: Effect.Effect<SegmentCache> = Effect.gen(function* () {
     fullSegments: (key) =>
       Effect.zipWith(Ref.get(cached), currentConnection, (cache, now) => segmentsOf(valid(cache, now), key)),
     remember: (name, segment) =>
-      Effect.flatMap(currentConnection, (now) => Ref.update(cached, (cache) => add(valid(cache, now), name, segment)))
+      segment.length < chainRecords
+        ? Effect.void
+        : Effect.flatMap(currentConnection, (now) =>
+            Ref.update(cached, (cache) => add(valid(cache, now), name, segment))
+          )
   }
 })
 
@@ -150,7 +154,5 @@ const segmentsOf = ({ logs }: Cached, key: string): ReadonlyArray<Segment> =>
 
 const add = (cache: Cached, [key, index]: SegmentName, segment: Segment): Cached => {
   const known = segmentsOf(cache, key)
-  return segment.length === segmentSize && known.length === index
-    ? { ...cache, logs: HashMap.set(cache.logs, key, [...known, segment]) }
-    : cache
+  return known.length === index ? { ...cache, logs: HashMap.set(cache.logs, key, [...known, segment]) } : cache
 }

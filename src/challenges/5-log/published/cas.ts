@@ -8,14 +8,16 @@
  * An acknowledged record is in the store, and survives every crash. Not guaranteed: any request without the store.
  */
 import { Effect, Layer } from "effect"
-import { Kafka, maxCallsOfRequest, type RpcServer } from "../../../protocol/index.ts"
+import { Kafka, type RpcServer } from "../../../protocol/index.ts"
 import type { LinKv, Node } from "../../../services/index.ts"
 import * as Poll from "../../shared/Poll.ts"
 import { SegmentChains } from "./SegmentChains.ts"
 import { StoredCommits } from "./StoredCommits.ts"
+import { NodeLimits } from "../../../services/index.ts"
 
 const handlers: Layer.Layer<never, never, RpcServer | SegmentChains | StoredCommits> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const logs = yield* SegmentChains
     const commits = yield* StoredCommits
 
@@ -25,10 +27,14 @@ const handlers: Layer.Layer<never, never, RpcServer | SegmentChains | StoredComm
         const polled = yield* Effect.forEach(
           Object.entries(offsets),
           ([key, from]) =>
-            Effect.map(logs.read(key, from, Poll.maxRecordsPerLog), (records) => [key, records] as const),
-          { concurrency: maxCallsOfRequest }
+            Effect.map(logs.read(key, from, limits.pollRecordsPerLog), (records) => [key, records] as const),
+          {
+            concurrency: limits.isReached("callsOfRequest", Object.keys(offsets).length)
+              ? limits.callsOfRequest
+              : "unbounded"
+          }
         )
-        return { msgs: Poll.limit(polled) }
+        return { msgs: Poll.limit(limits, polled) }
       }),
       commit_offsets: ({ offsets }) => Effect.as(commits.commit(offsets), {}),
       list_committed_offsets: ({ keys }) => Effect.map(commits.list(keys), (offsets) => ({ offsets }))

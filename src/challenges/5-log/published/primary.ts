@@ -12,17 +12,8 @@
  * records twice.
  */
 import { Array, Effect, HashMap, type Layer, Option, Ref, Schema } from "effect"
-import {
-  Crash,
-  Json,
-  Kafka,
-  maxCallsOfRequest,
-  Offset,
-  type Offsets,
-  type RpcError,
-  type RpcServer
-} from "../../../protocol/index.ts"
-import { type Kv, LinKv, Node, type SeqKv } from "../../../services/index.ts"
+import { Crash, Json, Kafka, Offset, type Offsets, type RpcError, type RpcServer } from "../../../protocol/index.ts"
+import { type Kv, LinKv, Node, NodeLimits, type SeqKv } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 
@@ -32,6 +23,7 @@ export const layer = <Store extends LinKv | SeqKv>(
 ): Layer.Layer<never, never, RpcServer | Node | LinKv | Store> =>
   Kafka.toLayer(
     Effect.gen(function* () {
+      const limits = yield* NodeLimits
       const node = yield* Node
       const [primary] = node.nodeIds
       const isPrimary = node.id === primary
@@ -47,7 +39,7 @@ export const layer = <Store extends LinKv | SeqKv>(
         yield* Effect.forEach(
           Object.entries(offsets),
           ([key, offset]) => commits.update(key, (committed = 0) => Math.max(committed, offset)),
-          { concurrency: maxCallsOfRequest }
+          { concurrency: limits.callsOfRequest }
         ).pipe(
           // The store may have taken the other offsets, so the error must not be definite.
           Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error))
@@ -61,7 +53,12 @@ export const layer = <Store extends LinKv | SeqKv>(
           isPrimary ? commit(offsets) : node.call(Kafka.commit_offsets, primary, { offsets }),
         poll: Effect.fnUntraced(function* ({ offsets }) {
           const stored = yield* logs.readAll(Object.keys(offsets))
-          return { msgs: Poll.limit(stored.map(([key, records]) => [key, withOffsets(records).slice(offsets[key])])) }
+          return {
+            msgs: Poll.limit(
+              limits,
+              stored.map(([key, records]) => [key, withOffsets(records).slice(offsets[key])])
+            )
+          }
         }),
         list_committed_offsets: ({ keys }) =>
           Effect.map(commits.readAll(keys), (stored) => ({ offsets: Object.fromEntries(stored) }))
@@ -91,6 +88,7 @@ const makeTable = Effect.fnUntraced(function* <V>(
   name: string,
   value: Schema.Codec<V, Schema.Json>
 ): Effect.fn.Return<Table<V>> {
+  const limits = yield* NodeLimits
   const store = kv.collection({ key: Schema.Tuple([Schema.String, Schema.String]), value })
   const written = yield* Ref.make(HashMap.empty<string, V>())
 
@@ -100,7 +98,7 @@ const makeTable = Effect.fnUntraced(function* <V>(
   const compareAndSet = (key: string, from: V, to: V) => Effect.as(store.cas([name, key], from, to), to)
 
   return {
-    readAll: (keys) => Effect.map(Effect.forEach(keys, read, { concurrency: maxCallsOfRequest }), Array.getSomes),
+    readAll: (keys) => Effect.map(Effect.forEach(keys, read, { concurrency: limits.callsOfRequest }), Array.getSomes),
     update: Effect.fnUntraced(function* (key, change) {
       const readAndUpdate = store.update([name, key], (current) => change(Option.getOrUndefined(current)))
       const stored = yield* Option.match(HashMap.get(yield* Ref.get(written), key), {

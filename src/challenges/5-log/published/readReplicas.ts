@@ -10,7 +10,7 @@
  */
 import { Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Json, Kafka, type NodeId, Offset, Rpc, type RpcServer } from "../../../protocol/index.ts"
-import { MessageBudget, Node, Timers } from "../../../services/index.ts"
+import { MessageBudget, Node, NodeLimits, Timers } from "../../../services/index.ts"
 import * as OffsetTree from "../../shared/OffsetTree.ts"
 import * as Topics from "../../shared/Topics.ts"
 
@@ -20,9 +20,6 @@ type Appended = typeof Appended.Type
 
 /** Fetches the records that follow the first `count`. */
 const Fetch = Rpc.make("fetch", { request: { count: Offset }, reply: { records: Schema.Array(Appended) } })
-
-/** The maximum number of records in the reply to a fetch. */
-const maxFetched = 1_000
 
 /** When a replica fetches: after the last reply, and again while there is no reply. */
 const schedule = Schedule.spaced("100 millis")
@@ -40,24 +37,28 @@ const add = ({ history, topics }: Copy, appended: Appended): Copy => ({
   history: OffsetTree.insert(history, [OffsetTree.nextOffset(history), appended])
 })
 
-const after = ({ history }: Copy, count: number): ReadonlyArray<Appended> =>
+const after = (limits: NodeLimits, { history }: Copy, count: number): ReadonlyArray<Appended> =>
   MessageBudget.firstPart(
-    OffsetTree.slice(history, count, Infinity, maxFetched).map(([, record]) => record),
-    maxFetched
+    OffsetTree.slice(history, count, Infinity, limits.fetchedRecords).map(([, record]) => record),
+    MessageBudget.of(limits, "fetchedRecords")
   )
 
 const leader: Layer.Layer<never, never, RpcServer | Node> = Kafka.toLayer(
   Effect.gen(function* () {
+    const limits = yield* NodeLimits
     const node = yield* Node
     const copy = yield* Ref.make(empty)
-    yield* node.handle(Fetch, ({ count }) => Effect.map(Ref.get(copy), (all) => ({ records: after(all, count) })))
+    yield* node.handle(Fetch, ({ count }) =>
+      Effect.map(Ref.get(copy), (all) => ({ records: after(limits, all, count) }))
+    )
     return {
       send: ({ key, msg }) =>
         Ref.modify(copy, (all) => {
           const offset = Topics.nextOffset(all.topics, key)
           return [{ offset }, add(all, [key, offset, msg])]
         }),
-      poll: ({ offsets }) => Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(topics, offsets) })),
+      poll: ({ offsets }) =>
+        Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(limits, topics, offsets) })),
       commit_offsets: ({ offsets }) =>
         Ref.modify(copy, (all) => [{}, { ...all, topics: Topics.commit(all.topics, offsets) }]),
       list_committed_offsets: ({ keys }) =>
@@ -69,6 +70,7 @@ const leader: Layer.Layer<never, never, RpcServer | Node> = Kafka.toLayer(
 const replicaOf = (leaderId: NodeId): Layer.Layer<never, never, RpcServer | Node | Timers> =>
   Kafka.toLayer(
     Effect.gen(function* () {
+      const limits = yield* NodeLimits
       const node = yield* Node
       const timers = yield* Timers
       const copy = yield* Ref.make(empty)
@@ -80,7 +82,8 @@ const replicaOf = (leaderId: NodeId): Layer.Layer<never, never, RpcServer | Node
       yield* timers.recur("fetch records", schedule, fetch)
       return {
         send: (request) => node.call(Kafka.send, leaderId, request),
-        poll: ({ offsets }) => Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(topics, offsets) })),
+        poll: ({ offsets }) =>
+          Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(limits, topics, offsets) })),
         commit_offsets: (request) => node.call(Kafka.commit_offsets, leaderId, request),
         list_committed_offsets: (request) => node.call(Kafka.list_committed_offsets, leaderId, request)
       }

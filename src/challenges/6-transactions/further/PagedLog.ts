@@ -6,6 +6,7 @@
 import { Schema } from "effect"
 import { isLongerThan } from "../../../protocol/index.ts"
 import * as Registers from "../Registers.ts"
+import type { NodeLimits } from "../../../services/index.ts"
 
 /** The writes of a batch of transactions. */
 const Batch = Schema.Struct({ name: Schema.String, writes: Registers.Writes })
@@ -37,17 +38,22 @@ export const since = (root: Root, older: Root): Root => {
 export const append = (root: Root, batch: Batch): Root => ({ ...root, batches: [...root.batches, batch] })
 
 /** Whether batches have to move to a page, because every compare-and-set carries the root twice. */
-export const isOverfull = ({ batches }: Root): boolean =>
-  batches.length > maxBatches || isLongerThan(batches, maxLength)
+export const isOverfull = (limits: NodeLimits, { batches }: Root): boolean =>
+  limits.isReached("rootBatches", batches.length - 1) || isLong(limits, batches)
 
 /**
  * Moves the oldest batches of a root to a new page called `name`: half of them, or all if they are long. The new page
  * also replaces the root's last page, unless that page is full.
  */
-export const checkpoint = (root: Root, lastPage: Page | undefined, name: string): readonly [Root, Page] => {
-  const count = isLongerThan(root.batches, maxLength) ? root.batches.length : maxBatches / 2
+export const checkpoint = (
+  limits: NodeLimits,
+  root: Root,
+  lastPage: Page | undefined,
+  name: string
+): readonly [Root, Page] => {
+  const count = isLong(limits, root.batches) ? root.batches.length : limits.rootBatches / 2
   const moved = root.batches.slice(0, count)
-  const replaced = lastPage === undefined || isFull(lastPage) ? undefined : lastPage
+  const replaced = lastPage === undefined || isFull(limits, lastPage) ? undefined : lastPage
   const page = {
     names: [...(replaced?.names ?? []), ...moved.map((batch) => batch.name)],
     writes: Registers.lastOfEach([...(replaced?.writes ?? []), ...moved.flatMap(({ writes }) => writes)])
@@ -58,14 +64,13 @@ export const checkpoint = (root: Root, lastPage: Page | undefined, name: string)
 
 const countInPages = (root: Root): number => root.pages.at(-1)?.until ?? 0
 
-const isFull = (page: Page): boolean =>
-  page.names.length >= maxInPage || page.writes.length >= maxInPage || isLongerThan(page, maxLength)
+const isFull = (limits: NodeLimits, page: Page): boolean =>
+  limits.isReached("pageEntries", Math.max(page.names.length, page.writes.length)) || isLong(limits, page)
 
-/** The maximum number of batches in a root. */
-const maxBatches = 16
-
-/** The number of batches or writes at which a page is full. */
-const maxInPage = 512
-
-/** The maximum number of characters in the batches of a root. A page with more characters is full. */
-const maxLength = 1 << 20
+const isLong = (limits: NodeLimits, content: Page | Root["batches"]): boolean => {
+  const isTooLong = isLongerThan(content, limits.pageCharacters)
+  if (isTooLong) {
+    limits.reached("pageCharacters")
+  }
+  return isTooLong
+}

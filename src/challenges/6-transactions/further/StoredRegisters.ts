@@ -1,7 +1,7 @@
 /** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's copy of them. */
 import { Cache, Context, Effect, Layer, Option, Ref, Schema } from "effect"
 import { canonicalText, type RpcError } from "../../../protocol/index.ts"
-import { idGenerator, LinKv, type Node, Policy, Reconnections } from "../../../services/index.ts"
+import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
 import * as Registers from "../Registers.ts"
 import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"
@@ -38,6 +38,7 @@ export interface Copy {
 
 const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Effect.gen(function* () {
   const kv = yield* LinKv
+  const limits = yield* NodeLimits
   const roots = kv.collection({ key: Schema.String, value: PagedLog.Root })
   const pages = kv.collection({ key: Schema.String, value: PagedLog.Page })
   // A page never changes. The next checkpoint needs the last page again, so that page is kept.
@@ -69,7 +70,7 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
   const checkpoint = Effect.fnUntraced(function* (root: PagedLog.Root) {
     const last = root.pages.at(-1)
     const name = yield* nextId
-    const [shorter, page] = PagedLog.checkpoint(root, last && (yield* Cache.get(cache, last.name)), name)
+    const [shorter, page] = PagedLog.checkpoint(limits, root, last && (yield* Cache.get(cache, last.name)), name)
     yield* Policy.idempotent(pages.write(name, page))
     yield* Cache.set(cache, name, page)
     return shorter
@@ -84,7 +85,7 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
     prepareWrite: Effect.fnUntraced(function* (before, writes, after) {
       const name = yield* nextId
       const longer = PagedLog.append(before.root, { name, writes })
-      const root = PagedLog.isOverfull(longer) ? yield* checkpoint(longer) : longer
+      const root = PagedLog.isOverfull(limits, longer) ? yield* checkpoint(longer) : longer
       const written: Copy = { root, registers: after, connection: before.connection }
       return {
         compareAndSet: Effect.andThen(replaceRoot(before.root, root), Ref.set(latest, Option.some(written))),
