@@ -12,6 +12,7 @@ import type { Faults } from "../world/network/Fate.ts"
 import * as Causes from "./Causes.ts"
 import { Explanation } from "./Explanation.ts"
 import * as Facts from "./Facts.ts"
+import * as FirstLosses from "./FirstLosses.ts"
 import * as Hints from "./Hints.ts"
 import { index, type Run, type Setting } from "./IndexedRun.ts"
 import { reach } from "./Knowledge.ts"
@@ -20,13 +21,7 @@ import * as Rows from "./Rows.ts"
 import * as Spread from "./Spread.ts"
 import * as Steps from "./Steps.ts"
 
-/** A fault with its duration, and the number of values that were lost in it. */
-export const CountedFault = Schema.Struct({
-  fault: Schema.String,
-  from: Schema.Number,
-  to: Schema.optionalKey(Schema.Number),
-  count: Schema.Int
-})
+export const { CountedFault } = FirstLosses
 
 /** A value of a set, see `Spread`. Its `fate` is `everywhere` or `partial`; old runs have the others, and a `key`. */
 const Life = Schema.Struct({
@@ -46,7 +41,7 @@ const Life = Schema.Struct({
  * - `messages`: the messages of the steps. `decisive` is the id of the message to look at first.
  * - `faultsLeftOut`, `messagesLeftOut`: how many more of them there are.
  * - `life`: the nodes that returned the value, if the anomaly is about a single value of a set.
- * - `causes`: only in runs that were stored in format 2 or earlier.
+ * - `causes`: for each fault, the number of these anomalies whose value it dropped first.
  */
 export const Evidence = Schema.Struct({
   ...Anomaly.fields,
@@ -70,8 +65,10 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
     return []
   }
   const run = index(setting)
+  const losses = FirstLosses.byName(run, anomalies)
   const proofs = Array.from(Map.groupBy(anomalies, ({ name }) => name).values(), (alike): Evidence => {
-    return { ...explain(run, Causes.clearest(run, alike), true), count: alike.length }
+    const causes = losses.get(alike[0]!.name)
+    return { ...explain(run, Causes.clearest(run, alike), true), count: alike.length, ...(causes && { causes }) }
   })
   // An anomaly without operations, such as "nothing was tested", is usually a consequence of the others.
   const size = ({ operations }: Evidence) => operations.length || Number.MAX_SAFE_INTEGER

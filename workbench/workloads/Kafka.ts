@@ -99,7 +99,8 @@ export const workload: Workload<KafkaInvocation, KafkaGenerator, Results> = {
 
   check,
   results: Results,
-  written: ({ f, value }) => (f === "send" ? (value as Send["value"]).map(([, key, value]) => ({ key, value })) : []),
+  written: ({ f, value }) =>
+    f === "send" ? (value as Send["value"]).map(([, key, value]) => ({ key, value, hasOffset: true })) : [],
 
   generator: (options, random) => makeGenerator(options, random),
 

@@ -26,7 +26,7 @@ export interface Invocation {
 export interface Written {
   readonly key?: unknown
   readonly value: unknown
-  /** @deprecated It has no effect, because explanations do not read the messages of nodes. */
+  /** Whether nodes send the value as a pair `[offset, value]`, whose offset must not be mistaken for the value. */
   readonly hasOffset?: true
 }
 

@@ -4,7 +4,7 @@ import { CountedFault } from "../../explain/Evidence.ts"
 
 export * from "../../explain/Evidence.ts"
 
-/** @deprecated An element of `causes`, which only old runs have. The cause of an anomaly is its `cause`. */
+/** @deprecated The former name of `CountedFault`, an element of `causes`. */
 export const Cause = CountedFault
 /** @deprecated */
 export interface Cause extends Schema.Schema.Type<typeof Cause> {}

@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../../Printed.ts"
 import { run } from "../../Process.ts"
 
 /** Runs that earlier commits stored. The first two are of release 0.1.0; 07a3ef0 stored neither flags nor nodes. */
-const released = (commit: "07a3ef0" | "638ccb9" | "2b49091a", workload: string) =>
+const released = (commit: "07a3ef0" | "638ccb9" | "2b49091a" | "e12a08c5" | "adcdf1da", workload: string) =>
   new URL(`../../../fixtures/released/runs/${commit}/${workload}`, import.meta.url).pathname
 
 /** The summary in the report page of a run. */
@@ -18,6 +18,16 @@ const summaryIn = Effect.fnUntraced(function* (folder: string) {
   const [, data = ""] = /<script id="run" type="text\/plain">([^<]*)</.exec(page)!
   return readPage(Zlib.gunzipSync(Buffer.from(data, "base64")).toString()).summary
 })
+
+/** The fault of each value that was lost, from the `causes` of a report. */
+const lossesIn = (report: string): ReadonlyArray<string> => {
+  const { anomalies, evidence } = JSON.parse(report)
+  return (anomalies ?? evidence)
+    .filter(({ name }) => name === "lost")
+    .flatMap(({ causes = [] }) => causes)
+    .flatMap(({ count, fault, from, to }) => Array.from({ length: count }, () => `${fault} from ${from} to ${to}`))
+    .toSorted()
+}
 
 const valid = "txn-rw-register"
 const invalid = "broadcast"
@@ -66,6 +76,17 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.isDefined(smallest)
         assert.deepInclude(pinpoint, { verdict: "stretch", from: 0, to: 20_000_000 })
       })
+    )
+
+    it.effect.each(["638ccb9", "2b49091a", "e12a08c5"] as const)(
+      "of commit %s has the counts of `causes` that it was stored with",
+      (commit) =>
+        Effect.gen(function* () {
+          const folder = released(commit, invalid)
+          const stored = lossesIn(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/results.json`))
+          assert.isNotEmpty(stored)
+          assert.deepStrictEqual(lossesIn((yield* invoke(["check", folder, "--json"])).stdout), stored)
+        })
     )
 
     it.effect("runs again, with the same verdict", () =>

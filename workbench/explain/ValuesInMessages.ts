@@ -1,0 +1,145 @@
+/** Finds the values of clients in the messages of nodes, whose format is unknown. */
+import { Predicate } from "effect"
+import type { Body } from "../../src/protocol/Message.ts"
+import { isExactNumber } from "../data/ExactNumber.ts"
+import { untyped } from "../data/JsonValue.ts"
+import { getOrInsert } from "../data/MultiMap.ts"
+import { isClient } from "../record/isClient.ts"
+import type { Trace, Traced } from "../record/Trace.ts"
+import type { Written } from "../workloads/Workload.ts"
+
+/** Returns a function that finds the values that a message contains. */
+export const finder = <A extends Written>(
+  values: ReadonlyArray<A>,
+  { messages, requestOf }: Trace
+): ((traced: Traced) => ReadonlySet<A>) => {
+  const byValue = Map.groupBy(values, ({ value }) => value)
+  const hasKeys = values.some(({ key }) => key !== undefined)
+  const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(messages)
+  return (traced) => {
+    const { body } = traced.message
+    // A reply is about the key of its request.
+    const about = body["key"] ?? (hasKeys ? requestOf(traced)?.message.body["key"] : undefined)
+    const isAt = (path: ReadonlyArray<Step>, { hasOffset, key }: Written): boolean =>
+      (key === undefined ? !withoutValues?.has(fieldOf(body, path)) : isNear(path, untyped(key), about)) &&
+      !(hasOffset && (isOffset(path) || isInOtherLog(path, untyped(key))))
+    const found = new Set<A>()
+    if (body.type !== "error") {
+      visit(body, (value, path) => byValue.get(value)?.forEach((each) => isAt(path, each) && found.add(each)))
+    }
+    return found
+  }
+}
+
+/**
+ * The fields with numbers that are not values, such as the number of a round or the length of a list. Nodes sent these
+ * numbers without having received them.
+ */
+const fieldsWithoutValues = (messages: ReadonlyArray<Traced>): ReadonlySet<string> => {
+  const invented = new Map<string, Set<number>>()
+  const since = new Map<string, Map<number, number>>()
+  for (const { message, received = Infinity, sent } of messages.filter((each) => !isClient(each.message.dest))) {
+    const { body, dest, src } = message
+    const known = since.get(src)
+    const told = getOrInsert(since, dest, () => new Map<number, number>())
+    let list: object | undefined
+    let own = new Set<number>()
+    visit(body, (value, path) => {
+      if (!Predicate.isNumber(value)) {
+        return
+      }
+      // All elements of a list belong to the same field, and there may be thousands.
+      const { within } = path.at(-1)!
+      if (within !== list) {
+        own = getOrInsert(invented, fieldOf(body, path), () => new Set())
+        list = Array.isArray(within) ? within : undefined
+      }
+      if (!isClient(src) && (known?.get(value) ?? Infinity) > sent) {
+        own.add(value)
+      }
+      // A node that received a number in such a field need not have the value.
+      if (own.size <= fewInvented && received < (told.get(value) ?? Infinity)) {
+        told.set(value, received)
+      }
+    })
+  }
+  return new Set([...invented].flatMap(([field, { size }]) => (size > fewInvented ? [field] : [])))
+}
+
+/** A field with more invented numbers than this does not hold values. */
+const fewInvented = 2
+
+/** The place of a value in messages of its type. All elements of a list have the same place. */
+const fieldOf = ({ type }: Body, path: ReadonlyArray<Step>): string =>
+  [type, ...path.map(({ name, within }) => (Array.isArray(within) ? "" : name))].join(".")
+
+/** A list or object on the path to a value, and the key or index at which the path continues. */
+type Step = { readonly within: object; name: string | number }
+
+/**
+ * Visits all primitive values in a body, except for the fields that every message has. A message can have thousands of
+ * values, so the path changes in place.
+ */
+const visit = (body: Body, see: (value: unknown, path: ReadonlyArray<Step>) => void) => {
+  const { in_reply_to: _answered, msg_id: _id, type: _type, ...rest } = body
+  const path: Array<Step> = []
+  const enter = (json: unknown): void => {
+    if (!Predicate.isObjectOrArray(json) || isExactNumber(json)) {
+      return see(json, path)
+    }
+    const step: Step = { within: json, name: 0 }
+    path.push(step)
+    for (step.name of Array.isArray(json) ? json.keys() : Object.keys(json)) {
+      enter((json as Record<string, unknown>)[step.name])
+    }
+    path.pop()
+  }
+  enter(rest)
+}
+
+/** Whether a number is the first element of a pair, or is in a field for offsets. */
+const isOffset = (path: ReadonlyArray<Step>): boolean => {
+  const { name, within } = path.at(-1)!
+  return Array.isArray(within)
+    ? within.length === 2 && name === 0 && Array.isArray(path.at(-2)?.within)
+    : path.some((step) => /offset/i.test(String(step.name)))
+}
+
+/** Whether a value is in a list of pairs under the name of another log, where its offset may look like the key. */
+const isInOtherLog = (path: ReadonlyArray<Step>, key: string): boolean => {
+  const [log, records, pair] = path.slice(-3)
+  const isPair = Array.isArray(records?.within) && Array.isArray(pair?.within) && pair.within.length === 2
+  return isPair && Predicate.isString(log!.name) && /^\d+$/.test(log!.name) && log!.name !== key
+}
+
+/**
+ * Whether a value belongs to a key. The closest object that has a field for keys decides, or else the key that the
+ * message is `about`. Otherwise the key must be the name of an object that contains the value, or a value beside it. In
+ * a list, the key must come first, and a list of numbers in a field holds values only.
+ */
+const isNear = (path: ReadonlyArray<Step>, key: string, about: unknown): boolean => {
+  const { name: field, within: parent } = path.at(-1)!
+  const fields = Array.isArray(parent) ? [] : Object.keys(parent)
+  if (isKeyField(String(field)) || (fields.some(isValueField) && !isValueField(String(field)))) {
+    return false
+  }
+  const named = path.findLast(({ within }) => !Array.isArray(within) && Object.keys(within).some(isKeyField))
+  if (named !== undefined) {
+    return Object.entries(named.within).some(([name, other]) => isKeyField(name) && untyped(other) === key)
+  }
+  if (about !== undefined) {
+    return untyped(about) === key
+  }
+  const isKey = (other: unknown) => !Predicate.isObjectOrArray(other) && untyped(other) === key
+  return path.some(({ name, within }, depth) =>
+    Array.isArray(within)
+      ? (Array.isArray(path[depth - 1]?.within) || !within.every(Predicate.isNumber)) &&
+        within.slice(0, Number(name)).some(isKey)
+      : name === key ||
+        Object.entries(within).some(([other, beside]) => other !== name && !/^\d+$/.test(other) && isKey(beside))
+  )
+}
+
+const isKeyField = (name: string): boolean => /^(key|k)$/i.test(name)
+
+const isValueField = (name: string): boolean => /^(value|val|v|msg|message|to)$/i.test(name)
