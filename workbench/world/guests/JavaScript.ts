@@ -88,7 +88,10 @@ const makeLoader = (
   loop: EventLoop.EventLoop,
   watcher?: Watcher
 ) => {
-  const codeOf = (path: string) => watcher?.instrument(path, textOf(path), sourceOf(path)) ?? sourceOf(path)
+  const codeOf = (path: string) => {
+    const code = sourceOf(path)
+    return watcher === undefined || transformed.has(path) ? code : watcher.instrument(path, textOf(path), code)
+  }
   const modules = new Map<string, Vm.Module>()
   const linked = new Set<Vm.Module>()
   const required = new Map<string, Required>()
@@ -261,19 +264,27 @@ const sources = new Map<string, string>()
 const sourceOf = (path: string): string =>
   getOrInsert(sources, path, () => (/\.[cm]?ts$/.test(path) ? withoutTypes(path) : textOf(path)))
 
-/** `sourceUrl` names the file in syntax errors. The comment that it appends would rename the file in stack traces. */
-const withoutTypes = (path: string): string => {
+/** The files whose code is no longer on its lines. A watcher would name the wrong ones. */
+const transformed = new Set<string>()
+
+/** Removes the types, which moves no code. Only a file with enums or similar syntax has to be transformed. */
+const withoutTypes = (path: string, mode: "strip" | "transform" = "strip"): string => {
   try {
-    return Module.stripTypeScriptTypes(textOf(path), { sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
+    // `sourceUrl` names the file in syntax errors. The comment that it appends would rename the file in stack traces.
+    return Module.stripTypeScriptTypes(textOf(path), { mode, sourceUrl: path }).replace(/\n*\/\/# sourceURL=.*$/, "")
   } catch (error) {
     const { code, message, stack = "" } = error as NodeJS.ErrnoException
     if (code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") {
       throw error
     }
+    if (mode === "strip") {
+      transformed.add(path)
+      return withoutTypes(path, "transform")
+    }
     // The stack begins with the file and the line.
     const place = `${relative(".", path)}${/:\d+$/m.exec(stack)?.[0] ?? ""}`
     throw new EventLoop.Unsupported(
-      `cannot load ${place}: ${/\benum\b/.test(message) ? "Node runs no enums" : message}`,
+      `cannot load ${place}: ${message.replace(/\.$/, "")}`,
       "bundle the file first, or run it as processes with a compiler such as tsx"
     )
   }

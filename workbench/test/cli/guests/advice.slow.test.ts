@@ -48,14 +48,22 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     })
   )
 
-  it.effect("says in one line that Node runs no enums", () =>
+  it.effect("runs a node in TypeScript that has an enum", () =>
+    Effect.gen(function* () {
+      const source = yield* (yield* FileSystem.FileSystem).readFileString("workbench/test/fixtures/guests/enum.ts")
+      const { code, output } = yield* test("node.ts", source, "1", "--simulated")
+      assert.strictEqual(code, 0, output)
+    })
+  )
+
+  it.effect("says in one line which syntax of TypeScript Node cannot transform", () =>
     Effect.map(
-      test("node.ts", 'const type: string = "init"\nenum Kind { Init }', "1", "--simulated"),
+      test("node.ts", 'const type: string = "init"\nmodule Kind { export const init = 1 }', "1", "--simulated"),
       ({ code, output }) => {
         assert.strictEqual(code, 2)
         assert.match(
           output,
-          /^glomers: .*n0 cannot load .*node\.ts:2: Node runs no enums; bundle the file first, or run it as processes.*\n$/
+          /^glomers: .*n0 cannot load .*node\.ts:2: `module` keyword .*; bundle the file first, or run it as processes.*\n$/
         )
       }
     )

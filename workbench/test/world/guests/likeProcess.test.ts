@@ -128,19 +128,33 @@ describe("a simulated program", () => {
     })
   )
 
-  it.effect("in TypeScript may not have enums", () =>
+  it.effect.each([
+    { what: "enums", answer: "Word.Hi", code: `enum Word { Hi = "hi" }` },
+    { what: "namespaces", answer: "Word.hi", code: `namespace Word { export const hi = "hi" }` },
+    {
+      what: "parameter properties",
+      answer: `new Word("hi").text`,
+      code: `class Word { constructor(readonly text: string) {} }`
+    }
+  ])("in TypeScript may have $what", ({ answer, code }) =>
+    Effect.map(ask(write({ "node.ts": nodeOf(answer, code) })), (said) => assert.strictEqual(said, "hi"))
+  )
+
+  it.effect("in TypeScript may not have syntax that Node cannot transform", () =>
     Effect.gen(function* () {
-      const error = yield* Effect.flip(ask(write({ "node.ts": nodeOf("Word.Hi", `enum Word { Hi = "hi" }`) })))
-      assert.match(error.message, /^n0 cannot load .*node\.ts:3: Node runs no enums; bundle the file first, or run it/)
+      const error = yield* Effect.flip(
+        ask(write({ "node.ts": nodeOf("Word.hi", `module Word { export const hi = 1 }`) }))
+      )
+      assert.match(error.message, /^n0 cannot load .*node\.ts:3: `module` keyword .*; bundle the file first, or run it/)
       assert.deepStrictEqual("log" in error && error.log, [])
     })
   )
 
-  it.effect("in TypeScript may not import other syntax that needs a compiler", () =>
+  it.effect("in TypeScript may not import such syntax either", () =>
     Effect.gen(function* () {
-      const point = "\nexport class Point { constructor(readonly x: number) {} }"
+      const point = "\nexport module Point { export const x = 1 }"
       const error = yield* Effect.flip(ask(write({ "node.ts": nodeOf("1", `import "./point.ts"`), "point.ts": point })))
-      assert.match(error.message, /^n0 cannot load .*point\.ts:2: .*parameter property.*; bundle the file first/)
+      assert.match(error.message, /^n0 cannot load .*point\.ts:2: `module` keyword .*; bundle the file first/)
     })
   )
 
