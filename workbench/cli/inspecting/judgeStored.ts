@@ -22,6 +22,8 @@ import * as Computation from "../process/Computation.ts"
 export interface Overrides extends Partial<Pick<TestFlags, (typeof historyOptions)[number]>> {
   readonly workload?: Option.Option<WorkloadName>
   readonly strict?: Option.Option<boolean>
+  /** False to judge only correctness. */
+  readonly limits?: boolean
   readonly initialValue?: Option.Option<number>
   readonly nodeNames?: Option.Option<ReadonlyArray<NodeId>>
 }
@@ -42,7 +44,7 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const options = optionsOf(stored?.options, settings, given)
   const strict = Option.getOrElse(given.strict ?? Option.none(), () => settings.strict)
   const net = yield* trafficOf(run, name)
-  const limits = net === undefined ? undefined : yield* limitsFor(run, name)
+  const limits = net === undefined || given.limits === false ? undefined : yield* limitsFor(run, name)
 
   const messages = yield* Effect.cached(StoredRun.messages(run, history))
   const record = { history, originNanos: 0, logs: {}, ...observedOnly(stored) }

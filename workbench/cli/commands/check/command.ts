@@ -10,6 +10,10 @@ export const parameters = {
   workload: CommonFlags.workload("The history's workload, if the run does not name it").pipe(Flag.optional),
   ...checkFlags,
   strict: strict.pipe(Flag.optional),
+  limits: Flag.Boolean("limits").pipe(
+    Flag.withDescription("Apply the run's limits of messages and latency; --no-limits judges only correctness"),
+    Flag.withDefault(true)
+  ),
   initialValue: Flag.Int("initial-value").pipe(
     Flag.withDescription("Value of every lin-kv register before its first write (default: none)"),
     Flag.optional

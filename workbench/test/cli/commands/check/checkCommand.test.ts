@@ -126,6 +126,21 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect("judges only correctness with --no-limits", () =>
+      Effect.gen(function* () {
+        const out = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+        yield* invoke(["test", "3e", "--strategy", "hub-3000", "--time-limit", "5", "--out", out])
+        const slow = yield* invoke(["check", `${out}/latest`])
+        assert.deepStrictEqual([slow.code, / over limit /.test(slow.stdout)], [1, true])
+        const { code, stdout } = yield* invoke(["check", `${out}/latest`, "--no-limits", "--json"])
+        assert.strictEqual(code, 0)
+        assert.deepInclude(JSON.parse(stdout), { valid: true, limits: [] })
+
+        const lost = new URL("../../../fixtures/released/runs/e12a08c5/broadcast", import.meta.url).pathname
+        assert.strictEqual(yield* checkCode(lost, "--no-limits"), 1)
+      })
+    )
+
     it.effect("checks a run's folder, or a file in it, with the options in its results", () =>
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
