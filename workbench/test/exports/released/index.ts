@@ -1,4 +1,5 @@
 /** Lets the type checker find the programs of this folder. */
+export type * as checkpoint from "./checkpoint.ts"
 export type * as counter from "./counter.ts"
 export type * as customWorkload from "./customWorkload.ts"
 export type * as gossip from "./gossip.ts"
@@ -7,6 +8,7 @@ export type * as lock from "./lock.ts"
 export type * as lockInVitest from "./lockInVitest.ts"
 export type * as mocks from "./mocks.ts"
 export type * as raft from "./raft.ts"
+export type * as raftDelays from "./raftDelays.ts"
 export type * as raftStep from "./raftStep.ts"
 export type * as replicationMock from "./replicationMock.ts"
 export type * as simulation from "./simulation.ts"

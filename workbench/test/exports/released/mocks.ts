@@ -6,7 +6,6 @@ const layerNode = Layer.succeed(
   Node,
   Node.of({
     id,
-    // @ts-expect-error The one intended change: `nodeIds` must not be empty.
     nodeIds: ids,
     peers: [],
     send: () => Effect.void,
