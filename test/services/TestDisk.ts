@@ -10,6 +10,8 @@ export interface TestDisk {
   crash(): void
   /** The text of a file, such as `broadcast.log`. */
   read(name: string): string
+  /** The text of all files. */
+  readAll(): string
   /** Stores a file, as an earlier release might have left it. */
   write(name: string, content: string | Uint8Array): void
   /** The bytes in all files. */
@@ -53,6 +55,7 @@ export const make = (): TestDisk => {
       files = new Map([...files].map(([path, { synced }]) => [path, fileOf(synced)]))
     },
     read: (name) => files.get(`${folder}/${name}`)?.bytes.toString() ?? "",
+    readAll: () => Array.from(files.values(), ({ bytes }) => bytes.toString()).join(""),
     write: (name, content) => void files.set(`${folder}/${name}`, fileOf(Buffer.from(content))),
     size: () => [...files.values()].reduce((sum, { bytes }) => sum + bytes.length, 0),
     letSyncs: (outcome) => {

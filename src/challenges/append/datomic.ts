@@ -15,9 +15,10 @@
  * Not guaranteed: progress of a single node, since only one of several concurrent writers succeeds; and success without
  * the stores. Old tree nodes are never deleted.
  */
-import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, Schema } from "effect"
+import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, type Result, Schema } from "effect"
 import { ListAppend, NodeId, type RpcServer } from "../../protocol/index.ts"
 import { idGenerator, LinKv, LwwKv, Node, Policy } from "../../services/index.ts"
+import * as AbortRate from "../shared/AbortRate.ts"
 import * as Optimistic from "../shared/Optimistic.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Lists from "./Lists.ts"
@@ -33,9 +34,9 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv | LwwKv> 
       Option.getOrElse(() => noRoot)
     )
 
-    const prepare = Effect.fnUntraced(function* (txns: ReadonlyArray<Lists.Transaction>) {
+    const prepare = Effect.fnUntraced(function* (txns: ReadonlyArray<Optimistic.Submitted<Lists.Transaction>>) {
       const before = yield* readRoot
-      const keys = txns.flat().map(([, key]) => key)
+      const keys = txns.flatMap(({ txn }) => txn.map(([, key]) => key))
       const { changed, outcomes } = executeAll(yield* HashTrie.get(nodes, before.tree, keys), txns)
       if (changed.length === 0) {
         return { outcomes }
@@ -60,12 +61,12 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv | LwwKv> 
 /** Runs transactions in order on the lists that they use. Returns their outcomes, and the lists that have changed. */
 const executeAll = (
   entries: ReadonlyArray<Lists.Entry>,
-  txns: ReadonlyArray<Lists.Transaction>
-): { readonly outcomes: ReadonlyArray<Lists.Completion>; readonly changed: ReadonlyArray<Lists.Entry> } => {
+  txns: ReadonlyArray<Optimistic.Submitted<Lists.Transaction>>
+): Optimistic.Prepared<Result.Result.Success<Lists.Completion>> & { readonly changed: ReadonlyArray<Lists.Entry> } => {
   const before = Lists.fromEntries(entries)
-  const [after, outcomes] = Array.mapAccum(txns, before, (lists, txn) => {
+  const [after, outcomes] = Array.mapAccum(txns, before, (lists, { ending, txn }) => {
     const [outcome, next] = Lists.execute(lists, txn)
-    return [next, outcome]
+    return [ending === "commit" ? next : lists, AbortRate.finish(outcome, ending)]
   })
   const changed = HashMap.toValues(after).filter(({ key, list }) => list.length > Lists.get(before, key).length)
   return { outcomes, changed: changed.map(({ key, list }) => [key, Chunk.toReadonlyArray(list)]) }

@@ -14,7 +14,7 @@ import { Effect, type Layer, Schema } from "effect"
 import { ListAppend, ListOperation, type RpcServer } from "../../protocol/index.ts"
 import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
 import * as Raft from "../../services/raft/Raft.ts"
-import { mayAbort } from "../shared/AbortRate.ts"
+import * as AbortRate from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 import { MessageBudget, NodeLimits } from "../../services/index.ts"
 
@@ -32,10 +32,13 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
     })
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        const outcome = txn.every(([f]) => f === "r")
-          ? Lists.execute(yield* lists.get, txn)[0]
-          : yield* Effect.andThen(mayAbort, lists.submit(txn))
-        return { txn: yield* Effect.fromResult(outcome) }
+        const ending = yield* AbortRate.draw(txn)
+        // Only appends that commit enter the log.
+        const outcome =
+          ending === "abort" || txn.every(([f]) => f === "r")
+            ? Lists.execute(yield* lists.get, txn)[0]
+            : yield* lists.submit(txn)
+        return { txn: yield* Effect.fromResult(AbortRate.finish(outcome, ending)) }
       })
     }
   })

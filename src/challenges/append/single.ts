@@ -12,7 +12,7 @@
 import { Array, Effect, type Layer, Option, Result, Schema } from "effect"
 import { ListAppend, ListOperation, type RpcServer } from "../../protocol/index.ts"
 import { Folded, Node, type Storage, type StorageError } from "../../services/index.ts"
-import { mayAbort } from "../shared/AbortRate.ts"
+import * as AbortRate from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage> = ListAppend.toLayer(
@@ -34,12 +34,10 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
           txn.filter(([f]) => f === "append"),
           Array.isArrayNonEmpty
         )
-        if (Option.isSome(appends)) {
-          yield* mayAbort
-        }
+        const ending = yield* AbortRate.draw(txn)
         return yield* copy.modifyOrFail((lists) => {
           const [outcome] = Lists.execute(lists, txn)
-          return Result.map(outcome, (completed) => [{ txn: completed }, appends])
+          return Result.map(AbortRate.finish(outcome, ending), (completed) => [{ txn: completed }, appends])
         })
       })
     }

@@ -1,44 +1,31 @@
-/** Aborts transactions at random, to test that no write of an aborted transaction is ever visible. */
-import { Context, Effect, Layer, Random } from "effect"
-import { type RpcError, RpcServer, TxnConflict } from "../../protocol/index.ts"
-import type { Message } from "../../protocol/Message.ts"
+/**
+ * Aborts transactions at random, to test that no write of an aborted transaction is ever visible.
+ *
+ * A transaction runs in a pure step, which cannot draw a random number. So a node draws its {@link Ending} first, runs
+ * it, and passes the result through {@link finish} before it commits anything. State is immutable, so the rollback is to
+ * drop that result with its writes.
+ */
+import { Context, Effect, Layer, Random, Result } from "effect"
+import { TxnConflict } from "../../protocol/index.ts"
 import type { NodeLayer } from "../../services/index.ts"
-
-/** The fraction of writing transactions to abort after they have run. 0 by default. */
-const AbortRate = Context.Reference<number>("glomers/challenges/transactions/AbortRate", {
-  defaultValue: () => 0
-})
 
 /** A node that aborts this fraction of its writing transactions. */
 export const withAborts = (node: NodeLayer, rate: number): NodeLayer =>
   Layer.provide(node, Layer.succeed(AbortRate, rate))
 
-/** Fails with `TxnConflict` at the {@link AbortRate}. */
-export const mayAbort: Effect.Effect<void, RpcError> = Effect.gen(function* () {
+/** What becomes of a transaction after it has run. */
+export type Ending = "commit" | "abort"
+
+/** Draws the ending of a transaction. One that only reads always commits. */
+export const draw = Effect.fnUntraced(function* (
+  txn: ReadonlyArray<readonly [f: string, ...unknown[]]>
+): Effect.fn.Return<Ending> {
   const rate = yield* AbortRate
-  if (rate > 0 && (yield* Random.next) < rate) {
-    yield* new TxnConflict({ text: "aborted" })
-  }
+  return rate > 0 && txn.some(([f]) => f !== "r") && (yield* Random.next) < rate ? "abort" : "commit"
 })
 
-/** Aborts writing transactions before they reach a node that does not support aborts itself. */
-export const abortable = (node: NodeLayer): NodeLayer =>
-  Layer.provide(
-    node,
-    Layer.effect(
-      RpcServer,
-      Effect.zipWith(RpcServer, AbortRate, (server, rate) =>
-        rate === 0
-          ? server
-          : RpcServer.of({
-              handle: (rpc, handler) =>
-                server.handle(rpc, (request, message) =>
-                  isWriting(message) ? Effect.andThen(mayAbort, handler(request, message)) : handler(request, message)
-                )
-            })
-      )
-    )
-  )
+/** Keeps what a transaction has done, or replaces it by the definite error `TxnConflict`. */
+export const finish = <A, E>(executed: Result.Result<A, E>, ending: Ending): Result.Result<A, E | TxnConflict> =>
+  ending === "abort" && Result.isSuccess(executed) ? Result.fail(new TxnConflict({ text: "aborted" })) : executed
 
-const isWriting = ({ body: { txn } }: Message): boolean =>
-  Array.isArray(txn) && txn.some((operation) => Array.isArray(operation) && operation[0] === "w")
+const AbortRate = Context.Reference<number>("glomers/challenges/transactions/AbortRate", { defaultValue: () => 0 })

@@ -15,7 +15,13 @@
 import { Effect, type Result, Schedule, type Scope } from "effect"
 import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
 import { GroupCommit, Policy } from "../../services/index.ts"
-import { mayAbort } from "./AbortRate.ts"
+import * as AbortRate from "./AbortRate.ts"
+
+/** A transaction that waits for its batch. */
+export interface Submitted<Txn> {
+  readonly txn: Txn
+  readonly ending: AbortRate.Ending
+}
 
 /** A batch of transactions that has run, but is not committed yet. */
 export interface Prepared<Completed> {
@@ -35,25 +41,23 @@ type Transaction = ReadonlyArray<readonly [f: string, ...unknown[]]>
 
 /** Makes the handler of transactions. `prepare` runs a batch, and changes nothing that another node can see. */
 export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Completed>(
-  prepare: (txns: ReadonlyArray<Txn>) => Effect.Effect<Prepared<Completed>, RpcError>
+  prepare: (txns: ReadonlyArray<Submitted<Txn>>) => Effect.Effect<Prepared<Completed>, RpcError>
 ): Effect.fn.Return<
   (request: { readonly txn: Txn }) => Effect.Effect<{ readonly txn: Completed }, RpcError>,
   never,
   Scope.Scope
 > {
-  const attempt = Effect.fnUntraced(function* (txns: ReadonlyArray<Txn>) {
+  const attempt = Effect.fnUntraced(function* (txns: ReadonlyArray<Submitted<Txn>>) {
     const { outcomes, write } = yield* prepare(txns)
     const isCommitted = write === undefined || (yield* commit(write))
     return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
   })
   const batches = yield* GroupCommit.bounded({
-    run: (txns: ReadonlyArray<Txn>) => inTime(Policy.retry(attempt(txns), afterConflict))
+    run: (txns: ReadonlyArray<Submitted<Txn>>) => inTime(Policy.retry(attempt(txns), afterConflict))
   })
   return Effect.fnUntraced(function* ({ txn }) {
-    if (txn.some(([f]) => f !== "r")) {
-      yield* mayAbort
-    }
-    return { txn: yield* Effect.flatMap(batches.submit(txn), Effect.fromResult) }
+    const ending = yield* AbortRate.draw(txn)
+    return { txn: yield* Effect.flatMap(batches.submit({ txn, ending }), Effect.fromResult) }
   })
 })
 

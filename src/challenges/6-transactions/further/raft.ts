@@ -15,7 +15,7 @@ import { Effect, type Layer, Result, Schema } from "effect"
 import { Json, MicroOperation, type RpcServer, Txn } from "../../../protocol/index.ts"
 import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
-import { mayAbort } from "../../shared/AbortRate.ts"
+import * as AbortRate from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Txn.toLayer(
@@ -34,10 +34,13 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
     })
     return {
       txn: Effect.fnUntraced(function* ({ txn }) {
-        const executed = txn.every(([f]) => f === "r")
-          ? Registers.execute(yield* copy.get, txn)
-          : yield* Effect.andThen(mayAbort, copy.submit(txn))
-        return { txn: (yield* Effect.fromResult(executed)).completed }
+        const ending = yield* AbortRate.draw(txn)
+        // Only writes that commit enter the log.
+        const executed =
+          ending === "abort" || txn.every(([f]) => f === "r")
+            ? Registers.execute(yield* copy.get, txn)
+            : yield* copy.submit(txn)
+        return { txn: (yield* Effect.fromResult(AbortRate.finish(executed, ending))).completed }
       })
     }
   })

@@ -24,6 +24,7 @@ import {
   Txn
 } from "../../../protocol/index.ts"
 import type { LinKv, Node } from "../../../services/index.ts"
+import * as AbortRate from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 import * as Optimistic from "../../shared/Optimistic.ts"
 import { type Copy, StoredRegisters } from "./StoredRegisters.ts"
@@ -53,7 +54,7 @@ const handlers: Layer.Layer<never, never, RpcServer | StoredRegisters> = Txn.toL
 
 export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Layer.provide(handlers, StoredRegisters.layer)
 
-type Transaction = ReadonlyArray<MicroOperation>
+type Transaction = Optimistic.Submitted<ReadonlyArray<MicroOperation>>
 
 /** A batch that has run on the copy `before`. */
 interface Executed {
@@ -65,10 +66,10 @@ interface Executed {
 
 const hasWrites = ({ writes }: Executed): boolean => writes.length > 0
 
-/** Runs transactions in order. A transaction that is refused writes nothing. */
+/** Runs transactions in order. A transaction that is refused or aborts writes nothing. */
 const executeAll = (before: Copy, txns: ReadonlyArray<Transaction>): Executed => {
-  const [after, results] = Array.mapAccum(txns, before.registers, (current, txn) => {
-    const result = Registers.execute(current, txn)
+  const [after, results] = Array.mapAccum(txns, before.registers, (current, { ending, txn }) => {
+    const result = AbortRate.finish(Registers.execute(current, txn), ending)
     return [Result.isSuccess(result) ? Registers.write(current, result.success.writes) : current, result]
   })
   return {
