@@ -11,7 +11,7 @@ import * as ChallengeLookup from "./ChallengeLookup.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 import * as TestFlags from "./test-flags/TestFlags.ts"
 import { isSimulated, type Nodes, type ProgramNodes, type TestPlan } from "./TestPlan.ts"
-import { beginsWithCut, cutsLinks, partitionsOf } from "../world/faults/Targets.ts"
+import { beginsWithSeparation, partitionsOf, separates } from "../world/faults/Targets.ts"
 import * as Seeds from "../world/time/Seeds.ts"
 
 /** The input for plans: the flags as given, and values derived from other flags. */
@@ -178,16 +178,17 @@ const plan = (request: Request, subject: Subject): TestPlan => {
 }
 
 /**
- * The seed of a test that names none: 0, or with partitions the first seed whose run begins with a cut link. Half of
- * Maelstrom's partitions cut nothing between two nodes, and a short run may draw only these.
+ * The seed of a test that names none: 0, or with partitions the first seed whose run begins by separating some nodes
+ * for a while. Many of Maelstrom's partitions cut nothing, leave a path between all nodes, or end at once. A run that
+ * draws only these passes nodes that never send anything again.
  */
 export const usualSeed = ({ nemesis, nemesisAlwaysStrikes, nemesisTargets, nodeCount }: TestOptions): number => {
   const aim = { kinds: nemesis, targets: nemesisTargets, alwaysStrikes: nemesisAlwaysStrikes }
-  if (!partitionsOf(aim, nodeCount).some((kind) => cutsLinks(kind, nodeCount))) {
+  if (!partitionsOf(aim, nodeCount).some((kind) => separates(kind, nodeCount))) {
     return 0
   }
   let seed = 0
-  while (!beginsWithCut(aim, nodeCount, Seeds.random(String(seed), "nemesis"))) {
+  while (!beginsWithSeparation(aim, nodeCount, Seeds.random(String(seed), "nemesis"))) {
     seed++
   }
   return seed

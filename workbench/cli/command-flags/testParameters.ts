@@ -18,7 +18,7 @@ export const parameters = {
   strategy: CommonFlags.strategy("Built-in solution to test"),
   ...programFlags,
   seed: CommonFlags.seed(
-    "Seed of all random choices (default: 0, or the first seed whose run begins with a cut link)"
+    "Seed of all random choices (default: 0, or with partitions the first seed that separates nodes at once)"
   ).pipe(Flag.optional),
   seeds: CommonFlags.seeds("Run all seeds of a range, such as 1..100, on all cores").pipe(Flag.optional),
   search: Flag.Literals("search", ["random", "pct", "guided"]).pipe(

@@ -11,7 +11,11 @@ const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
 const test = Effect.fnUntraced(function* (command: string, folder = fixtures) {
   const [challenge, program, ...flags] = command.split(" ").map((word) => word.replace('""', "").replaceAll("_", " "))
   const own = ["--bin", `${folder}/${program}.mjs`, "--simulated", "--out", yield* temporaryDirectory]
-  const { code, stderr, stdout } = yield* Effect.provide(run(["test", challenge!, ...own, ...flags]), Bundle.layer)
+  const seed = command.includes("--seed") ? [] : ["--seed", "0"]
+  const { code, stderr, stdout } = yield* Effect.provide(
+    run(["test", challenge!, ...own, ...seed, ...flags]),
+    Bundle.layer
+  )
   assert.oneOf(code, [0, 1], stderr)
   assert.notMatch(stdout, /:\n(\n|$| {2}\S.*:\n)/, "a heading is empty")
   return stdout.replaceAll(/ +/g, " ")

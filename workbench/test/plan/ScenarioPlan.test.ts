@@ -80,7 +80,7 @@ describe("the arguments of a stored run", () => {
       assert.deepStrictEqual(yield* argumentsOf(yield* planOf(["3d", "--strict"])), ["3d", "--strict"])
       const strict = yield* planOf(["3c", "--strict"])
       assert.strictEqual(strict.options.concurrency, 4 * strict.options.nodeCount)
-      assert.deepStrictEqual(yield* argumentsOf(strict), ["3c", "--strict"])
+      assert.deepStrictEqual(yield* argumentsOf(strict), ["3c", "--seed", "0", "--strict"])
 
       // A run without faults, although the challenge has some.
       const calm = yield* planOf(["3c", "--nemesis", ""])

@@ -91,13 +91,13 @@ const striking = <T>(aim: Aim, all: ReadonlyArray<T>, hasEffect: (one: T) => boo
 }
 
 /**
- * Whether a nemesis with this source of chance begins with a partition that cuts a link. The nemesis first draws how
- * long the partition lasts, and then its kind.
+ * Whether a nemesis with this source of chance begins by separating some nodes for 0.5 to 1.5 times its interval. The
+ * nemesis first draws how long the partition lasts, up to twice the interval, and then its kind.
  */
-export const beginsWithCut = (aim: Aim, count: number, random: Random.Random): boolean => {
+export const beginsWithSeparation = (aim: Aim, count: number, random: Random.Random): boolean => {
   const kinds = partitionsOf(aim, count)
-  random.nextDoubleUnsafe()
-  return kinds.length > 0 && cutsLinks(Draw.pick(random, kinds), count)
+  const intervals = 2 * random.nextDoubleUnsafe()
+  return Math.abs(intervals - 1) <= 0.5 && kinds.length > 0 && separates(Draw.pick(random, kinds), count)
 }
 
 /** For each node, the nodes from which it receives nothing. */
@@ -133,6 +133,10 @@ export const partitionInto = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Gru
 /** Whether this kind of partition cuts any link in a cluster of this size. */
 export const cutsLinks = (kind: PartitionKind, count: number): boolean =>
   kind === "majorities-ring" ? majority(count) < count : kind === "minority-third" ? strikes(kind, count) : count > 1
+
+/** Whether this kind of partition leaves some nodes without any path between them, even by way of other nodes. */
+export const separates = (kind: PartitionKind, count: number): boolean =>
+  kind !== "majorities-ring" && kind !== "one-way" && cutsLinks(kind, count)
 
 /** Cuts these links. Links that are already cut stay cut. */
 export const applyGrudge = (network: Network, grudge: Grudge): void => {

@@ -6,9 +6,11 @@ import {
   partitionKinds,
   drawPartition,
   type Grudge,
-  type PartitionKind
+  type PartitionKind,
+  separates
 } from "../../../world/faults/Targets.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
+import { isSeparated } from "./isSeparated.ts"
 
 const Count = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 12 }))
 const Cluster = [Schema.String, Count] as const
@@ -104,12 +106,15 @@ describe("Partition", () => {
   })
 
   it.prop(
-    "reports for every kind whether it cuts a link in a cluster of a given size",
+    "reports for every kind whether it cuts a link, and whether it separates nodes, in a cluster of a given size",
     [...Cluster],
     ([seed, count]) => {
       for (const kind of [...partitionKinds, "one-way"] as const) {
-        const cut = Object.values(draw(kind, seed, count)).some((sources) => sources.length > 0)
-        assert.strictEqual(cutsLinks(kind, count), cut, kind)
+        const cut = Object.entries(draw(kind, seed, count)).flatMap(([dest, sources]) =>
+          sources.map((src) => [src, dest] as const)
+        )
+        assert.strictEqual(cutsLinks(kind, count), cut.length > 0, kind)
+        assert.strictEqual(separates(kind, count), isSeparated(cluster(count), cut), kind)
       }
     }
   )

@@ -29,7 +29,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
 
     it.effect("shows that a published design is invalid, and succeeds", () =>
       Effect.gen(function* () {
-        const { code, stdout } = yield* run(["compare", "4"])
+        const { code, stdout } = yield* run(["compare", "4", "--seed", "0"])
         assert.match(stdout, /shared-cas .* invalid/)
         assert.strictEqual(code, 0)
       })

@@ -14,7 +14,18 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
       const fileSystem = yield* FileSystem.FileSystem
       const out = yield* temporaryDirectory
       const flags = ["--strategy", "flood", "--nemesis", "partition", "--nemesis-interval", "2", "--latency", "20"]
-      const failed = yield* run(["test", "3b", ...flags, "--time-limit", "5", "--no-shrink", "--out", out])
+      const failed = yield* run([
+        "test",
+        "3b",
+        ...flags,
+        "--time-limit",
+        "5",
+        "--seed",
+        "0",
+        "--no-shrink",
+        "--out",
+        out
+      ])
       const [, stored] = / {2}When it went wrong: .* pinpoint (\S+)\n/.exec(failed.stdout) ?? []
       const { code, stdout } = yield* run(["pinpoint", stored!])
       assert.strictEqual(code, 0)
@@ -39,7 +50,7 @@ layer(Layer.mergeAll(NodeServices.layer, Bundle.layer), { excludeTestServices: t
   it.effect("prints the best interval so far if it is interrupted", () =>
     Effect.gen(function* () {
       const out = yield* temporaryDirectory
-      const flags = "--strategy flood --nemesis partition --time-limit 60 --no-shrink --json".split(" ")
+      const flags = "--strategy flood --nemesis partition --time-limit 60 --seed 0 --no-shrink --json".split(" ")
       const { stored } = JSON.parse((yield* run(["test", "3b", ...flags, "--out", out])).stdout)
       const search = yield* start(["pinpoint", stored])
       assert.match(yield* search.line, /: \d+ replays so far, at most \d+ s left$/)

@@ -220,7 +220,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const { code, stderr, stdout } = yield* invoke(["test", "all", "--bin", bin, "--out", out])
         assert.strictEqual(code, 2)
         assert.match(stderr, /^glomers: no run came to a verdict: n0 exited with code 3.*\n$/)
-        for (const [challenge, seed] of Object.entries({ "1": 0, "3b": 0, "6c": 3 })) {
+        for (const [challenge, seed] of Object.entries({ "1": 0, "3b": 0, "6c": 5 })) {
           assert.match(
             stdout,
             new RegExp(`^challenge ${challenge}, seed ${seed}, could not run: n\\d+ exited with code 3`, "m")

@@ -36,7 +36,7 @@ const unfoldDiagram = Effect.fnUntraced(function* (page: Page) {
 describe.skipIf(browserPath === undefined)("the report page", () => {
   it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* openReport(["3b", "--strategy", "flood", "--nemesis", "partition"])
+      const { complaints, page } = yield* openReport("3b --strategy flood --nemesis partition --seed 0".split(" "))
       // The smallest run comes first, and the headline counts the nodes of the run that is drawn.
       const lanes = Effect.promise(() => page.locator(".proof .names b").count())
       assert.match(yield* textOf(page, ".proof .title"), /^The smallest .* 2 nodes, 1 operation and 1 fault/)

@@ -39,12 +39,12 @@ describe("a visitor's program", () => {
 
 describe("the official tests", () => {
   it.effect.each([
-    { challenge: "5b", first: [0, 1, 2, 3, 4] },
-    { challenge: "6b", first: [3, 0, 1, 2, 4] },
-    { challenge: "6c", first: [3, 0, 1, 2, 4] }
+    { challenge: "5b", first: [0, 1, 2, 3, 4, 5] },
+    { challenge: "3c", first: [5, 0, 1, 2, 3, 4] },
+    { challenge: "6c", first: [5, 0, 1, 2, 3, 4] }
   ])("of $challenge begin with the seed of the command line, and use each seed once", ({ challenge, first }) =>
     Effect.gen(function* () {
-      const later = Array.from({ length: 15 }, (_, index) => 5 + index)
+      const later = Array.from({ length: 14 }, (_, index) => 6 + index)
       assert.deepStrictEqual(yield* NodeRun.officialSeeds(challenge), [...first, ...later])
     })
   )
