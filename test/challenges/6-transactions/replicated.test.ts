@@ -83,6 +83,36 @@ describe("replicated transactions", () => {
     })
   )
 
+  it.effect("agree on two writes of one node whose versions differ only in their incarnation", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start((id) => (id === "n0" ? Layer.provide(layer, ahead) : layer), { nodes: 4 })
+      const writeOnlyTo = Effect.fnUntraced(function* (peer: string, x: string) {
+        yield* cluster.lose(({ dest, src }) => (src === "n1" && dest !== peer) || (dest === "n1" && src !== "n0"))
+        yield* cluster.lose(({ dest, src }) => src !== "n1" && dest !== "n1")
+        yield* write(cluster, "n1", { x })
+        yield* pass("100 millis")
+        assert.deepStrictEqual(yield* read(cluster, peer, "x"), [x])
+      })
+      // Both incarnations of n1 continue from the time of this write, which is ahead, so their timestamps are equal.
+      yield* write(cluster, "n0", { y: 0 })
+      yield* pass("1 second")
+      yield* writeOnlyTo("n2", "old")
+      yield* cluster.crash("n1")
+      yield* cluster.heal
+      yield* cluster.isolate("n2")
+      yield* cluster.restart("n1")
+      yield* pass("5 seconds")
+      assert.deepStrictEqual(yield* read(cluster, "n1", "x", "y"), [null, 0])
+      yield* writeOnlyTo("n3", "new")
+
+      yield* cluster.heal
+      yield* pass("15 seconds")
+      for (const id of cluster.nodeIds) {
+        assert.deepStrictEqual(yield* read(cluster, id, "x"), ["new"])
+      }
+    })
+  )
+
   it.effect("find the key 1e16 at another node, and after a restart", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { durability: "synced" })
