@@ -21,22 +21,17 @@
 import { Effect, Layer, Option, Result } from "effect"
 import { Kafka, type RpcServer } from "../../protocol/index.ts"
 import { Node, NodeLimits, type Storage, type StorageError, type Timers } from "../../services/index.ts"
-import { Flush, Replicated, Topology } from "../../services/replication/index.ts"
+import { Flush, type Replicated, Topology } from "../../services/replication/index.ts"
+import * as LamportFold from "../shared/LamportFold.ts"
 import * as LamportOrder from "../shared/LamportOrder.ts"
-import * as OrderedTopics from "./OrderedTopics.ts"
-import * as Startup from "../shared/Startup.ts"
-import * as Ticks from "../shared/Ticks.ts"
 import * as Topics from "../shared/Topics.ts"
+import * as OrderedTopics from "./OrderedTopics.ts"
 
 const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> = Kafka.toLayer(
   Effect.gen(function* () {
     const limits = yield* NodeLimits
     const { id, nodeIds } = yield* Node
-    const state = yield* Replicated.gossip("log", OrderedTopics.fold(nodeIds), { outputCommit: true })
-    const caughtUp = yield* Startup.begin(state.caughtUp)
-    // Before the node answers `init`, if possible: a partition may begin as soon as all nodes have answered.
-    yield* Effect.ignore(caughtUp)
-    const atNextTick = yield* Ticks.make(state)
+    const { atNextTick, caughtUp, horizon, shared } = yield* LamportFold.open("log", OrderedTopics.contents(nodeIds))
 
     return {
       send: Effect.fnUntraced(function* ({ key, msg }) {
@@ -46,13 +41,13 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Replicated.Gossip> 
         )
       }),
       poll: Effect.fnUntraced(function* ({ offsets }) {
-        const { order, topics } = yield* state.get
-        return { msgs: Topics.poll(limits, topics, offsets, LamportOrder.horizon(order, nodeIds, yield* state.origin)) }
+        const state = yield* shared.get
+        return { msgs: Topics.poll(limits, state.topics, offsets, horizon(state, yield* shared.origin)) }
       }),
-      commit_offsets: ({ offsets }) => state.modify(({ topics }) => [{}, Topics.uncommitted(topics, offsets)]),
+      commit_offsets: ({ offsets }) => shared.modify(({ topics }) => [{}, Topics.uncommitted(topics, offsets)]),
       list_committed_offsets: Effect.fnUntraced(function* ({ keys }) {
         yield* caughtUp
-        return { offsets: Topics.committed((yield* state.get).topics, keys) }
+        return { offsets: Topics.committed((yield* shared.get).topics, keys) }
       })
     }
   })

@@ -46,13 +46,15 @@ export const initial: LamportOrder = { clock: 0, watermarks: HashMap.empty() }
 export const position = (nodeIds: ReadonlyArray<NodeId>, node: NodeId, tick: number): number =>
   tick * nodeIds.length + nodeIds.indexOf(node)
 
-/** The lowest position that an item which has not arrived may have. `own` is the log to which this node appends. */
-export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own: Origin): number =>
+/**
+ * The lowest position that an item which has not arrived may have. `own` is the log to which this node appends: a node
+ * knows its own clock, and need not wait until it has appended a watermark.
+ */
+export const horizon = (order: LamportOrder, nodeIds: ReadonlyArray<NodeId>, own?: Origin): number =>
   Math.min(
     ...nodeIds.map((node, index) => {
       const valid = watermarksOf(order, node).find(({ settled }) => settled)
-      // A node knows its own clock, and need not wait until it has sent it.
-      const isOwn = node === own.node && valid !== undefined && covers(valid, own.incarnation)
+      const isOwn = node === own?.node && valid !== undefined && covers(valid, own.incarnation)
       return (isOwn ? order.clock : (valid?.from ?? 0)) * nodeIds.length + index
     })
   )

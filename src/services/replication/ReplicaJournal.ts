@@ -15,7 +15,7 @@ import { Count, VersionVector } from "./VersionVector.ts"
 export interface ReplicaJournal {
   /** The content of the journal when it was opened. Undefined if it was empty. */
   readonly recovered: Recovered | undefined
-  /** Records the items of a step, once the application has applied them. The disk is written in the background. */
+  /** Records the changes of a step, once the application has applied them. The disk is written in the background. */
   record(event: Replica.Event, actions: ReadonlyArray<Replica.Action>): void
   /** Whether the disk keeps up, see `Backpressure`. */
   hasRoomUnsafe(): boolean
@@ -90,7 +90,7 @@ export const open = Effect.fnUntraced(function* (
           append(action.log, action.first, action.items)
         }
       }
-      if (actions.some(({ _tag }) => _tag === "Merge")) {
+      if (actions.some(needsCheckpoint)) {
         checkpoint()
       } else if (journal.isLongerThan(maxEntries.current)) {
         limits.reached("journalRecords")
@@ -101,6 +101,9 @@ export const open = Effect.fnUntraced(function* (
     sync: journal.sync
   }
 })
+
+/** Whether an action changes the application's state by something other than items. */
+const needsCheckpoint = ({ _tag }: Replica.Action): boolean => _tag === "Merge" || _tag === "Settled"
 
 /** `version` counts the items of `view.logs` that the state includes. */
 const Checkpoint = Schema.Struct({

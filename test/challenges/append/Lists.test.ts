@@ -3,6 +3,7 @@ import { Array, Chunk, Result } from "effect"
 import { maxContentLength } from "../../../src/protocol/Limits.ts"
 import * as Lists from "../../../src/challenges/append/Lists.ts"
 import * as OrderedLists from "../../../src/challenges/append/OrderedLists.ts"
+import * as LamportFold from "../../../src/challenges/shared/LamportFold.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as MessageBudget from "../../../src/services/shared/MessageBudget.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
@@ -46,11 +47,11 @@ describe("lists", () => {
 
 describe("ordered lists", () => {
   it("merge a released snapshot, with keys in any order of fields and with appends that were held back", () => {
-    const { initial, merge } = OrderedLists.fold([NodeId.make("n0")])
+    const { initial, merge } = LamportFold.fold(OrderedLists.contents([NodeId.make("n0")]))
     const key = { a: 1, b: 2 }
     const state = merge(initial, [{ seen: [`{"b":2,"a":1}`, 0, "seen"] }, { waiting: [3, [[key, "held"]]] }])
     const lists = [3, 4].map(
-      (horizon) => Result.getOrThrow(OrderedLists.read(state, [["r", key, null]], horizon))[0]![2]
+      (horizon) => Result.getOrThrow(OrderedLists.read(state.topics, [["r", key, null]], horizon))[0]![2]
     )
     assert.deepStrictEqual(lists, [["seen"], ["seen", "held"]])
   })

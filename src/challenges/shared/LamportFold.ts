@@ -1,0 +1,103 @@
+/**
+ * Replicated logs whose records have their positions in a `LamportOrder`: the state of both `leaderless` strategies.
+ * A strategy says what its items do to the logs. This module adds the watermarks, and starts the node.
+ */
+import { Effect, Predicate, Schema, type Scope } from "effect"
+import type { NodeId, TemporarilyUnavailable } from "../../protocol/index.ts"
+import { Durability, Node, type StorageError } from "../../services/index.ts"
+import { type Origin, Replicated } from "../../services/replication/index.ts"
+import * as LamportOrder from "./LamportOrder.ts"
+import * as Startup from "./Startup.ts"
+import * as Ticks from "./Ticks.ts"
+import * as Topics from "./Topics.ts"
+
+export interface State {
+  /** All records that have arrived. Only those below the horizon of `order` may be shown. */
+  readonly topics: Topics.Topics
+  readonly order: LamportOrder.LamportOrder
+}
+
+/** The items and the snapshots of a strategy, without watermarks. */
+export interface Contents<Item extends object, Element> {
+  readonly item: Schema.Codec<Item, Schema.Json>
+  /** Undefined for an item that has no place in the order. */
+  readonly tickOf: (item: Item) => number | undefined
+  readonly apply: (topics: Topics.Topics, item: Item, node: NodeId) => Topics.Topics
+  readonly element: Schema.Codec<Element, Schema.Json>
+  readonly snapshot: (topics: Topics.Topics) => ReadonlyArray<Element>
+  readonly merge: (topics: Topics.Topics, element: Element) => Topics.Topics
+}
+
+/** A node's copy of the logs. */
+export interface Copy<Item> {
+  readonly shared: Replicated.Shared<State, Item | number>
+  /** Waits until the node knows the watermarks that its peers report, or that are on its disk. */
+  readonly caughtUp: Effect.Effect<void, TemporarilyUnavailable>
+  /** Appends an item with the next tick. The node must have caught up. */
+  readonly atNextTick: Ticks.AtNextTick<State, Item | number>
+  /** The position below which records may be shown. `own` is the log to which this node appends. */
+  horizon(state: State, own: Origin): number
+}
+
+/** Joins the replication of the logs called `name`. An incarnation begins at the tick `maxFirstTick` at the latest. */
+export const open = Effect.fnUntraced(function* <Item extends object, Element>(
+  name: string,
+  contents: Contents<Item, Element>,
+  maxFirstTick?: number
+): Effect.fn.Return<Copy<Item>, StorageError, Replicated.Gossip | Scope.Scope> {
+  const { nodeIds } = yield* Node
+  const isSynced = (yield* Durability) === "synced"
+  const shared = yield* Replicated.gossip(name, fold(contents), { outputCommit: true })
+  const caughtUp = yield* Startup.begin(shared.caughtUp)
+  // Before the node answers `init`, if possible: a partition may begin as soon as all nodes have answered.
+  yield* Effect.ignore(caughtUp)
+  return {
+    shared,
+    caughtUp,
+    atNextTick: yield* Ticks.make(shared, maxFirstTick),
+    // After a restart, only the watermarks in the journal count. So a node with a disk shows nothing by its clock.
+    horizon: ({ order }, own) => LamportOrder.horizon(order, nodeIds, isSynced ? undefined : own)
+  }
+})
+
+/** A watermark in a snapshot. The name of the field is part of stored journals. */
+const Promised = Schema.Struct({ promise: LamportOrder.Watermark })
+type Promised = typeof Promised.Type
+
+const isPromised = (element: unknown): element is Promised => Predicate.hasProperty(element, "promise")
+
+/** An item that is a number is a watermark. */
+export const fold = <Item extends object, Element>(
+  contents: Contents<Item, Element>
+): Replicated.Mergeable<State, Item | number, Element | Promised> => ({
+  initial: { topics: Topics.empty, order: LamportOrder.initial },
+
+  item: Schema.Union([contents.item, LamportOrder.Tick]),
+  apply: ({ order, topics }, item, log) => {
+    if (typeof item === "number") {
+      return { topics, order: LamportOrder.observe(order, log, item) }
+    }
+    const tick = contents.tickOf(item)
+    return {
+      topics: contents.apply(topics, item, log.node),
+      order: tick === undefined ? order : LamportOrder.observe(order, log, tick + 1)
+    }
+  },
+  settle: ({ order, topics }, logs) => ({ topics, order: LamportOrder.settle(order, logs) }),
+  // A node without records of its own still has to send its watermark, or the horizon would stop.
+  atFlush: { isWanted: ({ order }, log) => LamportOrder.isWatermarkDue(order, log), make: ({ order }) => order.clock },
+
+  element: Schema.Union([contents.element, Promised]),
+  snapshot: ({ order, topics }) => [
+    ...contents.snapshot(topics),
+    ...LamportOrder.snapshot(order).map((watermark) => ({ promise: watermark }))
+  ],
+  merge: (state, elements) =>
+    elements.reduce(
+      ({ order, topics }: State, element) =>
+        isPromised(element)
+          ? { topics, order: LamportOrder.merge(order, element.promise) }
+          : { order, topics: contents.merge(topics, element) },
+      state
+    )
+})
