@@ -27,5 +27,8 @@ export const maxJsonDepth: number = 2_000
 /** The micro-operations in a transaction. */
 export const maxOperations: number = 100_000
 
+/** The elements in all lists that a transaction reads. Each read is a copy, which takes more memory than its text. */
+export const maxReadElements: number = 2_000_000
+
 /** The appends in a transaction, for a strategy that reserves a position for each. */
 export const maxAppends: number = 1_000

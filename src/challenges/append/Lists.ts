@@ -8,7 +8,8 @@ import {
   keyOf,
   type ListOperation,
   MalformedRequest,
-  maxContentLength
+  maxContentLength,
+  maxReadElements
 } from "../../protocol/index.ts"
 import { MessageBudget } from "../../services/index.ts"
 
@@ -42,9 +43,9 @@ export const apply = (lists: Lists, [f, key, element]: ListOperation): Lists =>
 
 /** Fills in the reads of a transaction, given the list that each operation has seen. An empty list reads as null. */
 export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Completion => {
-  // An element takes at least two characters, so this refuses the longest replies before it copies any list.
-  if (2 * seen.reduce((sum, { length }) => sum + length, 0) > maxContentLength) {
-    return Result.fail(tooLong)
+  // A short transaction can read a list thousands of times, so the elements are counted before any list is copied.
+  if (seen.reduce((sum, { length }) => sum + length, 0) > maxReadElements) {
+    return Result.fail(tooMany)
   }
   const completed = Array.zipWith(txn, seen, (operation, list): CompletedListOperation => {
     const [f, key] = operation
@@ -52,6 +53,8 @@ export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schem
   })
   return isLongerThan(completed, maxContentLength) ? Result.fail(tooLong) : Result.succeed(completed)
 }
+
+const tooMany = new MalformedRequest({ text: `the reads would return more than ${maxReadElements} elements` })
 
 const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxContentLength} characters` })
 

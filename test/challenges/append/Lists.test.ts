@@ -36,6 +36,15 @@ describe("lists", () => {
     )
   })
 
+  it("refuse a reply with too many elements before they copy a list, however short the elements are", () => {
+    const pair = [["append", 1, 0] as const, ["r", 1, null] as const]
+    // The reads of n pairs return n (n + 1) / 2 elements.
+    const isAnswered = [1_999, 2_000].map((n) =>
+      Result.isSuccess(Lists.execute(Lists.empty, Array.replicate(pair, n).flat())[0])
+    )
+    assert.deepStrictEqual(isAnswered, [true, false])
+  })
+
   it("fill a reply up to its limit, and no further", () => {
     const longest = "x".repeat(maxContentLength - `[["r",0,[""]]]`.length)
     const fits = [longest, `${longest}x`].map((element) =>
