@@ -12,12 +12,13 @@ export * as Policy from "./Policy.ts"
 // The type of a solution.
 export type { NodeLayer } from "./node/NodeProgram.ts"
 
-// Batches, ids that survive a restart, limits, the size of messages, and hashes.
+// Batches, ids that survive a restart, limits, long messages, and hashes.
 export * as GroupCommit from "./shared/GroupCommit.ts"
 export { idGenerator } from "./shared/Incarnation.ts"
 export * as Incarnation from "./shared/Incarnation.ts"
 export * as MessageBudget from "./shared/MessageBudget.ts"
 export { NodeLimits } from "./shared/NodeLimits.ts"
+export { resendIfLost } from "./shared/resendIfLost.ts"
 export { fnv1a, murmurMix } from "./shared/hash.ts"
 
 // The node's own disk.

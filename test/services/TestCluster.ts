@@ -12,7 +12,7 @@
  * assert.deepStrictEqual(yield* cluster.call("n1", Broadcast.read, {}), { messages: [7] })
  * ```
  */
-import { Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
+import { Clock, Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
 import type { Body, Message } from "../../src/protocol/Message.ts"
 import type { AnyRpc, Reply, Request } from "../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../src/protocol/RpcError.ts"
@@ -60,6 +60,8 @@ export interface Options {
   readonly durability?: DurabilityLevel
   /** The time that a message takes, none by default. */
   readonly latency?: Duration.Input
+  /** The characters that a link carries in a second. Its messages wait for each other. No limit by default. */
+  readonly speed?: number
   /** Replaces defaults, such as those of `Policy`. Without a logger in it, nothing is logged. */
   readonly settings?: Layer.Layer<never>
   /** Replaces stores, or plays further nodes. */
@@ -69,7 +71,7 @@ export interface Options {
 /** Starts and initialises the nodes, with one layer or a layer for each. Dies if a node cannot start. */
 export const start = Effect.fnUntraced(function* (
   layer: NodeLayer<unknown> | ((id: string) => NodeLayer<unknown>),
-  { durability = "memory", latency = 0, nodes = 2, peers = {}, settings = Layer.empty }: Options = {}
+  { durability = "memory", latency = 0, nodes = 2, peers = {}, settings = Layer.empty, speed }: Options = {}
 ): Effect.fn.Return<TestCluster, never, Scope.Scope> {
   const scope = yield* Effect.scope
   const nodeIds = Array.from({ length: nodes }, (_, index) => `n${index}`)
@@ -86,12 +88,22 @@ export const start = Effect.fnUntraced(function* (
     ...peers
   }
 
+  /** When each link will have carried the messages that were sent on it. */
+  const busyUntil = new Map<string, number>()
+  const transmit = Effect.fnUntraced(function* (message: Message, perSecond: number) {
+    const [link, now] = [`${message.src} ${message.dest}`, yield* Clock.currentTimeMillis]
+    const end = Math.max(now, busyUntil.get(link) ?? now) + (1_000 * JSON.stringify(message).length) / perSecond
+    busyUntil.set(link, end)
+    yield* Effect.sleep(end - now)
+  })
+
   const carry: (message: Message) => Effect.Effect<void> = Effect.fnUntraced(function* (message) {
     const { body, dest, src } = message
     sent.push(message)
     if (losses.some((isLost) => isLost(message))) {
       return
     }
+    yield* speed === undefined ? Effect.void : transmit(message, speed)
     yield* latency === 0 ? Effect.void : Effect.sleep(latency)
     const service = services[dest]
     if (service === undefined) {

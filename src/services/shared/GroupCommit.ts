@@ -10,10 +10,11 @@
  *
  * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
-import { Deferred, Duration, Effect, Exit, Queue, type Scope } from "effect"
+import { Deferred, Duration, Effect, Exit, MutableRef, Queue, type Scope } from "effect"
 import { TemporarilyUnavailable, type Timeout } from "../../protocol/RpcError.ts"
 import { DurableTimeout, within } from "../Policy.ts"
 import { logged } from "../Timers.ts"
+import * as MessageBudget from "./MessageBudget.ts"
 import { NodeLimits } from "./NodeLimits.ts"
 
 /** Collects items into batches. */
@@ -65,11 +66,14 @@ export const make = Effect.fnUntraced(function* <A, B, E, R>(
  *   change no state before `submit`: let the item carry the change.
  * - A submitter fails with `Timeout` after `Policy.DurableTimeout`. That error is indefinite: its item stays in the
  *   queue.
+ * - With `bySize`, the items are JSON, and their length is limited too. A batch is split into parts that fit into a
+ *   message, and a further item is refused while too many characters wait.
  */
 export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
+  bySize = false,
   capacity: chosen,
   ...options
-}: Options<A, B, E, R> & { readonly capacity?: number }): Effect.fn.Return<
+}: Options<A, B, E, R> & { readonly capacity?: number; readonly bySize?: boolean }): Effect.fn.Return<
   GroupCommit<A, B, E | TemporarilyUnavailable | Timeout>,
   never,
   R | Scope.Scope
@@ -77,17 +81,36 @@ export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
   const limits = yield* NodeLimits
   const capacity = chosen ?? limits.queuedRequests
   const duration = yield* DurableTimeout
-  const waiting = yield* start(options)
+  // Not a `Ref`: `submitUnsafe` runs outside of a fiber.
+  const characters = MutableRef.make(0)
+  const count = (sign: 1 | -1, item: A): void => {
+    characters.current += bySize ? sign * MessageBudget.lengthOf(item) : 0
+  }
+  const run = (batch: ReadonlyArray<A>) =>
+    Effect.ensuring(
+      Effect.suspend(() => options.run(batch)),
+      Effect.sync(() => batch.forEach((item) => count(-1, item)))
+    )
+  const waiting = yield* start({ ...options, run }, bySize ? MessageBudget.of(limits) : undefined)
   const unbounded = submitTo(waiting)
-  const full = Effect.failSync(() => {
-    limits.reached("queuedRequests")
-    return new TemporarilyUnavailable({ text: `${capacity} requests are already waiting` })
-  })
   const inTime = within(duration, `not committed within ${Duration.format(duration)}`)
-  const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> =>
-    Queue.sizeUnsafe(waiting) >= capacity ? full : inTime(unbounded.submitUnsafe(item))
+
+  const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> => {
+    if (Queue.sizeUnsafe(waiting) >= capacity) {
+      limits.reached("queuedRequests")
+      return refuse(`${capacity} requests`)
+    }
+    if (limits.isReached("queuedCharacters", characters.current)) {
+      return refuse(`requests with ${limits.queuedCharacters} characters`)
+    }
+    count(1, item)
+    return inTime(unbounded.submitUnsafe(item))
+  }
   return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
 })
+
+const refuse = (amount: string): Effect.Effect<never, TemporarilyUnavailable> =>
+  Effect.fail(new TemporarilyUnavailable({ text: `${amount} are already waiting` }))
 
 /** An item, and the result for which its submitter waits. */
 export interface Submission<A, B, E> {
@@ -95,19 +118,25 @@ export interface Submission<A, B, E> {
   readonly answer: Deferred.Deferred<B, E>
 }
 
-/** Starts the fiber that commits batches, and returns its queue. */
-const start = Effect.fnUntraced(function* <A, B, E, R>({
-  linger,
-  max = Number.POSITIVE_INFINITY,
-  run
-}: Options<A, B, E, R>): Effect.fn.Return<Queue.Queue<Submission<A, B, E>>, never, R | Scope.Scope> {
+/** Starts the fiber that commits batches, and returns its queue. With a budget, each batch fits into a message. */
+const start = Effect.fnUntraced(function* <A, B, E, R>(
+  { linger, max = Number.POSITIVE_INFINITY, run }: Options<A, B, E, R>,
+  budget?: MessageBudget.MessageBudget
+): Effect.fn.Return<Queue.Queue<Submission<A, B, E>>, never, R | Scope.Scope> {
   const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
   const others =
     linger === undefined
       ? Effect.void
       : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
+  const commitAll = Effect.fnUntraced(function* (taken: ReadonlyArray<Submission<A, B, E>>) {
+    const items = taken.map(({ item }) => item)
+    let first = 0
+    for (const { length } of budget === undefined ? [items] : MessageBudget.partsOf(items, budget)) {
+      yield* Effect.exit(commit(taken.slice(first, (first += length)), run))
+    }
+  })
   yield* Effect.andThen(others, Queue.takeBetween(waiting, 1, max)).pipe(
-    Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
+    Effect.flatMap(commitAll),
     Effect.forever,
     Effect.forkScoped
   )

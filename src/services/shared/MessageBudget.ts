@@ -1,4 +1,6 @@
 /** Limits the size of a message that carries a list of items: by their number, and by the length of their JSON. */
+import { isLongerThan } from "../../protocol/JsonText.ts"
+import { maxJsonDepth } from "../../protocol/Limits.ts"
 import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 
 /** What still fits into a message. */
@@ -40,6 +42,10 @@ export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonl
 /** The first items that fit into a message. */
 export const firstPart = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<A> => take(budget, items)[1]
 
+/** Whether a value is so long that needless copies of it could fill a slow link: 8 Ki characters by default. */
+export const isLong = (limits: NodeLimits, value: unknown): boolean =>
+  isLongerThan(value, Math.max(limits.messageCharacters / 256, 64))
+
 /** Splits items into parts that each fit into a message. */
 export const partsOf = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<ReadonlyArray<A>> => {
   const parts: Array<ReadonlyArray<A>> = []
@@ -49,22 +55,22 @@ export const partsOf = <A>(items: ReadonlyArray<A>, budget: MessageBudget): Read
   return parts
 }
 
-/** Estimates the length of a value's JSON text. */
-const lengthOf = (value: unknown): number => {
+/** Estimates the length of a value's JSON text. It ignores levels deeper than any that a schema accepts. */
+export const lengthOf = (value: unknown, depth: number = 0): number => {
   if (typeof value === "string") {
     return value.length + 2
   }
-  if (typeof value !== "object" || value === null) {
+  if (typeof value !== "object" || value === null || depth > maxJsonDepth) {
     return 8
   }
   let length = 2
   if (Array.isArray(value)) {
     for (const item of value) {
-      length += 1 + lengthOf(item)
+      length += 1 + lengthOf(item, depth + 1)
     }
   } else {
-    for (const [key, field] of Object.entries(value)) {
-      length += key.length + 4 + lengthOf(field)
+    for (const key of Object.keys(value)) {
+      length += key.length + 4 + lengthOf((value as Record<string, unknown>)[key], depth + 1)
     }
   }
   return length

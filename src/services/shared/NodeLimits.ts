@@ -44,6 +44,8 @@ const sizes = {
   startingRequests: 10_000,
   /** The requests that wait in one queue, such as for a store that does not answer. */
   queuedRequests: 10_000,
+  /** The characters of the requests in such a queue, including the batch that is being stored. */
+  queuedCharacters: 64 << 20,
   /** The requests whose handlers wait, for any reason. It leaves room for a full queue and a batch of that size. */
   waitingRequests: 20_000,
   /** The calls that one request has in flight, if it needs a call for each of its keys. */
@@ -60,15 +62,17 @@ const sizes = {
 
   /** The items in a message, and the elements in a part of a snapshot, unless a `RepairPolicy` is given. */
   gossipItems: 1_000,
-  /** The messages in a reply to a peer that lacks items. A peer that lacks more asks again. */
+  /** The messages with items that a peer is sent at once. A peer that lacks more asks for them. */
   gossipParts: 10,
   /** The items of one log that a replica keeps for its peers, if snapshots can replace them. */
   retainedItems: 100_000,
+  /** The characters of those items. */
+  retainedCharacters: 64 << 20,
   /** How far after a gap the items of a log are kept. Items further ahead are requested again. */
   earlyItems: 10_000,
   /** The views that a replica remembers having reported. Peers refer to recent views. */
   keptViews: 8,
-  /** The milliseconds for which the parts of a snapshot can be fetched. */
+  /** The milliseconds for which a snapshot and the later items are kept after the last request for them. */
   snapshotMillis: 30_000,
 
   // Raft
@@ -98,9 +102,9 @@ const sizes = {
   batchRequests: 256,
   /** The segments in a block of `sharded`. The keys in the store depend on it. */
   blockSegments: 64,
-  /** The concurrent reads with which `sharded` replays a log. */
+  /** The concurrent reads with which `sharded` replays a log, and `total-order` its pages. */
   readAhead: 32,
-  /** The records in a segment of `cas`. The offsets in the store depend on it. */
+  /** The records in a segment of `cas`. The offsets in the store depend on it, and on `messageCharacters`. */
   chainRecords: 64,
   /** The records that a node of `read-replicas` fetches at a time. */
   fetchedRecords: 1_000,
