@@ -15,6 +15,8 @@ export interface Application<A> {
   encode(item: A): Schema.Json
   /** Hands the items, snapshot or settled logs of an action to the application. Returns the warnings to log. */
   apply(action: Action): ReadonlyArray<Action>
+  /** Whether settled logs can change the application's state. */
+  readonly observesSettling: boolean
   /** The elements of a snapshot of the application's state. */
   take(): Items
   merge(elements: Items): void
@@ -67,6 +69,7 @@ export const make = <A, S>(
       }
       return action._tag === "Deliver" ? deliverAll(action) : []
     },
+    observesSettling: retire !== undefined || settle !== undefined,
     take: () => Schema.encodeUnknownSync(state)(snapshots?.take() ?? []),
     merge,
     refusalOf: (elements) => {

@@ -8,17 +8,23 @@
  * - A leaf of a star depends on its hub (`hub`). It asks the hub once. If there is no reply, it suspects the hub, and
  *   pushes everything that the hub has not reported to the next hub.
  *
+ * A node also asks with its pushes once many of its items are unconfirmed, as a peer without items of its own is silent.
+ *
  * **Repair** (anti-entropy). A node compares its counts with those of a peer on three occasions:
  *
  * - The peer has reported items that do not arrive (the timer `gap`).
  * - No new items arrived for a while (`quiet`). The last items before the silence may have been lost.
  * - Lost items have been found (`repair`). Other nodes are likely to lack them as well.
+ *
+ * Many missing items are not sent at once, because they may still be in flight. They are offered, see `Offers`.
  */
 import { Struct } from "effect"
 import type { News } from "./Flush.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { type Gossip, isReadable, type Run } from "./Gossip.ts"
+import * as Offers from "./Offers.ts"
 import {
+  appendedCount,
   arm,
   collectorOf,
   emit,
@@ -31,7 +37,7 @@ import {
   roleOf,
   someOf
 } from "./Replica.ts"
-import { ask, runsFrom, send, write } from "./Report.ts"
+import { ask, partsOf, rangesFrom, send, write } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 export const scheduleFlush = (replica: Replica, news: News): void => {
@@ -56,9 +62,12 @@ export const push = (replica: Replica): void => {
   const grown = [...logs.all.keys()].filter(
     (position) => logs.all[position]!.count > before[position]! && (relays || own.includes(position))
   )
-  const asked = settings.wantsConfirmation && targets.length > 0 ? oneOf(replica, targets) : undefined
+  const isAsking =
+    settings.wantsConfirmation || appendedCount(replica) - replica.confirmed >= settings.limits.unconfirmedRecords / 4
+  const asked = isAsking && targets.length > 0 ? oneOf(replica, targets) : undefined
   if (branches !== undefined && grown.length > 0) {
-    multicast(replica, targets, branches, runsFrom(replica, before, grown), asked !== undefined)
+    const parts = partsOf(replica, rangesFrom(replica, before, grown))
+    parts.forEach((runs) => multicast(replica, targets, branches, runs, asked !== undefined && runs === parts.at(-1)))
     return watchHub(replica)
   }
   // If all targets receive a log directly from its node, its items are relayed to a few targets only, in case they were
@@ -70,9 +79,9 @@ export const push = (replica: Replica): void => {
       (position) => logs.newest[target.index] !== position && (!isDirect(position) || spares.includes(target))
     )
     const from = before.map((count, position) => Math.max(count, target.have[position] ?? 0))
-    const runs = runsFrom(replica, from, wanted)
-    if (runs.length > 0) {
-      send(replica, target, { runs, ...(target === asked && { ask: "always" }) })
+    const parts = partsOf(replica, rangesFrom(replica, from, wanted))
+    for (const runs of parts) {
+      send(replica, target, { runs, ...(target === asked && runs === parts.at(-1) && { ask: "always" }) })
       watchHub(replica)
     }
   }
@@ -146,13 +155,21 @@ export const onHub = (replica: Replica): void => {
   }
 }
 
-/** The next push repeats the items that the hub lacks. It goes to another node, as topologies avoid suspected nodes. */
+/**
+ * Turns to the next hub, as topologies avoid suspected nodes. The next push repeats the items that the hub lacks. Long
+ * items are offered instead: a hub on a slow link is suspected again and again.
+ */
 const suspect = (replica: Replica, hub: Peer): void => {
   hub.isSuspected = true
-  for (const [position, log] of replica.logs.all.entries()) {
-    log.pushed = Math.min(log.pushed, hub.have[position] ?? 0)
+  const { targets } = roleOf(replica)
+  if (Offers.shortPart(replica, hub.have).isAll) {
+    for (const [position, log] of replica.logs.all.entries()) {
+      log.pushed = Math.min(log.pushed, hub.have[position] ?? 0)
+    }
+  } else {
+    targets.forEach((target) => send(replica, target, Offers.itemsOrOffer(replica, target)))
   }
-  const next = roleOf(replica).targets.map(({ id }) => id)
+  const next = targets.map(({ id }) => id)
   emitLog(replica, "Info", `${hub.id} is out of reach, went on to ${next.join(", ")}`)
 }
 
@@ -167,10 +184,10 @@ export const onConfirm = (replica: Replica): void => {
   }
 }
 
-/** Sends a peer everything that it has not reported, and requests its report. */
+/** Sends or offers a peer everything that it has not reported, and requests its report. */
 const askToConfirm = (replica: Replica, peer: Peer): void => {
   peer.asked = "other"
-  send(replica, peer, { ask: "always", runs: runsFrom(replica, peer.have) })
+  send(replica, peer, { ask: "always", ...Offers.itemsOrOffer(replica, peer) })
 }
 
 /**
@@ -189,42 +206,29 @@ export const confirm = (replica: Replica, have: ReplicaLogs.Counts): void => {
 }
 
 /** Replies to a peer's request: sends the items that the peer lacks, and asks for the items that this replica lacks. */
-export const answer = (replica: Replica, peer: Peer, question: "always" | "difference"): void => {
+export const answer = (replica: Replica, peer: Peer, request: Gossip): void => {
   const { logs, repaired } = replica
   // A peer that asks may not have received this replica's view.
   peer.sentView = undefined
-  const needsSnapshot = logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
-  const [runs = [], ...others] = needsSnapshot ? [] : partsFrom(replica, peer.have)
-  const isBehind = isAhead(peer.have, ReplicaLogs.counts(logs))
+  const fields: Partial<Gossip> = needsSnapshot(replica, peer)
+    ? { answer: "snapshot" }
+    : { ...Offers.itemsOrOffer(replica, peer), answer: "items" }
+  const isLacking = fields.runs?.length !== 0 || fields.offer !== undefined
+  // After an offer or a snapshot was announced, a request would only bring the same announcement again.
+  const isAnnounced = request.offer !== undefined || request.answer === "snapshot"
+  const isBehind = !isAnnounced && isAhead(peer.have, ReplicaLogs.counts(logs))
   if (isAhead(repaired, peer.have)) {
     // The peer lacks items from this node's last repair, so other nodes may lack them too.
     compareSoon(replica, 1)
   }
-  if (question === "always" || needsSnapshot || runs.length > 0 || isBehind) {
-    send(replica, peer, { runs, answer: needsSnapshot ? "snapshot" : "items", ...(isBehind && { ask: "difference" }) })
-  }
-  // All parts at once: on a slow network, a request for each of them would take too long.
-  for (const runs of others) {
-    send(replica, peer, { runs })
+  if (request.ask === "always" || isLacking || isBehind) {
+    send(replica, peer, { ...fields, ...(isBehind && { ask: "difference" }) })
   }
 }
 
-/** Items from the given counts on, in parts that fit into a message each. */
-const partsFrom = (replica: Replica, have: ReplicaLogs.Counts): ReadonlyArray<ReadonlyArray<Run>> => {
-  const from = replica.logs.all.map((_, position) => have[position] ?? 0)
-  const parts: Array<ReadonlyArray<Run>> = []
-  while (!replica.settings.limits.isReached("gossipParts", parts.length)) {
-    const runs = runsFrom(replica, from)
-    if (runs.length === 0) {
-      break
-    }
-    parts.push(runs)
-    for (const [position, first, items] of runs) {
-      from[position] = first + items.length
-    }
-  }
-  return parts
-}
+/** Whether the peer lacks items that this replica has dropped. */
+export const needsSnapshot = ({ logs }: Replica, peer: Peer): boolean =>
+  logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
 
 /** Requests items or a view that the peer has referred to and that have not arrived. Asks again if that is lost. */
 export const onGap = (replica: Replica, peer: Peer): void => {

@@ -22,6 +22,10 @@ export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 const Run = Schema.Tuple([Count, Count, Unchecked])
 export type Run = typeof Run.Type
 
+/** Consecutive items of a log, without their values: the log as in a run, the first number, and the end. */
+const Range = Schema.Tuple([Count, Count, Count])
+export type Range = typeof Range.Type
+
 const gossipFields = {
   /**
    * The names of all logs that the sender knows; or the id of its view, if the receiver is likely to know that view.
@@ -40,6 +44,13 @@ const gossipFields = {
    * the receiver has to fetch a snapshot.
    */
   answer: Schema.optionalKey(Schema.Literals(["items", "snapshot"])),
+  /** With `snapshot`: how many items of each log the sender has dropped. In the order of `have`. */
+  dropped: Schema.optionalKey(Schema.Array(Count)),
+  /** The sender has more items for the receiver than it sends unasked. The number of this offer, see `Offers`. */
+  offer: Schema.optionalKey(Count),
+  /** The offer that the sender accepts, and the items that it lacked when that offer arrived. */
+  accept: Schema.optionalKey(Count),
+  missing: Schema.optionalKey(Schema.Array(Range)),
   /** How many items of each log all nodes have, as far as the sender knows. In the order of `have`. */
   stable: Schema.optionalKey(Schema.Array(Count)),
   /** Whether all nodes are in the sender's view. */
@@ -54,11 +65,12 @@ export type Gossip = OneWay.Payload<ReturnType<typeof gossip>>
 
 /** Whether a message that `sender` has sent to `receiver` refers only to cluster nodes and to logs that it names. */
 export const isSound = (message: Gossip, sender: number, receiver: number, nodes: number): boolean => {
-  const { forward = [], from = sender, have, logs, runs, stable = have } = message
+  const { forward = [], from = sender, have, logs, missing = [], runs, stable = have } = message
   return (
     [from, ...forward].every((node) => node < nodes && node !== receiver) &&
     stable.length === have.length &&
     runs.every(([log]) => log < have.length) &&
+    missing.every(([log]) => log < have.length) &&
     (typeof logs === "number" ||
       (logs.length === have.length &&
         logs.every(([node]) => node < nodes) &&

@@ -56,6 +56,8 @@ export type Event =
       readonly includes: Included
       readonly elements: Items
     }
+  /** A peer has requested a part of a snapshot of this length. */
+  | { readonly _tag: "SnapshotServed"; readonly characters: number }
   | { readonly _tag: "TimerFired"; readonly timer: Timer }
 
 export type Action =
@@ -112,6 +114,8 @@ export interface Peer {
   settled: number | undefined
   /** When the peer was last sent the stable counts. */
   sentStableAt: number
+  /** The number of the offer that the peer may accept, see `Offers`. */
+  offer: number
 }
 
 /** The state of the protocol at one node. Only `step` changes it, in place, and only `ReplicaShell` calls `step`. */
@@ -145,6 +149,12 @@ export interface Replica {
   comparisonsLeft: number
   /** When the timer `quiet` was last restarted. */
   quietSince: number
+
+  /** The last offer that this node has accepted: its sender, its counts, and when that sender last brought new items. */
+  transfer: { readonly from: Peer; readonly upTo: ReplicaLogs.Counts; readonly progressAt: number } | undefined
+  /** When a peer has last fetched items or a snapshot, and the length of the last snapshot. */
+  servedAt: number
+  snapshotCharacters: number
 
   /** Whether the application waits until this node has caught up with its peers. */
   catchUp: "not wanted" | "wanted" | "done"
@@ -183,6 +193,9 @@ export const make = (settings: Settings, incarnation: Incarnation, seed: number,
     repaired: [],
     comparisonsLeft: 0,
     quietSince: -Infinity,
+    transfer: undefined,
+    servedAt: -Infinity,
+    snapshotCharacters: 0,
     catchUp: "not wanted",
     attempts: 0,
     settled: undefined,
@@ -204,7 +217,8 @@ const newPeer = (id: NodeId, index: number): Peer => ({
   asked: undefined,
   isSuspected: false,
   settled: undefined,
-  sentStableAt: -Infinity
+  sentStableAt: -Infinity,
+  offer: 0
 })
 
 /** Throws if a step has left the replica in a state that the protocol never reaches, whatever its peers send. */

@@ -40,7 +40,7 @@ export const none: ReplicaJournal = {
 export const open = Effect.fnUntraced(function* (
   name: string,
   replica: Replica.Replica,
-  application: Pick<Application<unknown>, "originOf" | "take">
+  application: Pick<Application<unknown>, "observesSettling" | "originOf" | "take">
 ): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
   const { hasSnapshots, limits, nodeIds } = replica.settings
   /** The number of entries above which another checkpoint is worth its cost. It changes within a step. */
@@ -70,6 +70,10 @@ export const open = Effect.fnUntraced(function* (
     "nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)
   const { journal, recovered } = yield* openCheckpointed(name, Entry, isOurs, renew)
   const isNew = recovered.length === 0
+
+  /** Whether an action changes the application's state by something other than items. */
+  const needsCheckpoint = ({ _tag }: Replica.Action): boolean =>
+    _tag === "Merge" || (_tag === "Settled" && application.observesSettling)
 
   const append = (log: LogName, first: number, items: Replica.Items): void =>
     journal.appendUnsafe({ ...application.originOf(log), first, items })
@@ -101,9 +105,6 @@ export const open = Effect.fnUntraced(function* (
     sync: journal.sync
   }
 })
-
-/** Whether an action changes the application's state by something other than items. */
-const needsCheckpoint = ({ _tag }: Replica.Action): boolean => _tag === "Merge" || _tag === "Settled"
 
 /** `version` counts the items of `view.logs` that the state includes. */
 const Checkpoint = Schema.Struct({

@@ -12,7 +12,8 @@
 import type { Schema } from "effect"
 import type { Incarnation } from "../shared/Incarnation.ts"
 import { murmurMix } from "../shared/hash.ts"
-import { isReadable, type LogName } from "./Gossip.ts"
+import { isReadable, type LogName, type Range } from "./Gossip.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** A log. Its items are numbered from 0. */
@@ -29,6 +30,8 @@ export interface Log {
   stable: number
   /** The items from `start` on. Those beyond `count` arrived early, with holes between them. */
   readonly items: Array<Schema.Json>
+  /** The estimated length of the items from `start` to `count`. */
+  characters: number
 }
 
 /** Counts of items, in the order of `Logs.all`. Counts that are missing at the end are 0. */
@@ -66,7 +69,8 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): number => 
   if (known !== undefined) {
     return known
   }
-  const position = all.push({ node, incarnation, count: 0, start: 0, pushed: 0, stable: 0, items: [] }) - 1
+  const position =
+    all.push({ node, incarnation, count: 0, start: 0, pushed: 0, stable: 0, items: [], characters: 0 }) - 1
   positions.set(name, position)
   logs.view = undefined
   if (newest[node] === undefined || incarnation > all[newest[node]]!.incarnation) {
@@ -78,6 +82,34 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): number => 
 export const isClosed = ({ all, newest }: Logs, position: number): boolean => newest[all[position]!.node] !== position
 
 export const counts = ({ all }: Logs): Counts => all.map(({ count }) => count)
+
+/** Appends an item to a log of this node. */
+export const append = (log: Log, item: Schema.Json): void => {
+  log.items[log.count - log.start] = item
+  countNext(log)
+}
+
+const countNext = (log: Log): void => {
+  log.characters += MessageBudget.lengthOf(log.items[log.count - log.start])
+  log.count += 1
+}
+
+/** The first `max` ranges of items that a replica with these counts has, and that have not arrived here. */
+export const missing = ({ all }: Logs, upTo: Counts, max: number): ReadonlyArray<Range> => {
+  const ranges: Array<Range> = []
+  for (const [position, { count, items, start }] of all.entries()) {
+    const end = upTo[position] ?? 0
+    let first = count
+    for (let seq = count; seq < Math.min(end, start + items.length); seq++) {
+      if (items[seq - start] !== undefined) {
+        ranges.push([position, first, seq])
+        first = seq + 1
+      }
+    }
+    ranges.push([position, first, end])
+  }
+  return ranges.filter(([, first, end]) => first < end).slice(0, max)
+}
 
 /**
  * Adds items to a log. Returns the items that now follow the earlier items without a gap, and the number of the first.
@@ -98,7 +130,7 @@ export const add = (
   }
   const before = log.count
   while (log.items[log.count - log.start] !== undefined) {
-    log.count += 1
+    countNext(log)
   }
   if (log.count > before && isClosed(logs, position)) {
     logs.view = undefined
@@ -129,8 +161,19 @@ export const skip = (logs: Logs, position: number, count: number): void => {
 
 /** Drops the items of a log whose numbers are below `before`. */
 export const drop = (log: Log, before: number): void => {
-  log.items.splice(0, before - log.start)
+  for (const item of log.items.splice(0, before - log.start).slice(0, log.count - log.start)) {
+    log.characters -= MessageBudget.lengthOf(item)
+  }
   log.start = Math.max(log.start, before)
+}
+
+/** Drops the oldest items of a log until at most this many characters are left. */
+export const shorten = (log: Log, characters: number): void => {
+  let before = log.start
+  for (let left = log.characters; left > characters; before++) {
+    left -= MessageBudget.lengthOf(log.items[before - log.start])
+  }
+  drop(log, before)
 }
 
 /** The view of a node that knows the logs at these positions, and has this many items of each. */

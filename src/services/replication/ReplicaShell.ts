@@ -131,7 +131,9 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const send = ({ message, to }: Send): Effect.Effect<void> => node.send(gossip, to, message)
   /** If the disk fails, the messages are lost. */
   const sendAll = (messages: ReadonlyArray<Send>): Effect.Effect<unknown> => {
-    const sending = Effect.forEach(messages, send, { discard: true })
+    // No later offer may overtake the items before an offer, so their messages do not wait for stdout one by one.
+    const concurrency = messages.some(({ message }) => message.offer !== undefined) ? "unbounded" : 1
+    const sending = Effect.forEach(messages, send, { concurrency, discard: true })
     return hasOutputCommit
       ? Effect.when(sending, Effect.isSuccess(released)).pipe(logged("a message"), annotated, Effect.forkIn(scope))
       : sending

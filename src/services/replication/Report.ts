@@ -6,7 +6,7 @@
  */
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import type { Gossip, Run } from "./Gossip.ts"
+import type { Gossip, Range, Run } from "./Gossip.ts"
 import { budgetOf, collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
 
 /** Sends a peer the given fields, together with a report. */
@@ -28,52 +28,69 @@ export const ask = (replica: Replica, peer: Peer, ask: "always" | "difference", 
   send(replica, peer, { ask })
 }
 
-/** A message with the given fields and this replica's report. The runs refer to logs by their positions. */
+/** A message with the given fields and this replica's report. Runs and ranges refer to logs by their positions. */
 export const write = (
   replica: Replica,
-  { runs = [], ...fields }: Partial<Gossip>,
+  { missing, runs = [], ...fields }: Partial<Gossip>,
   include: { readonly isInFull: boolean; readonly hasStable: boolean; readonly hasSettled: boolean }
 ): Gossip => {
   const { logs, settled } = replica
   const { id, present } = ReplicaLogs.reportView(logs, replica.settings.limits)
   // After an id, a message can only refer to present logs.
-  const isInFull = include.isInFull || runs.some(([position]) => ReplicaLogs.isClosed(logs, position))
+  const isClosed = ([position]: Range | Run) => ReplicaLogs.isClosed(logs, position)
+  const isInFull = include.isInFull || runs.some(isClosed) || missing?.some(isClosed) === true
   const positions = isInFull ? [...logs.all.keys()] : present
   return {
     logs: isInFull ? logs.all.map(ReplicaLogs.nameOf) : id,
     have: positions.map((position) => reportedCount(replica, position)),
     runs: isInFull ? runs : runs.map(([position, ...run]) => [present.indexOf(position), ...run]),
+    ...(missing && { missing: missing.map(([position, ...range]) => [positions.indexOf(position), ...range]) }),
+    ...(fields.answer === "snapshot" && { dropped: positions.map((position) => logs.all[position]!.start) }),
     ...(include.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
     ...(include.hasSettled && settled === id && { settled: true }),
     ...fields
   }
 }
 
-/** Items from the given counts on, as many as fit into a message: of all logs, or of those at these positions. */
-export const runsFrom = (
+/** The items from the given counts on: of all logs, or of those at these positions. */
+export const rangesFrom = (
   replica: Replica,
   from: ReplicaLogs.Counts,
-  positions: Iterable<number> = replica.logs.all.keys()
-): ReadonlyArray<Run> => {
-  const { maxItems } = replica.settings
-  const runs: Array<Run> = []
+  positions: ReadonlyArray<number> = [...replica.logs.all.keys()]
+): ReadonlyArray<Range> => positions.map((position) => [position, from[position] ?? 0, Infinity])
+
+/** The items in these ranges that this replica keeps and reports, in parts that fit into a message each. */
+export const partsOf = (
+  replica: Replica,
+  ranges: ReadonlyArray<Range>,
+  maxParts?: number
+): ReadonlyArray<ReadonlyArray<Run>> => {
+  const { limits, maxItems } = replica.settings
+  const parts: Array<ReadonlyArray<Run>> = []
+  let runs: Array<Run> = []
   let budget = budgetOf(replica)
-  for (const position of positions) {
+  for (const [position, from, to] of ranges) {
     const { items, start } = replica.logs.all[position]!
-    const first = Math.max(from[position] ?? 0, start)
-    const end = reportedCount(replica, position)
-    if (end > first) {
-      const [left, run] = MessageBudget.take(
-        budget,
-        items.slice(first - start, Math.min(end, first + maxItems) - start)
-      )
-      budget = left
+    const end = Math.min(to, reportedCount(replica, position))
+    for (let first = Math.max(from, start); first < end;) {
+      const next = items.slice(first - start, Math.min(end, first + maxItems) - start)
+      const [left, run] = MessageBudget.take(budget, next)
       if (run.length > 0) {
         runs.push([position, first, run])
       }
+      first += run.length
+      budget = left
+      if (first < end) {
+        parts.push(runs)
+        if (parts.length === maxParts || limits.isReached("gossipParts", parts.length)) {
+          return parts
+        }
+        runs = []
+        budget = budgetOf(replica)
+      }
     }
   }
-  return runs
+  return runs.length > 0 ? [...parts, runs] : parts
 }
 
 /** The view that a message refers to. Undefined if it has only an id, which this replica does not know. */

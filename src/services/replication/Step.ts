@@ -15,7 +15,7 @@
  *
  * **Repair** (`Delivery`). Any later message shows n2 that it lacks items. If they do not arrive soon, n2 requests them
  * from the sender of that message. After a while without new items, nodes also compare their counts with random peers
- * (anti-entropy, Demers et al., 1987).
+ * (anti-entropy, Demers et al., 1987). Many items are sent only when they are known to be lost (`Offers`).
  *
  * **Truncation.** An item is stable once all nodes have reported it (Wuu and Bernstein, 1984). Nodes drop stable items,
  * as no node will request them. A node that cannot be reached does not report new items, so the others keep those
@@ -55,6 +55,7 @@
  */
 import * as Incarnation from "../shared/Incarnation.ts"
 import * as Delivery from "./Delivery.ts"
+import * as Offers from "./Offers.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { type Gossip, isSound } from "./Gossip.ts"
 import {
@@ -91,8 +92,7 @@ const handle = (replica: Replica, event: Event): void => {
       return start(replica, event)
     case "Appended": {
       const own = ownLog(replica)
-      own.items[own.count - own.start] = event.item
-      own.count += 1
+      ReplicaLogs.append(own, event.item)
       limitRetained(replica, own)
       return event.isFlushing === true ? undefined : Delivery.scheduleFlush(replica, "own")
     }
@@ -111,6 +111,10 @@ const handle = (replica: Replica, event: Event): void => {
       }
       return event._tag === "Received" ? receive(replica, peer, event.message) : mergeSnapshot(replica, peer, event)
     }
+    case "SnapshotServed":
+      replica.servedAt = replica.now
+      replica.snapshotCharacters = event.characters
+      return
     case "TimerFired":
       replica.armed.delete(event.timer)
       return onTimer(replica, event.timer)
@@ -258,6 +262,7 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
 
   // 4. Messages and timers.
   if (added.includes(true)) {
+    Offers.onProgress(replica, peer)
     if (isRepair) {
       Delivery.spreadRepair(replica)
     } else {
@@ -267,11 +272,17 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
       Delivery.scheduleFlush(replica, "heard")
     }
   }
-  if (message.answer === "snapshot") {
+  if (message.answer === "snapshot" && lacksDropped(replica, positions, message)) {
     emit(replica, { _tag: "FetchSnapshot", from: peer.id })
   }
-  if (message.ask !== undefined) {
-    Delivery.answer(replica, peer, message.ask)
+  if (message.ask !== undefined || (message.accept !== undefined && Delivery.needsSnapshot(replica, peer))) {
+    Delivery.answer(replica, peer, message)
+  } else if (message.accept !== undefined) {
+    const missing = (message.missing ?? []).map(([index, first, end]) => [positions[index]!, first, end] as const)
+    Offers.onAccept(replica, peer, message.accept, missing)
+  }
+  if (message.offer !== undefined) {
+    Offers.onOffer(replica, peer, message.offer, isRepair ? "loss" : "other")
   }
   if (isAhead(have, ReplicaLogs.counts(logs))) {
     arm(replica, `gap ${peer.index}`, "if idle")
@@ -348,6 +359,10 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
   }
 }
 
+/** Whether this replica still needs the snapshot. On a slow link, many replies follow the snapshot that they announce. */
+const lacksDropped = ({ logs }: Replica, positions: ReadonlyArray<number>, { have, dropped = have }: Gossip): boolean =>
+  positions.some((position, index) => logs.all[position]!.count < (dropped[index] ?? 0))
+
 /** Takes over the stable counts that a peer has reported, for the logs at these positions. */
 const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable: ReplicaLogs.Counts): void => {
   for (const [index, count] of stable.entries()) {
@@ -381,10 +396,18 @@ const truncate = (replica: Replica) => {
 /**
  * Drops the older half of a log that has become too long, although a peer may lack these items. That peer will receive
  * a snapshot, so a node that is down for long does not fill the memory of the others.
+ *
+ * While a peer is catching up, that would make it start again. So the log may then grow by the length of the snapshot:
+ * if the peer's link is faster than the log grows, no more than that is appended during the transfer.
  */
-const limitRetained = ({ settings }: Replica, log: ReplicaLogs.Log): void => {
-  if (settings.hasSnapshots && settings.limits.isReached("retainedItems", log.count - log.start - 1)) {
-    ReplicaLogs.drop(log, log.count - Math.floor(settings.limits.retainedItems / 2))
+const limitRetained = ({ now, servedAt, settings, snapshotCharacters }: Replica, log: ReplicaLogs.Log): void => {
+  const { hasSnapshots, limits } = settings
+  const isServing = now - servedAt < limits.snapshotMillis
+  if (hasSnapshots && !isServing && limits.isReached("retainedItems", log.count - log.start - 1)) {
+    ReplicaLogs.drop(log, log.count - Math.floor(limits.retainedItems / 2))
+  }
+  if (hasSnapshots && limits.isReached("retainedCharacters", log.characters - (isServing ? snapshotCharacters : 0))) {
+    ReplicaLogs.shorten(log, limits.retainedCharacters / 2)
   }
 }
 

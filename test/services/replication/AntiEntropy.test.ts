@@ -60,12 +60,16 @@ describe("a peer that compares its counts", () => {
     })
   )
 
-  it.effect("receives several messages at once if the missing items do not fit into one", () =>
+  it.effect("is offered the items that do not fit into one message, and receives them once and all at once", () =>
     Effect.gen(function* () {
       const { send, sentTo } = yield* start()
       const items = Array.from({ length: 2_500 }, (_, index) => index)
       yield* send("n0", { have: [2_500, 0, 0], runs: [[0, 0, items]] })
       yield* send("n2", { ask: "difference" })
+      assert.deepInclude(sentTo("n2")[0], { offer: 0 })
+      const accept = { have: [1_000, 0, 0], accept: 0, missing: [[0, 1_000, 2_500]] }
+      yield* Effect.andThen(send("n2", accept), send("n2", accept))
+      assert.deepInclude(sentTo("n2").at(-1), { offer: 1 })
       const received = sentTo("n2").map((message) => {
         const [[, , run]] = itemsIn(message) as [[number, number, ReadonlyArray<number>]]
         return run.length

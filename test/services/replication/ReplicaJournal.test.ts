@@ -40,6 +40,7 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
     Replica.make({ ...settings, wantsConfirmation: false, limits: defaultLimits }, 9, 0, 0),
     {
       originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
+      observesSettling: false,
       take: () => []
     }
   ).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
