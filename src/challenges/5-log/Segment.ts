@@ -29,11 +29,15 @@ export interface State {
 
 export const initial: State = { topics: Topics.empty, offsets: HashMap.empty() }
 
-/** The same segments in the same order give the same offsets. */
+/** The same segments in the same order give the same offsets. A record that the state has already is skipped. */
 export const apply = (state: State, { committed = {}, records }: Segment): State =>
   records.reduce(append, { ...state, topics: Topics.commit(state.topics, committed) })
 
-const append = ({ offsets, topics }: State, [key, record, id]: Send): State => {
+const append = (state: State, [key, record, id]: Send): State => {
+  const { offsets, topics } = state
+  if (HashMap.has(offsets, id)) {
+    return state
+  }
   const offset = Topics.nextOffset(topics, key)
   return { topics: Topics.put(topics, key, offset, record), offsets: HashMap.set(offsets, id, offset) }
 }

@@ -7,15 +7,20 @@
  * A create that timed out can be repeated, since it creates the same value. Every record carries the id of its send, so
  * no node appends the record a second time, even after a restart.
  *
+ * A busy node creates a segment in every round trip, so a node that reads first would always be too late. After a lost
+ * race a node therefore _leaps_: it creates its segment at a later number, and empty segments before it. The log ends
+ * at the first missing number, so a segment counts only once all earlier ones exist. If one of them has the same send,
+ * the replay skips the later copy.
+ *
  * A store that was away may have lost its last segments. A node that still counted them would append after a gap, where
  * every replay stops. So a node's copy is valid for one connection, and is then replaced by a full replay.
  *
- * Every 64 segments are merged into a block, so a full replay reads few keys, 32 at a time.
+ * Every 64 segments are merged into a block, so a node that is far behind reads few keys, 32 at a time.
  *
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
-import { Array, Chunk, Effect, Option, Ref, Schedule, Schema, Stream } from "effect"
-import { MalformedRequest, type Offsets, type RpcError } from "../../protocol/index.ts"
+import { Array, Chunk, Effect, Option, Ref, Schema, Stream } from "effect"
+import { isLongerThan, type Offsets, type RpcError } from "../../protocol/index.ts"
 import {
   idGenerator,
   LinKv,
@@ -23,7 +28,8 @@ import {
   type Node,
   NodeLimits,
   Policy,
-  Reconnections
+  Reconnections,
+  resendIfLost
 } from "../../services/index.ts"
 import * as Segment from "./Segment.ts"
 import * as Topics from "../shared/Topics.ts"
@@ -59,67 +65,87 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
   const segmentKey = (number: number): string => `segment ${number} of ${name}`
   const blockKey = (number: number): string => `block ${number} of ${name}`
   const isValid = (known: Copy): Effect.Effect<boolean> => Effect.map(connection, (now) => now === known.connection)
-  const read = (key: string) => Policy.retryForever(values.readOption(key))
+  /** No node writes this key. */
+  const probe = values.readOption("probe")
+  const read = (key: string) => Policy.retryForever(resendIfLost(values.readOption(key), probe))
 
-  /** Reads segments or blocks from a number on, until one is missing. Any later value was stored in the meantime. */
-  const readFrom = (first: number, keyOf: (number: number) => string, concurrency: number) =>
+  /** Reads up to `count` values from a number on, until one is missing. Any later value was stored in the meantime. */
+  const readFrom = (first: number, keyOf: (number: number) => string, count: number) =>
     Stream.iterate(first, (number) => number + 1).pipe(
-      Stream.mapEffect((number) => read(keyOf(number)), { concurrency }),
+      Stream.take(count),
+      Stream.mapEffect((number) => read(keyOf(number)), { concurrency: readAhead }),
       Stream.takeWhile(Option.isSome),
       Stream.runCollect,
       Effect.map(Array.getSomes)
     )
 
-  /** Builds a new copy, and replaces the old copy only then, so polls never see a part of the log. */
-  const replayAll = Effect.gen(function* () {
-    const empty = emptyCopy(yield* connection)
-    const exists = Option.isSome(yield* read(segmentKey(0)))
-    const blocks = exists ? yield* readFrom(0, blockKey, readAhead) : []
-    const segments = exists ? yield* readFrom(blocks.length * blockSize, segmentKey, readAhead) : []
-    if (Math.max(blocks.length, segments.length) >= readAhead) {
-      limits.reached("readAhead")
-    }
-    if (yield* isValid(empty)) {
-      yield* Ref.set(copy, segments.reduce(withSegment, blocks.reduce(withBlock(blockSize), empty)))
-    }
-  })
+  /** Reads up to `count` segments. If all of them exist, `further` goes on to the end of the log. */
+  const readSegments = (count: number, further: Replay): Replay =>
+    Effect.fnUntraced(function* (from) {
+      const segments = yield* readFrom(from.length, segmentKey, count)
+      const read = segments.reduce(withSegment, from)
+      return segments.length < count ? read : yield* further(read)
+    })
 
-  const replayNew = Effect.fnUntraced(function* (known: Copy) {
-    const segments = yield* readFrom(known.length, segmentKey, 1)
-    if (yield* isValid(known)) {
-      yield* Ref.update(copy, (current) => segments.reduce(withSegment, current))
-    }
+  /** Tries the blocks again after some segments, because a single block may be missing. */
+  const fromFar: Replay = Effect.fnUntraced(function* (from) {
+    limits.reached("readAhead")
+    const blocks = yield* readFrom(Math.floor(from.length / blockSize), blockKey, Infinity)
+    return yield* readSegments(4 * readAhead, fromFar)(blocks.reduce(withBlock(blockSize), from))
   })
+  // A node reads further ahead the further it turns out to be behind.
+  const fromNear = readSegments(Math.ceil(readAhead / 4), fromFar)
+  const fromEnd = readSegments(1, fromNear)
+  const fromStart = readSegments(1, fromFar)
+
+  /** Replaces the copy only after the replay, so polls never see a part of the log. */
+  const replay = (from: Copy, toEnd: Replay): Effect.Effect<void, RpcError> =>
+    Effect.flatMap(toEnd(from), (read) => Effect.asVoid(Effect.when(Ref.set(copy, read), isValid(from))))
 
   /** Creates a value that follows from a copy. Returns false if the key exists, or if the copy is no longer valid. */
-  const create = Effect.fnUntraced(function* (known: Copy, key: string, value: Segment.Segment) {
-    if (MessageBudget.partsOf(value.records, MessageBudget.of(limits)).length > 1) {
-      return yield* new MalformedRequest({ text: `${key} is too long for one message` })
-    }
-    return yield* Effect.when(values.createIfNotExists(key, value), isValid(known)).pipe(
+  const create = (known: Copy, key: string, value: Segment.Segment): Effect.Effect<boolean, RpcError> => {
+    const call = values.createIfNotExists(key, value)
+    return Effect.when(MessageBudget.isLong(limits, value) ? resendIfLost(call, probe) : call, isValid(known)).pipe(
       Effect.map(Option.isSome),
       Effect.catchTag("KeyAlreadyExists", () => Effect.succeed(false)),
       Policy.retryForever
     )
+  }
+
+  /** Creates `leap` empty segments and then this one, and brings the copy up to date. Returns whether all were free. */
+  const tryAppend = Effect.fnUntraced(function* (known: Copy, segment: Segment.Segment, leap: number) {
+    const segments = [...(leap > 0 ? Array.replicate({ name: segment.name, records: [] }, leap) : []), segment]
+    const created = yield* Effect.forEach(
+      segments,
+      (one, index) => create(known, segmentKey(known.length + index), one),
+      {
+        concurrency: segments.length
+      }
+    )
+    const wereFree = !created.includes(false)
+    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, fromNear)
+    return wereFree
   })
 
-  /** One attempt of `store`. Returns false if the copy was out of date. */
-  const tryStore = Effect.fnUntraced(function* (
-    ...[sends, commits, { mustSeeEnd }]: Parameters<SegmentStore["store"]>
-  ) {
-    const known = yield* Ref.get(copy)
-    if (!(yield* isValid(known))) {
-      return yield* Effect.as(replayAll, false)
+  const store: SegmentStore["store"] = Effect.fnUntraced(function* (sends, commits, { mustSeeEnd }) {
+    // There is no delay between attempts, because the other node would be faster again after one.
+    for (let lost = 0; ;) {
+      const known = yield* Ref.get(copy)
+      if (!(yield* isValid(known))) {
+        yield* replay(emptyCopy(yield* connection), fromStart)
+        continue
+      }
+      const segment = Segment.next(known.state, yield* nextId, sends, commits)
+      if (Option.isNone(segment)) {
+        yield* mustSeeEnd && lost === 0 ? replay(known, fromEnd) : Effect.void
+      } else if (!(yield* tryAppend(known, segment.value, Math.min(2 ** lost - 1, readAhead)))) {
+        lost += 1
+        continue
+      }
+      if (yield* isValid(known)) {
+        return
+      }
     }
-    const segment = Segment.next(known.state, yield* nextId, sends, commits)
-    if (Option.isNone(segment)) {
-      yield* mustSeeEnd ? replayNew(known) : Effect.void
-    } else if (yield* create(known, segmentKey(known.length), segment.value)) {
-      yield* Ref.update(copy, (current) => withSegment(current, segment.value))
-    } else {
-      return yield* Effect.as(replayNew(known), false)
-    }
-    return yield* isValid(known)
   })
 
   return {
@@ -128,21 +154,18 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
       const known = yield* Ref.get(copy)
       return (yield* isValid(known)) && Option.isNone(Topics.uncommitted(known.state.topics, offsets))
     }),
-    store: (sends, commits, options) =>
-      tryStore(sends, commits, options).pipe(
-        // There is no delay, because the other node would be faster again after one.
-        Effect.repeat({ schedule: Schedule.forever, until: (isStored) => isStored }),
-        Effect.asVoid
-      ),
+    store,
     mergeBlocks: Effect.gen(function* () {
       const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks(blockSize))
       const first = (known.length - known.unmerged.length) / blockSize
       const blocks = Array.chunksOf(known.unmerged, blockSize).filter(({ length }) =>
         limits.isReached("blockSegments", length)
       )
-      yield* Effect.forEach(blocks, (segments, index) =>
-        Effect.ignore(create(known, blockKey(first + index), Segment.concat(segments)))
-      )
+      for (const [index, block] of blocks.map(Segment.concat).entries()) {
+        if (!isLongerThan(block, limits.messageCharacters)) {
+          yield* Effect.ignore(create(known, blockKey(first + index), block))
+        }
+      }
     })
   }
 })
@@ -158,6 +181,9 @@ interface Copy {
   readonly unmerged: Chunk.Chunk<Segment.Segment>
 }
 
+/** Reads the rest of the log, and returns the copy with it. */
+type Replay = (from: Copy) => Effect.Effect<Copy, RpcError>
+
 const emptyCopy = (connection: number | undefined): Copy => ({
   connection,
   state: Segment.initial,
@@ -165,12 +191,14 @@ const emptyCopy = (connection: number | undefined): Copy => ({
   unmerged: Chunk.empty()
 })
 
+/** Applies the block that has the copy's next segment. Its earlier segments change nothing. */
 const withBlock =
   (blockSize: number) =>
   (copy: Copy, block: Segment.Segment): Copy => ({
     ...copy,
     state: Segment.apply(copy.state, block),
-    length: copy.length + blockSize
+    length: copy.length - (copy.length % blockSize) + blockSize,
+    unmerged: Chunk.empty()
   })
 
 const withSegment = (copy: Copy, segment: Segment.Segment): Copy => ({

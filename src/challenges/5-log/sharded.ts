@@ -16,7 +16,7 @@
  * Not guaranteed: sends and commits while the store is silent. They fail with a timeout, and may still take effect. An
  * idle owner may take two seconds to show a record that another node has appended.
  */
-import { Array, Effect, HashSet, Layer, Record, Ref, Schema } from "effect"
+import { Array, Effect, HashSet, Latch, Layer, Record, Ref, Schema } from "effect"
 import {
   Kafka,
   type NodeId,
@@ -27,7 +27,7 @@ import {
   type RpcServer,
   Timeout
 } from "../../protocol/index.ts"
-import { idGenerator, type LinKv, Node, NodeLimits, Policy, sleep, Timers } from "../../services/index.ts"
+import { idGenerator, type LinKv, Node, NodeLimits, Policy, resendIfLost, sleep, Timers } from "../../services/index.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Send } from "./Segment.ts"
@@ -65,7 +65,7 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
           Record.toEntries(Array.groupBy(Object.entries(request.offsets), ([key]) => ownerOf(key))),
           ([owner, entries]) => {
             const offsets = Object.fromEntries(entries)
-            const ask = node.call(Kafka.poll, owner, { offsets })
+            const ask = resendIfLost(node.call(Kafka.poll, owner, { offsets }), node.call(Kafka.poll, owner, probe))
             return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) }))
           },
           { concurrency: "unbounded" }
@@ -106,6 +106,9 @@ const ListOwnCommits = Rpc.make("list_own_commits", {
   reply: { offsets: Offsets }
 })
 
+/** A poll whose reply is short. */
+const probe = { offsets: {} }
+
 const appendTo = (log: StoredLog, send: Send): Effect.Effect<{ readonly offset: number }, RpcError> =>
   Effect.map(log.append(send), (offset) => ({ offset }))
 
@@ -128,17 +131,21 @@ const makeAskOrFallBack = Effect.gen(function* () {
 
   return Effect.fnUntraced(
     function* <A>(peer: NodeId, ask: Effect.Effect<A, RpcError>, fallback: Effect.Effect<A, RpcError>) {
-      const asked = Effect.tap(Policy.idempotent(ask), Ref.update(silent, HashSet.remove(peer)))
-      const fallBack = Ref.update(silent, HashSet.add(peer)).pipe(
-        Effect.andThen(fallback),
-        // A full queue is no definite failure here: the peer may have executed the request.
-        Effect.catchTag("TemporarilyUnavailable", () => Effect.fail(new Timeout({ text: unanswered(peer) })))
-      )
-      const isSilent = HashSet.has(yield* Ref.get(silent), peer)
-      return yield* Effect.raceFirst(
-        Effect.catch(asked, () => fallBack),
-        isSilent ? fallBack : Effect.andThen(sleep(timers, `fall back from ${peer}`, "1 second"), fallBack)
-      )
+      const mayFallBack = yield* Latch.make(HashSet.has(yield* Ref.get(silent), peer))
+      const allowFallBack = Effect.andThen(mayFallBack.open, Effect.never)
+      return yield* Effect.raceAllFirst([
+        Policy.idempotent(ask).pipe(
+          Effect.tap(Ref.update(silent, HashSet.remove(peer))),
+          Effect.catch(() => allowFallBack)
+        ),
+        Effect.andThen(sleep(timers, `fall back from ${peer}`, "1 second"), allowFallBack),
+        mayFallBack.await.pipe(
+          Effect.andThen(Ref.update(silent, HashSet.add(peer))),
+          Effect.andThen(fallback),
+          // A full queue is no definite failure here: the peer may have executed the request.
+          Effect.catchTag("TemporarilyUnavailable", () => Effect.fail(new Timeout({ text: unanswered(peer) })))
+        )
+      ])
     },
     (effect, peer) => Policy.within(duration, unanswered(peer))(effect)
   )

@@ -15,9 +15,18 @@
  * Not guaranteed: progress of a single node, since only one of several concurrent writers succeeds; and success without
  * the stores. Old tree nodes are never deleted.
  */
-import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, type Result, Schema } from "effect"
-import { ListAppend, NodeId, type RpcServer } from "../../protocol/index.ts"
-import { idGenerator, LinKv, LwwKv, Node, Policy } from "../../services/index.ts"
+import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, Ref, type Result, Schema } from "effect"
+import { ListAppend, NodeId, type RpcError, type RpcServer } from "../../protocol/index.ts"
+import {
+  idGenerator,
+  LinKv,
+  LwwKv,
+  MessageBudget,
+  Node,
+  NodeLimits,
+  Policy,
+  resendIfLost
+} from "../../services/index.ts"
 import * as AbortRate from "../shared/AbortRate.ts"
 import * as Optimistic from "../shared/Optimistic.ts"
 import * as HashTrie from "./HashTrie.ts"
@@ -77,15 +86,34 @@ const cachedNodes = Effect.fnUntraced(function* (
   nextId: Effect.Effect<string>
 ): Effect.fn.Return<HashTrie.Nodes, never, LwwKv> {
   const stored = (yield* LwwKv).collection({ key: Schema.String, value: HashTrie.TrieNode })
-  const cache = yield* Cache.make({
+  const limits = yield* NodeLimits
+  /** The characters that were cached since the cache was last emptied, and whether any tree node was long. */
+  const cached = yield* Ref.make({ characters: 0, hasLong: false })
+
+  /** Counts a tree node for the cache, which is emptied once it has taken 32 messages' worth. */
+  const count = Effect.fnUntraced(function* (node: HashTrie.TrieNode) {
+    const isFull = yield* Ref.modify(cached, ({ characters, hasLong }) => {
+      const sum = characters + MessageBudget.lengthOf(node)
+      const isFull = sum > 32 * limits.messageCharacters
+      return [isFull, { characters: isFull ? 0 : sum, hasLong: hasLong || MessageBudget.isLong(limits, node) }]
+    })
+    yield* isFull ? Cache.invalidateAll(cache) : Effect.void
+  })
+
+  /** While all tree nodes are short, a call is repeated without a probe. No tree node has this name. */
+  const probe = Effect.flatMap(Ref.get(cached), ({ hasLong }) => (hasLong ? stored.readOption("probe") : Effect.void))
+  const untilAnswered = <A>(call: Effect.Effect<A, RpcError>) => Policy.retryForever(resendIfLost(call, probe))
+
+  const cache: Cache.Cache<string, HashTrie.TrieNode, RpcError> = yield* Cache.make({
     capacity: 10_000,
-    lookup: (name: string) => Policy.retryForever(stored.read(name))
+    lookup: (name: string) => Effect.tap(untilAnswered(stored.read(name)), count)
   })
   return {
     read: (name) => Cache.get(cache, name),
     write: Effect.fnUntraced(function* (node) {
       const name = yield* nextId
-      yield* Policy.retryForever(stored.write(name, node))
+      yield* count(node)
+      yield* untilAnswered(stored.write(name, node))
       yield* Cache.set(cache, name, node)
       return name
     })

@@ -1,7 +1,7 @@
 /**
  * Optimistic transactions: a node runs them on the state that it has read, and replaces the state's root by
  * compare-and-set, which succeeds only if no other node has changed that state. A node makes one attempt at a time, for
- * all transactions that have arrived so far.
+ * all transactions that have arrived so far and fit into a message.
  *
  * No error of a compare-and-set proves that it was not applied: its reply may be lost, or a copy of the request may
  * have succeeded. So after any error the node reads the root, and finds one of three cases.
@@ -16,6 +16,7 @@ import { Effect, type Result, Schedule, type Scope } from "effect"
 import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
 import { GroupCommit, Policy } from "../../services/index.ts"
 import * as AbortRate from "./AbortRate.ts"
+import { inHalves } from "./inHalves.ts"
 
 /** A transaction that waits for its batch. */
 export interface Submitted<Txn> {
@@ -53,7 +54,9 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
     return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
   })
   const batches = yield* GroupCommit.bounded({
-    run: (txns: ReadonlyArray<Submitted<Txn>>) => inTime(Policy.retry(attempt(txns), afterConflict))
+    bySize: true,
+    run: (batch: ReadonlyArray<Submitted<Txn>>) =>
+      inHalves(batch, (txns) => inTime(Policy.retry(attempt(txns), afterConflict)))
   })
   return Effect.fnUntraced(function* ({ txn }) {
     const ending = yield* AbortRate.draw(txn)

@@ -85,7 +85,9 @@ describe("replicated transactions", () => {
 
   it.effect("agree on two writes of one node whose versions differ only in their incarnation", () =>
     Effect.gen(function* () {
-      const cluster = yield* TestCluster.start((id) => (id === "n0" ? Layer.provide(layer, ahead) : layer), { nodes: 4 })
+      const cluster = yield* TestCluster.start((id) => (id === "n0" ? Layer.provide(layer, ahead) : layer), {
+        nodes: 4
+      })
       const writeOnlyTo = Effect.fnUntraced(function* (peer: string, x: string) {
         yield* cluster.lose(({ dest, src }) => (src === "n1" && dest !== peer) || (dest === "n1" && src !== "n0"))
         yield* cluster.lose(({ dest, src }) => src !== "n1" && dest !== "n1")

@@ -1,19 +1,16 @@
 /**
  * Logs in `lin-kv` to which every node may append.
  *
- * A log is a chain of segments, each a key with a bounded number of records. A node appends to the last segment that it
- * knows, until its compare-and-set succeeds. A full segment never changes again, so it is read only once. Offsets
- * follow from the segment and the index in it, without gaps.
+ * A log is a chain of segments, each a key that is full at 64 records or at the length of a message. A node appends to
+ * the last segment that it knows, until its compare-and-set succeeds. A full segment never changes again, so it is read
+ * only once. Offsets follow from the segment and the index in it, so they have a gap only after a long segment.
  *
  * A compare-and-set that timed out may have been applied, and is not repeated: the append fails with that error, which
  * leaves its outcome unknown. A refused compare-and-set may have been applied too, if the network duplicated it. So
  * every record has an id, and a node looks for it before it appends the record again.
- *
- * A compare-and-set carries its segment twice. Once a segment has grown to half the length of a message, all further
- * appends to its log are refused.
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
-import { Abort, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
+import { Abort, isLongerThan, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
 import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
@@ -22,7 +19,7 @@ export class SegmentChains extends Context.Service<
   {
     /** Appends a record to a log, and returns its offset. */
     append(key: string, record: Schema.Json): Effect.Effect<number, RpcError>
-    /** Reads a log from an offset on, a segment at a time, until the log ends or `wanted` records have been read. */
+    /** Reads a log from an offset on, a segment at a time, until it ends or a reply with `wanted` records is full. */
     read(key: string, from: number, wanted: number): Effect.Effect<ReadonlyArray<Entry>, RpcError>
   }
 >()("glomers/challenges/log/SegmentChains") {
@@ -47,7 +44,7 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
     if (indexIn(segment, id) >= 0) {
       return segment
     }
-    const isLast = !limits.isReached("chainRecords", segment.length) && (yield* cache.fullSegments(key)).length >= index
+    const isLast = !isFull(limits, segment) && (yield* cache.fullSegments(key)).length >= index
     return isLast ? [...segment, [id, record] as const] : yield* new OtherSegment({ text: "not the last segment" })
   })
 
@@ -74,8 +71,9 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
     const segment = (yield* cache.fullSegments(key))[index] ?? (yield* fetch([key, index]))
     yield* cache.remember([key, index], segment)
     const records = segment.slice(from % segmentSize).map(([, record], i): Entry => [from + i, record])
-    const isDone = segment.length < segmentSize || records.length >= wanted
-    return isDone ? records : [...records, ...(yield* read(key, from + records.length, wanted - records.length))]
+    const isDone =
+      !isFull(limits, segment) || records.length >= wanted || isLongerThan(records, limits.messageCharacters)
+    return isDone ? records : [...records, ...(yield* read(key, (index + 1) * segmentSize, wanted - records.length))]
   })
 
   return {
@@ -92,6 +90,9 @@ type SegmentName = typeof SegmentName.Type
 const Segment = Schema.Array(Schema.Tuple([Schema.String, Json]))
 type Segment = typeof Segment.Type
 type Stored = Segment[number]
+
+const isFull = (limits: NodeLimits, segment: Segment): boolean =>
+  limits.isReached("chainRecords", segment.length) || isLongerThan(segment, limits.messageCharacters)
 
 const orEmpty = Option.getOrElse((): Segment => [])
 
@@ -124,7 +125,7 @@ interface SegmentCache {
 
 const makeCache: Effect.Effect<SegmentCache> = Effect.gen(function* () {
   const currentConnection = Effect.sync(yield* Reconnections)
-  const { chainRecords } = yield* NodeLimits
+  const limits = yield* NodeLimits
   const cached = yield* Ref.make(emptyCache(yield* currentConnection))
   const valid = (cache: Cached, connection: number) =>
     cache.connection === connection ? cache : emptyCache(connection)
@@ -133,11 +134,11 @@ const makeCache: Effect.Effect<SegmentCache> = Effect.gen(function* () {
     fullSegments: (key) =>
       Effect.zipWith(Ref.get(cached), currentConnection, (cache, now) => segmentsOf(valid(cache, now), key)),
     remember: (name, segment) =>
-      segment.length < chainRecords
-        ? Effect.void
-        : Effect.flatMap(currentConnection, (now) =>
+      isFull(limits, segment)
+        ? Effect.flatMap(currentConnection, (now) =>
             Ref.update(cached, (cache) => add(valid(cache, now), name, segment))
           )
+        : Effect.void
   }
 })
 

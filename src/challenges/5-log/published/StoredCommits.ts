@@ -24,6 +24,7 @@ export class StoredCommits extends Context.Service<
       const node = yield* Node
       const store = (yield* LinKv).collection({ key: CommitsOf, value: Offsets })
       const batches = yield* GroupCommit.bounded({
+        bySize: true,
         run: (batch: ReadonlyArray<Offsets>) =>
           store
             .update(["committed", node.id], (current) => Topics.highest([...Option.toArray(current), ...batch]))

@@ -1,7 +1,16 @@
 /** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's copy of them. */
-import { Cache, Context, Effect, Layer, Option, Ref, Schema } from "effect"
+import { Context, Effect, HashMap, Layer, Option, Ref, Schema } from "effect"
 import { canonicalText, type RpcError } from "../../../protocol/index.ts"
-import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
+import {
+  idGenerator,
+  LinKv,
+  MessageBudget,
+  type Node,
+  NodeLimits,
+  Policy,
+  Reconnections,
+  resendIfLost
+} from "../../../services/index.ts"
 import * as Registers from "../Registers.ts"
 import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"
@@ -41,8 +50,13 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
   const limits = yield* NodeLimits
   const roots = kv.collection({ key: Schema.String, value: PagedLog.Root })
   const pages = kv.collection({ key: Schema.String, value: PagedLog.Page })
-  // A page never changes. The next checkpoint needs the last page again, so that page is kept.
-  const cache = yield* Cache.make({ capacity: 1, lookup: (name: string) => Policy.retryForever(pages.read(name)) })
+  /** No node writes this key. */
+  const probe = pages.readOption("probe")
+  /**
+   * The pages that were read for a catch-up, which therefore goes on where an interrupted one has stopped. Afterwards
+   * only the last page is kept, for the next checkpoint. A page never changes.
+   */
+  const kept = yield* Ref.make(HashMap.empty<string, PagedLog.Page>())
   const currentConnection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
   const latest = yield* Ref.make(Option.none<Copy>())
@@ -51,15 +65,32 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
     Option.filter(known, ({ connection }) => connection === now)
   )
 
+  const readPage = Effect.fnUntraced(function* (name: string) {
+    const page =
+      Option.getOrUndefined(HashMap.get(yield* Ref.get(kept), name)) ??
+      (yield* Policy.retryForever(resendIfLost(pages.read(name), probe)))
+    yield* Ref.update(kept, HashMap.set(name, page))
+    return page
+  })
+
+  /** A root that was short is read again without a probe. */
+  const readRoot = Effect.flatMap(copy, (known) =>
+    Option.exists(known, ({ root }) => !MessageBudget.isLong(limits, root))
+      ? roots.readOption(rootKey)
+      : resendIfLost(roots.readOption(rootKey), probe)
+  )
+
   /** Advances the copy to the stored root. Also returns the names of all batches that the copy lacked. */
   const advance = Effect.gen(function* () {
     const connection = yield* currentConnection
-    const root = Option.getOrElse(yield* roots.readOption(rootKey), () => PagedLog.empty)
+    const root = Option.getOrElse(yield* readRoot, () => PagedLog.empty)
     const older = Option.getOrElse(yield* copy, () => ({ root: PagedLog.empty, registers: Registers.empty }))
     const missing = PagedLog.since(root, older.root)
-    const read = yield* Effect.forEach(missing.pages, ({ name }) => Cache.get(cache, name), {
-      concurrency: "unbounded"
-    })
+    const read = yield* Effect.forEach(missing.pages, ({ name }) => readPage(name), { concurrency: limits.readAhead })
+    yield* Ref.update(
+      kept,
+      HashMap.filter((_, name) => name === root.pages.at(-1)?.name)
+    )
     const registers = [...read, ...missing.batches].map(({ writes }) => writes).reduce(Registers.write, older.registers)
     const newer: Copy = { root, registers, connection }
     yield* Ref.set(latest, Option.some(newer))
@@ -70,9 +101,12 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
   const checkpoint = Effect.fnUntraced(function* (root: PagedLog.Root) {
     const last = root.pages.at(-1)
     const name = yield* nextId
-    const [shorter, page] = PagedLog.checkpoint(limits, root, last && (yield* Cache.get(cache, last.name)), name)
-    yield* Policy.idempotent(pages.write(name, page))
-    yield* Cache.set(cache, name, page)
+    const [shorter, page] = PagedLog.checkpoint(limits, root, last && (yield* readPage(last.name)), name)
+    const write = pages.write(name, page)
+    yield* MessageBudget.isLong(limits, page)
+      ? Policy.retryForever(resendIfLost(write, probe))
+      : Policy.idempotent(write)
+    yield* Ref.set(kept, HashMap.make([name, page]))
     return shorter
   })
 

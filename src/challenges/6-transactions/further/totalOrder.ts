@@ -8,7 +8,7 @@
  *
  * Cost: one round trip for a batch, and two more for each conflict. All transactions of the cluster pass through one
  * key, so transactions that arrive while a batch is in flight share the next one. A restarted node reads the root and
- * then all its pages at once, so it needs only two round trips.
+ * then its pages, 32 at a time.
  *
  * Not guaranteed: progress of a single node, since only one of several concurrent writers succeeds; and success without
  * `lin-kv`.

@@ -1,0 +1,128 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect } from "effect"
+import * as replicated from "../../../src/challenges/5-log/further/replicated.ts"
+import * as cas from "../../../src/challenges/5-log/published/cas.ts"
+import * as sharded from "../../../src/challenges/5-log/sharded.ts"
+import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
+import { atOnce, atRate, charactersOf, withLimits } from "../../services/load.ts"
+import { isError } from "../../services/replies.ts"
+import { pass } from "../../services/settle.ts"
+import * as TestCluster from "../../services/TestCluster.ts"
+import { keyOf } from "./keyOf.ts"
+
+const key = keyOf("n0", ["n0", "n1"])
+
+const send = (cluster: TestCluster.TestCluster, id: string, msg: unknown) =>
+  cluster.node(id).ask({ type: "send", key, msg })
+
+const failures = (replies: ReadonlyArray<{ readonly type: string }>) => replies.filter(({ type }) => type === "error")
+
+const poll = (cluster: TestCluster.TestCluster, id: string, from = 0) =>
+  Effect.map(cluster.call(id, Kafka.poll, { offsets: { [key]: from } }), ({ msgs }) => msgs[key] ?? [])
+
+describe("a sharded log", () => {
+  it.effect("stores a burst of long records in segments that fit into a message each", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { settings: withLimits({ messageCharacters: 11_000 }) })
+      const replies = yield* atOnce(Array.makeBy(40, () => send(cluster, "n0", "x".repeat(1_000))))
+      assert.deepStrictEqual(
+        replies.map(({ offset }) => offset),
+        Array.range(0, 39)
+      )
+      assert.strictEqual(cluster.stores["lin-kv"].values.size, 4)
+    })
+  )
+
+  it.effect("refuses a send while too many characters wait for the store, and accepts sends again afterwards", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { settings: withLimits({ queuedCharacters: 2_500 }) })
+      const burst = atOnce(Array.makeBy(4, () => send(cluster, "n0", "x".repeat(1_000))))
+      for (const replies of [yield* burst, yield* burst]) {
+        assert.isEmpty(failures(replies.slice(0, 3)))
+        isError(replies[3]!, 11, "already waiting")
+      }
+    })
+  )
+
+  it.effect.each([0, 1])("accepts sends beside a busy owner that is cut off, after %i earlier partitions", (earlier) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "50 millis" })
+      if (earlier > 0) {
+        yield* cluster.cut("n0", "n1")
+        yield* atOnce([send(cluster, "n1", "early")])
+        yield* cluster.heal
+      }
+      yield* atRate(80, "100 millis", (msg) => send(cluster, "n0", msg))
+      yield* cluster.cut("n0", "n1")
+      // The owner writes one segment after the other, with no pause in between.
+      const replies = yield* atRate(150, "40 millis", (msg) => send(cluster, msg % 10 === 0 ? "n1" : "n0", `m${msg}`))
+      assert.isEmpty(failures(replies))
+
+      yield* cluster.restart("n0")
+      const records = yield* poll(cluster, "n0", 80 + earlier)
+      assert.sameDeepMembers<unknown>(
+        [...records],
+        replies.map(({ offset }, msg) => [offset, `m${msg}`])
+      )
+    })
+  )
+
+  it.effect("is replayed from the blocks that follow a block which was too long", () =>
+    Effect.gen(function* () {
+      const settings = withLimits({ messageCharacters: 1_000, blockSegments: 4, readAhead: 2 })
+      const cluster = yield* TestCluster.start(sharded.layer, { settings })
+      yield* atRate(21, "10 millis", (msg) => send(cluster, "n0", msg === 0 ? "x".repeat(1_000) : msg))
+      yield* pass("1 second")
+      for (const number of Array.range(9, 19)) {
+        assert.isTrue(cluster.stores["lin-kv"].values.delete(`"segment ${number} of n0"`))
+      }
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* poll(cluster, "n0", 19), [
+        [19, 19],
+        [20, 20]
+      ])
+    })
+  )
+
+  it.effect("sends a long record once on each slow link: to the store, in a replay, and in a poll", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { speed: 100_000 })
+      const msg = "x".repeat(90_000)
+      assert.isEmpty(failures(yield* atOnce([send(cluster, "n0", msg)])))
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* poll(cluster, "n1"), [[0, msg]])
+      // A create carries its value twice.
+      assert.isBelow(charactersOf(cluster.sent), 4.5 * msg.length)
+    })
+  )
+})
+
+describe("a log of `cas`", () => {
+  it.effect("continues in the next segment once a segment is as long as a message", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(cas.layer, { settings: withLimits({ messageCharacters: 1_000 }) })
+      const msg = "x".repeat(600)
+      const replies = yield* atRate(5, "10 millis", (index) => send(cluster, `n${index % 2}`, msg))
+      const offsets = replies.map(({ offset }) => offset)
+      assert.deepStrictEqual(offsets, [0, 1, 64, 65, 128])
+      const polled: Array<number> = []
+      for (let found = yield* poll(cluster, "n1"); found.length > 0;) {
+        polled.push(...found.map(([offset]) => offset))
+        found = yield* poll(cluster, "n1", polled.at(-1)! + 1)
+      }
+      assert.deepStrictEqual(polled, offsets)
+    })
+  )
+})
+
+describe("the owner of a replicated log", () => {
+  it.effect.each(["n0", "n1"])("refuses no send if its peer has nothing to send: %s", (owner) =>
+    Effect.gen(function* () {
+      const settings = withLimits({ unconfirmedRecords: 40 })
+      const cluster = yield* TestCluster.start(replicated.layer, { latency: "10 millis", settings })
+      yield* pass("1 second")
+      const request = { type: "send", key: keyOf(owner, cluster.nodeIds), msg: 0 }
+      assert.isEmpty(failures(yield* atRate(150, "10 millis", () => cluster.node(owner).ask(request))))
+    })
+  )
+})
