@@ -10,7 +10,8 @@
  * A busy node creates a segment in every round trip, so a node that reads first would always be too late. After a lost
  * race a node therefore _leaps_: it creates its segment at a later number, and empty segments before it. The log ends
  * at the first missing number, so a segment counts only once all earlier ones exist. If one of them has the same send,
- * the replay skips the later copy.
+ * the replay skips the later copy. A node other than the owner leaps only after a second lost race: by then an owner
+ * that is merely slow has stored the same sends, and need not be disturbed.
  *
  * A store that was away may have lost its last segments. A node that still counted them would append after a gap, where
  * every replay stops. So a node's copy is valid for one connection, and is then replaced by a full replay.
@@ -54,7 +55,10 @@ export interface SegmentStore {
 }
 
 /** Opens the log of this name. Nothing is replayed yet. */
-export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return<SegmentStore, never, Node | LinKv> {
+export const make = Effect.fnUntraced(function* (
+  name: string,
+  { isOwn }: { readonly isOwn: boolean }
+): Effect.fn.Return<SegmentStore, never, Node | LinKv> {
   const limits = yield* NodeLimits
   const { blockSegments: blockSize, readAhead } = limits
   const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment })
@@ -127,6 +131,8 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
     return wereFree
   })
 
+  const leapAfter = (lost: number): number => Math.min(2 ** Math.max(0, isOwn ? lost : lost - 1) - 1, readAhead)
+
   const store: SegmentStore["store"] = Effect.fnUntraced(function* (sends, commits, { mustSeeEnd }) {
     // There is no delay between attempts, because the other node would be faster again after one.
     for (let lost = 0; ;) {
@@ -138,7 +144,7 @@ export const make = Effect.fnUntraced(function* (name: string): Effect.fn.Return
       const segment = Segment.next(known.state, yield* nextId, sends, commits)
       if (Option.isNone(segment)) {
         yield* mustSeeEnd && lost === 0 ? replay(known, fromEnd) : Effect.void
-      } else if (!(yield* tryAppend(known, segment.value, Math.min(2 ** lost - 1, readAhead)))) {
+      } else if (!(yield* tryAppend(known, segment.value, leapAfter(lost)))) {
         lost += 1
         continue
       }

@@ -32,6 +32,8 @@ export interface Log {
   readonly items: Array<Schema.Json>
   /** The estimated length of the items from `start` to `count`. */
   characters: number
+  /** The estimated length of the items that have arrived early since the log last had no gap. */
+  earlyCharacters: number
 }
 
 /** Counts of items, in the order of `Logs.all`. Counts that are missing at the end are 0. */
@@ -70,7 +72,17 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): number => 
     return known
   }
   const position =
-    all.push({ node, incarnation, count: 0, start: 0, pushed: 0, stable: 0, items: [], characters: 0 }) - 1
+    all.push({
+      node,
+      incarnation,
+      count: 0,
+      start: 0,
+      pushed: 0,
+      stable: 0,
+      items: [],
+      characters: 0,
+      earlyCharacters: 0
+    }) - 1
   positions.set(name, position)
   logs.view = undefined
   if (newest[node] === undefined || incarnation > all[newest[node]]!.incarnation) {
@@ -122,6 +134,15 @@ export const add = (
   limits: NodeLimits
 ): readonly [first: number, items: ReadonlyArray<Schema.Json>] => {
   const log = logs.all[position]!
+  if (log.items.length === log.count - log.start) {
+    log.earlyCharacters = 0
+  }
+  if (first > log.count) {
+    if (limits.isReached("retainedCharacters", log.earlyCharacters)) {
+      return [log.count, []]
+    }
+    log.earlyCharacters += MessageBudget.lengthOf(items)
+  }
   for (const [index, item] of items.entries()) {
     const seq = first + index
     if (seq >= log.count && !limits.isReached("earlyItems", seq - log.count)) {

@@ -66,7 +66,7 @@ const sizes = {
   gossipParts: 10,
   /** The items of one log that a replica keeps for its peers, if snapshots can replace them. */
   retainedItems: 100_000,
-  /** The characters of those items. */
+  /** The characters of those items, and likewise of the items that have arrived after a gap. */
   retainedCharacters: 64 << 20,
   /** How far after a gap the items of a log are kept. Items further ahead are requested again. */
   earlyItems: 10_000,

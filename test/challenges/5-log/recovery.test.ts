@@ -67,6 +67,16 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect("does not disturb an owner that is only far away, although the other node falls back", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "550 millis" })
+      assert.isEmpty(failures(yield* atRate(100, "90 millis", (msg) => send(cluster, `n${msg % 2}`, msg))))
+      assert.isNotEmpty(cluster.sent.filter(({ body, src }) => src === "n1" && body.type === "cas"))
+      // The name of a segment begins with the node that has written it.
+      assert.notInclude(JSON.stringify([...cluster.stores["lin-kv"].values.values()]), `"name":"n1`)
+    })
+  )
+
   it.effect("is replayed from the blocks that follow a block which was too long", () =>
     Effect.gen(function* () {
       const settings = withLimits({ messageCharacters: 1_000, blockSegments: 4, readAhead: 2 })

@@ -9,6 +9,7 @@ import type { Sizes } from "../../../src/services/shared/NodeLimits.ts"
 import { atOnce, atRate, charactersOf, withLimits } from "../load.ts"
 import { pass } from "../settle.ts"
 import * as TestCluster from "../TestCluster.ts"
+import * as OneReplica from "./OneReplica.ts"
 
 const Add = Rpc.make("add", { request: { value: Schema.String } })
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
@@ -79,6 +80,19 @@ describe("replication on slow links", () => {
       yield* pass("8 seconds")
       assert.strictEqual(yield* cluster.count("n1"), 20)
       assert.isBelow(cluster.valuesSentTo("n1"), 23)
+    })
+  )
+
+  it.effect("limits the length of the items that it keeps after a gap", () =>
+    Effect.gen(function* () {
+      const { logs, retained, send } = yield* OneReplica.start().pipe(
+        Effect.provide(withLimits({ retainedCharacters: 50 }))
+      )
+      for (const first of Array.range(1, 20)) {
+        yield* send("n0", { logs, have: [21, 0, 0], runs: [[0, first, [first]]] })
+      }
+      // A list of one number counts as 11 characters.
+      assert.strictEqual(yield* retained, 5)
     })
   )
 

@@ -182,7 +182,7 @@ export const make = ({
         actions: undefined,
         now: undefined,
         flushedView: undefined,
-        logs: [replica.logs.all, replica.logs.reported],
+        logs: [replica.logs.all.map((log) => ({ ...log, earlyCharacters: undefined })), replica.logs.reported],
         random: undefined,
         settings: undefined,
         armed: [...replica.armed].toSorted(),
