@@ -44,6 +44,17 @@ const templates: Plugin = {
   }
 }
 
+/** Adds the C sources of the library that runs processes in simulated time. */
+const native: Plugin = {
+  name: "native",
+  generateBundle() {
+    const folder = join(import.meta.dirname, "workbench/world/guests/lockstep/native")
+    for (const name of readdirSync(folder)) {
+      this.emitFile({ type: "asset", fileName: join("native", name), source: readFileSync(join(folder, name)) })
+    }
+  }
+}
+
 const target = { target: "node20" } as const
 
 /**
@@ -72,7 +83,7 @@ const node: Plugin = {
 export default defineConfig({
   input: { glomers: "workbench/cli/main.ts" },
   platform: "node",
-  plugins: [node, reportPage, templates],
+  plugins: [node, reportPage, templates, native],
   transform: { ...target, define },
   output: {
     dir: "dist",

@@ -266,7 +266,8 @@ export const ticking = (read: () => bigint): (() => bigint) => {
 export const splitLines = (take: (line: string) => void): ((text: string) => void) & { rest(): string } => {
   let rest = ""
   const write = (text: string) => {
-    const lines = (rest + text).split("\n")
+    const lines = text.split("\n")
+    lines[0] = rest + lines[0]
     rest = lines.pop()!
     for (const line of lines) {
       take(line)

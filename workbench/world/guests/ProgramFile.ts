@@ -1,6 +1,6 @@
 /**
  * Loads a program from its file, for nodes that run it in simulated time: WebAssembly for WASI, a module in JavaScript
- * or TypeScript, or a script in Ruby.
+ * or TypeScript, a script in Ruby, or on Linux any other script or dynamically linked program.
  *
  * A program is loaded before time begins, so this reads files with Node's own functions.
  */
@@ -11,9 +11,12 @@ import { createRequire } from "node:module"
 import { dirname, resolve } from "node:path"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { failureOf, type NodeFailed } from "../hosts/NodeHost.ts"
-import { headOf, isScript, misuse, notPortable } from "../hosts/ProgramAdvice.ts"
+import { headOf, isScript, misuse } from "../hosts/ProgramAdvice.ts"
 import type { Program } from "./Guest.ts"
 import * as JavaScript from "./JavaScript.ts"
+import * as Executable from "./lockstep/Executable.ts"
+import * as Library from "./lockstep/Library.ts"
+import * as LockStep from "./lockstep/LockStep.ts"
 import * as Ruby from "./Ruby.ts"
 import * as Wasi from "./Wasi.ts"
 
@@ -40,6 +43,19 @@ export const kindOf = (file: string): "webassembly" | "javascript" | "ruby" | "o
   return interpreter === "ruby" || file.endsWith(".rb") ? "ruby" : "other"
 }
 
+/** Whether simulated nodes of a program are real processes, see `LockStep`. Ruby prefers WebAssembly. */
+export const runsInLockStep = (file: string): boolean => {
+  const kind = kindOf(file)
+  return kind === "other" || (kind === "ruby" && rubyInterpreter(file) === undefined)
+}
+
+/** Whether a program could run in lock step on this machine. Unlike {@link check}, this compiles nothing. */
+export const fitsLockStep = (file: string): boolean => runsInLockStep(file) && problemOf(file) === undefined
+
+/** Whether programs in lock step have the same addresses in every run on this machine. */
+export const fixesAddresses = (): boolean =>
+  Result.match(Library.load(), { onSuccess: Library.fixesAddresses, onFailure: () => false })
+
 /** Loads the program. Fails like a node that cannot be started. */
 export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Program, NodeFailed> =>
   Effect.mapError(load(program, args), ({ message }) =>
@@ -48,6 +64,9 @@ export const start = ({ args = [], program }: ProgramFile): Effect.Effect<Progra
 
 const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<string>) {
   yield* check(file)
+  if (runsInLockStep(file)) {
+    return LockStep.program(yield* libraryFor(file), [Executable.locate(file), ...args])
+  }
   const kind = kindOf(file)
   if (kind === "javascript") {
     const message = `${file} needs Node.js started with ${JavaScript.flags.join(" ")}, in Vitest with test.execArgv`
@@ -60,6 +79,12 @@ const load = Effect.fnUntraced(function* (file: string, args: ReadonlyArray<stri
   const problem = Wasi.problemOf(module)
   return problem === undefined ? Wasi.program(module, args) : yield* new NotSimulated({ message: `${file} ${problem}` })
 })
+
+const libraryFor = (file: string): Effect.Effect<Library.Library, NotSimulated> =>
+  Effect.mapError(
+    Effect.fromResult(Library.load()),
+    (problem) => new NotSimulated({ message: `${file} cannot run in simulated time, as that ${problem}` })
+  )
 
 /** Compiles WebAssembly once per process, and again when the file has changed. */
 const compile = Effect.fnUntraced(function* (file: string) {
@@ -80,7 +105,10 @@ const compiled = new Map<string, { readonly mtimeMs: number; readonly module: We
 export const check = (file: string): Effect.Effect<void, NotSimulated> =>
   Effect.suspend(() => {
     const message = problemOf(file)
-    return message === undefined ? Effect.void : new NotSimulated({ message })
+    if (message !== undefined) {
+      return new NotSimulated({ message })
+    }
+    return runsInLockStep(file) ? Effect.asVoid(libraryFor(file)) : Effect.void
   })
 
 const problemOf = (file: string): string | undefined => {
@@ -88,16 +116,16 @@ const problemOf = (file: string): string | undefined => {
   if (misused !== undefined) {
     return misused
   }
-  const info = statSync(file, { throwIfNoEntry: false })
+  const info = statSync(runsInLockStep(file) ? Executable.locate(file) : file, { throwIfNoEntry: false })
   if (info?.isFile() !== true) {
     return info?.isDirectory() ? `${file}: is a folder, expected the program in it` : `${file}: there is no such file`
   }
   const kind = kindOf(file)
-  if (kind === "other") {
-    return notPortable(file)
-  }
-  if (kind === "ruby" && rubyInterpreter(file) === undefined) {
-    return `${file} needs Ruby's interpreter in WebAssembly to run in simulated time: npm install ${rubyPackages[0]}`
+  if (runsInLockStep(file)) {
+    const problem = Executable.problemOf(file)
+    return problem !== undefined && kind === "ruby"
+      ? `${problem}; Ruby without threads also runs in WebAssembly: npm install ${rubyPackages[0]}`
+      : problem
   }
   return kind !== "javascript" && !Wasi.isSupported
     ? `${file} needs Node.js 24.20 or later, or --experimental-wasm-jspi on 24, to suspend WebAssembly; this is ${process.version}`
@@ -118,7 +146,8 @@ const rubyInterpreter = (file: string): string | undefined => {
 
 /** A digest of the program in a file, and for a script of all files that it imports by a relative path. */
 export const digest = (file: string): string => {
-  const parts = kindOf(file) === "ruby" ? [Ruby.bundle(file)] : Array.from(partsOf(file), (part) => readFileSync(part))
+  const path = Executable.locate(file)
+  const parts = kindOf(path) === "ruby" ? [Ruby.bundle(path)] : Array.from(partsOf(path), (part) => readFileSync(part))
   return parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest("hex")
 }
 

@@ -24,6 +24,12 @@ export class NodeFailed extends Schema.TaggedError<NodeFailed>()("NodeFailed", {
 export const failureOf = (node: NodeId, text: string, log: ReadonlyArray<string>): NodeFailed =>
   new NodeFailed({ node, text, log: log.slice(-20) })
 
+/** Part of the error of a simulated node that never ends its turn. */
+export const timeStandsStill = "and time stands still meanwhile"
+
+/** Whether a node failed because it never ended its turn, which takes seconds to find out. */
+export const isStuck = ({ text }: NodeFailed): boolean => text.includes(timeStandsStill)
+
 /** The last lines that a node logged, under a heading. Empty if it logged nothing. */
 export const lastLines = (log: ReadonlyArray<string>): ReadonlyArray<string> =>
   log.length === 0 ? [] : ["Its last lines on stderr:", ...log.map((line) => `  ${line}`)]
@@ -98,7 +104,18 @@ export const keepLast = (log: Array<string>) => (line: string) => {
 export const withoutColours = (text: string): string => text.replaceAll(/\u001b\[[\d;:]*m/g, "")
 
 const keptLines = 1000
-export const keptLength = 4000
+const keptLength = 4000
+
+/** Truncates lines to {@link keptLength}, since a line that never ends would fill the memory. */
+export const makeShortener = (): ((text: string) => string) => {
+  let length = 0
+  return (text) => {
+    const lines = text.split("\n")
+    const shortened = lines.map((line, index) => line.slice(0, Math.max(0, keptLength - (index === 0 ? length : 0))))
+    length = (lines.length === 1 ? length : 0) + lines.at(-1)!.length
+    return shortened.join("\n")
+  }
+}
 
 /** The distributions of stalls and of the times between them: uniform from zero to twice the mean, or constant. */
 export const jitterDistributions = ["uniform", "constant"] as const

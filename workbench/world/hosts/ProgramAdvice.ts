@@ -75,18 +75,30 @@ const compilers = [
 /** ELF, Mach-O for one processor and for several, and Windows' PE. */
 const nativeFormats = ["\x7fELF", "\xcf\xfa\xed\xfe", "\xca\xfe\xba\xbe", "MZ"]
 
-/** Why a file that is neither WebAssembly nor a known script cannot run in simulated time. */
-export const notPortable = (file: string): string => {
-  const head = headOf(file)
-  if (!nativeFormats.some((magic) => head.startsWith(magic))) {
-    return (
-      `${file} cannot run in simulated time, as it is not WebAssembly, JavaScript, TypeScript or Ruby; ` +
-      "without --simulated it runs as processes"
-    )
+/** The compiler that has built a native program. */
+const compilerOf = (file: string) => {
+  const bytes = isNative(file) ? readFileSync(file) : undefined
+  return compilers.find(({ marks }) => marks.some((mark) => bytes?.includes(mark, 0, "latin1")))
+}
+
+const isNative = (file: string): boolean => nativeFormats.some((magic) => headOf(file).startsWith(magic))
+
+/** Go's runtime calls the kernel by itself, so no library can simulate it. */
+export const isGo = (file: string): boolean => compilerOf(file)?.language === "Go"
+
+/** How to build a native program as WebAssembly instead; undefined if its language is unknown. */
+export const webAssemblyAdvice = (file: string): string | undefined => {
+  const compiler = compilerOf(file)
+  return compiler && `build it as WebAssembly if it has no threads (${compiler.command})`
+}
+
+/** Why a file that is neither a script nor a suitable program for Linux cannot run in simulated time. */
+export const notPortable = (bin: string, file: string): string => {
+  if (!isNative(file)) {
+    return `${bin} cannot run in simulated time, as it is neither a program nor a script that begins with #!`
   }
-  const bytes = readFileSync(file)
-  const found = compilers.find(({ marks }) => marks.some((mark) => bytes.includes(mark, 0, "latin1")))
+  const found = compilerOf(file)
   return found === undefined
-    ? `${file} is built for this machine; simulated time needs WebAssembly for WASI, which Go, Rust, C and Zig compile to`
-    : `${file} is built from ${found.language} for this machine; simulated time needs WebAssembly: ${found.command}`
+    ? `${bin} is built for this machine; simulated time needs WebAssembly for WASI, which Go, Rust, C and Zig compile to`
+    : `${bin} is built from ${found.language} for this machine; simulated time needs WebAssembly: ${found.command}`
 }

@@ -36,11 +36,11 @@ describe("a program's file", () => {
   it.effect.each([
     ["\x7fELF…\xff Go buildinf:…", /is built from Go .*: GOOS=wasip1 GOARCH=wasm go build -o node\.wasm \.$/],
     ["\xcf\xfa\xed\xfe…/rustc/9fc6b4312/library…", /is built from Rust .*: cargo build .* --target wasm32-wasip1$/],
-    ["\x7fELF…GCC: (Debian)…/usr/src/rustc-1.63.0/library…", /is built from Rust .*: cargo build/],
+    ["MZ…GCC: (Debian)…/usr/src/rustc-1.63.0/library…", /is built from Rust .*: cargo build/],
     ["MZ…GCC: (GNU) 14.2.0…", /is built from C or C\+\+ .*: clang --target=wasm32-wasip1/],
-    ["\x7fELF…", /is built for this machine; .*, which Go, Rust, C and Zig compile to$/],
-    ["#!/usr/bin/python3\n", /cannot run in simulated time, .* Ruby; without --simulated it runs as processes$/]
-  ] as const)("that is a native binary gets advice on building for simulated time: %j", ([content, message]) =>
+    ["MZ…", /is built for this machine; .*, which Go, Rust, C and Zig compile to$/],
+    ["print()\n", /cannot run in simulated time, as it is neither a program nor a script that begins with #!$/]
+  ] as const)("that cannot run in lock step gets advice on building for simulated time: %j", ([content, message]) =>
     Effect.gen(function* () {
       const problem = yield* Effect.flip(ProgramFile.check(file("program", content)))
       assert.match(problem.message, message)

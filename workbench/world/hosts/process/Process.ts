@@ -36,7 +36,7 @@ import {
   failureOf,
   initFirst,
   keepLast,
-  keptLength,
+  makeShortener,
   type NodeFailed,
   type NodeHost,
   withoutColours
@@ -377,14 +377,3 @@ export const eachLine = (
     Stream.runForEachArray(take),
     Effect.ignore
   )
-
-/** Truncates lines to {@link keptLength}, since a line that never ends would fill the memory. */
-const makeShortener = (): ((text: string) => string) => {
-  let length = 0
-  return (text) => {
-    const lines = text.split("\n")
-    const shortened = lines.map((line, index) => line.slice(0, Math.max(0, keptLength - (index === 0 ? length : 0))))
-    length = (lines.length === 1 ? length : 0) + lines.at(-1)!.length
-    return shortened.join("\n")
-  }
-}

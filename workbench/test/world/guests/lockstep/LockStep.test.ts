@@ -1,0 +1,35 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { fixture, hasLockStep, makeFolder, processesWith, python, repeats, test, until } from "./probes.ts"
+
+const { folder, write } = makeFolder()
+
+describe.skipIf(!hasLockStep)("processes in lock step", () => {
+  it.effect("send the same messages each time, although they use threads, clocks and chance", () =>
+    Effect.gen(function* () {
+      const ids = yield* repeats(python("threads"))
+      const traces = ids.map((id) => JSON.parse(id)[2])
+      assert.isAbove(new Set(traces.map(([order]) => order.join())).size, 1, "the order of threads varies")
+      assert.closeTo(traces[0][1][0], Date.UTC(2026, 0, 1) / 1000, 5, "the clock is the simulator's")
+      assert.notDeepEqual(yield* repeats(python("threads"), { seed: "2" }), ids)
+    })
+  )
+
+  it.effect.each([
+    { feature: "raise", problem: /^n\d exited with code 1, expected it to run until the test is over$/ },
+    { feature: "timer", problem: /^n\d called setitimer, whose timer would run in real time; .* without --simulated$/ },
+    { feature: "child", problem: /^n\d started a child process, which would run in real time; .* without --simulated$/ }
+  ])("end the test with the reason: $feature", ({ feature, problem }) =>
+    Effect.gen(function* () {
+      assert.match((yield* Effect.flip(test(python(feature)))).message, problem)
+    })
+  )
+
+  it.effect("may be started by a script that runs other commands first, and end with it", () =>
+    Effect.gen(function* () {
+      const program = write("start", `#!/bin/sh\nfeature=$(echo plain | cat)\n${fixture("probe.py")} $feature $1\n`)
+      yield* repeats({ program, args: [folder] })
+      yield* until(() => processesWith(folder).length === 0)
+    })
+  )
+})

@@ -1,0 +1,90 @@
+/* Takes turns with the simulator. ../Connection.ts describes frames and reports. */
+#include "lockstep.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+Nanos now, wallAhead;
+pid_t simulatedPid;
+bool hasEndedTurn;
+
+/* The input that is not in the pipe of stdin yet. */
+static char *unfed;
+static size_t unfedLength;
+
+/*
+ * Begins the first turn. This runs in every program on the way to the node, such as a shell, and before the
+ * constructors of other libraries. Even the C library has not set `environ` yet.
+ */
+__attribute__((constructor)) static void begin(int argc UNUSED, char **argv UNUSED, char **environment) {
+  Nanos wall = 0;
+  uint64_t seed = 0;
+  for (char **entry = environment; *entry; entry++) {
+    sscanf(*entry, "GLOMERS_START=%" SCNd64 " %" SCNd64 " %" SCNu64 " %d", &now, &wall, &seed, &simulatedPid);
+  }
+  wallAhead = wall - now;
+  seedChance(seed);
+  adoptMainThread();
+  adoptStandardStreams();
+}
+
+static bool hasUnread(int pipe) {
+  int count = 0;
+  ioctl(pipe, FIONREAD, &count);
+  return count > 0;
+}
+
+static void report(const char *line) {
+  if (REAL(write)(CONTROL, line, strlen(line)) < 0) _exit(1);
+}
+
+/* Reads a part of a frame. The process ends if the simulator is gone. */
+static void receive(void *buffer, size_t length) {
+  for (size_t done = 0; done < length;) {
+    ssize_t count = REAL(read)(CONTROL, (char *)buffer + done, length - done);
+    if (count > 0) done += count;
+    else if (count == 0 || errno != EINTR) _exit(1);
+  }
+}
+
+void endTurn(Nanos deadline) {
+  static pid_t realPid;
+  if (!hasEndedTurn) realPid = REAL(getpid)();
+  hasEndedTurn = true;
+
+  char line[64];
+  Nanos delay = deadline == NEVER ? -1 : deadline - now;
+  snprintf(line, sizeof line, "wait %d %" PRId64 " %d %d\n", realPid, delay, hasUnread(OUTPUT), hasUnread(ERRORS));
+  report(line);
+
+  struct {
+    int64_t monotonic, wall, inputLength;
+  } header;
+  receive(&header, sizeof header);
+  now = header.monotonic;
+  wallAhead = header.wall - now;
+  if (header.inputLength > 0) {
+    unfed = realloc(unfed, unfedLength + header.inputLength);
+    if (!unfed) abort();
+    receive(unfed + unfedLength, header.inputLength);
+    unfedLength += header.inputLength;
+  }
+}
+
+void feedInput(void) {
+  ssize_t count = unfedLength > 0 ? REAL(write)(FEED, unfed, unfedLength) : 0;
+  if (count > 0) {
+    unfedLength -= count;
+    memmove(unfed, unfed + count, unfedLength);
+  }
+}
+
+void refuse(const char *call) {
+  char line[64];
+  snprintf(line, sizeof line, "refuse %s\n", call);
+  report(line);
+  for (char ignored;;) receive(&ignored, 1);
+}
