@@ -14,7 +14,7 @@ export const programFlags = {
     ),
     Flag.optional
   ),
-  simulated: CommonFlags.toggle("simulated", "Run a JavaScript, TypeScript or Ruby program in simulated time")
+  simulated: CommonFlags.toggle("simulated", "Run a script, or a program for Linux, in simulated time")
 }
 
 /** The flags for a command that accepts several programs. */
@@ -57,12 +57,15 @@ export const nodesOf = Effect.fnUntraced(function* (
 export const suggestSimulation = Effect.fnUntraced(function* ({ bin, simulated }: ProgramFlags) {
   if (Option.isSome(bin) && !simulated) {
     const { check, kindOf } = yield* loadProgramFile
-    const isRunnable = Exit.isSuccess(yield* Effect.exit(check(bin.value)))
-    yield* isRunnable && kindOf(bin.value) === "javascript"
+    yield* kindOf(bin.value) === "javascript" && Exit.isSuccess(yield* Effect.exit(check(bin.value)))
       ? Console.error(`glomers: ${bin.value} runs as processes, in real time; --simulated runs it in simulated time`)
       : Effect.void
   }
 })
+
+/** Whether a program can run unchanged in simulated time, as processes in lock step. */
+export const fitsLockStep = (bin: string): Effect.Effect<boolean> =>
+  Effect.map(loadProgramFile, (ProgramFile) => ProgramFile.fitsLockStep(bin))
 
 /** The flags that produce these nodes, without the arguments of the program. */
 export const flagsOf = ({ bin, kind }: ProgramNodes): ReadonlyArray<string> =>

@@ -10,6 +10,7 @@ import * as Files from "../../../src/services/storage/Files.ts"
  * - `shrink`: whether to search for the smallest run that fails in the same way.
  * - `logStderr`, `logNetSend`, `logNetRecv`: whether to print the logs of nodes, and messages, on stderr.
  * - `reached`: whether to report the states that nodes reached, for a guided search.
+ * - `original`: the path of the stored run that is replayed, if any.
  * - `otlp`: the collector that gets the messages as a trace, if any.
  */
 export const Output = Schema.Struct({
@@ -20,6 +21,7 @@ export const Output = Schema.Struct({
   logNetSend: Schema.optionalKey(Schema.Boolean),
   logNetRecv: Schema.optionalKey(Schema.Boolean),
   reached: Schema.optionalKey(Schema.Boolean),
+  original: Schema.optionalKey(Schema.String),
   otlp: Schema.optionalKey(Schema.String)
 })
 export interface Output extends Schema.Schema.Type<typeof Output> {}

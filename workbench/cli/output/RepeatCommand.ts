@@ -32,6 +32,17 @@ export const search = Effect.fnUntraced(function* (plan: TestPlan) {
   return quoted([...program(path, process.cwd()), ...words])
 })
 
+/** The line that suggests simulated time after a failure of processes; empty unless they can run in lock step. */
+export const simulation = Effect.fnUntraced(function* (plan: TestPlan) {
+  if (plan.nodes.kind !== "process" || !(yield* ProgramFlags.fitsLockStep(plan.nodes.bin))) {
+    return ""
+  }
+  const path = yield* Path.Path
+  const typed = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
+  const words = commandLine([...(yield* argumentsOf(plan)), "--simulated", ...outOf(typed)], plan)
+  return `In simulated time, failures repeat and are shrunk: ${quoted([...program(path, process.cwd()), ...words])}`
+})
+
 const outOf = (typed: ReadonlyArray<string>): ReadonlyArray<string> =>
   (Arguments.values(typed).get("--out")?.slice(-1) ?? []).flatMap((folder) => ["--out", folder])
 

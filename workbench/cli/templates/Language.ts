@@ -12,11 +12,10 @@ export type Initial = "list" | "object" | "number"
 export interface Language {
   /** The command that runs the node's own tests. */
   readonly test: string
-  /**
-   * The commands that build the node and run a challenge in simulated time, given the start of its test command. Absent
-   * for languages that run as processes only.
-   */
-  readonly simulated?: (test: string) => ReadonlyArray<string>
+  /** The commands that build the node and run a challenge in simulated time, given the start of its test command. */
+  readonly simulated: (test: string) => ReadonlyArray<string>
+  /** Whether those commands work only on Linux. */
+  readonly needsLinux?: boolean
   /** The command that builds the program, if it has to be built. */
   readonly build?: string
   readonly bin: string
@@ -29,6 +28,9 @@ export interface Language {
   /** The text between two handlers. */
   readonly separator?: string
 }
+
+// `--watch` watches the script that starts the classes.
+const buildJava = "javac -d classes *.java && touch node"
 
 /** The languages by their names for `--lang`, which are also the names of their folders. */
 export const languages = {
@@ -53,6 +55,8 @@ export const languages = {
   },
   python: {
     test: "python3 -m unittest",
+    simulated: (test) => [`${test} --bin ./node.py --simulated # needs Linux and a C compiler`],
+    needsLinux: true,
     bin: "./node.py",
     handlers: "node.py",
     reply: (field) => (field === undefined ? "{}" : `{"${field[0]}": ${json[field[1]]}}`)
@@ -73,7 +77,8 @@ export const languages = {
     simulated: (test) => [
       "rustup target add wasm32-wasip1 # once",
       "cargo build --release --target wasm32-wasip1",
-      `${test} --bin target/wasm32-wasip1/release/node.wasm`
+      `${test} --bin target/wasm32-wasip1/release/node.wasm`,
+      "# With threads or Tokio, on Linux: cargo build --release, then --bin target/release/node --simulated"
     ],
     build: "cargo build --release",
     bin: "target/release/node",
@@ -82,15 +87,19 @@ export const languages = {
   },
   ruby: {
     test: "ruby test_node.rb",
-    simulated: (test) => ["npm install @ruby/3.4-wasm-wasi # once", `${test} --bin ./node.rb --simulated`],
+    simulated: (test) => [
+      "npm install @ruby/3.4-wasm-wasi # once; optional on Linux",
+      `${test} --bin ./node.rb --simulated`
+    ],
     bin: "./node.rb",
     handlers: "node.rb",
     reply: (field) => (field === undefined ? "{}" : `{ ${field[0]}: ${json[field[1]]} }`)
   },
   java: {
     test: "javac -d classes *.java && java -cp classes MainTest",
-    // `--watch` watches the script that starts the classes.
-    build: "javac -d classes *.java && touch node",
+    simulated: (test) => [buildJava, `${test} --bin ./node --simulated # needs Linux and a C compiler`],
+    needsLinux: true,
+    build: buildJava,
     bin: "./node",
     handlers: "Main.java",
     reply: (field) => (field === undefined ? "Map.of()" : `Map.of("${field[0]}", ${java[field[1]]})`)

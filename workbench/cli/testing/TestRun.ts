@@ -10,13 +10,14 @@ import * as ReportTable from "../../plan/ReportTable.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import { RunFailed } from "../../plan/TestReport.ts"
-import { NodeFailed } from "../../world/hosts/NodeHost.ts"
+import { isStuck, NodeFailed } from "../../world/hosts/NodeHost.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
 import type { Progress, TestRecord } from "../../run/TestProgram.ts"
 import { reached } from "../../search/Guide.ts"
 import type { Output } from "../output/Output.ts"
 import * as ProgressLine from "../output/ProgressLine.ts"
 import * as Computation from "../process/Computation.ts"
+import * as Repetition from "./Repetition.ts"
 import { withPrograms } from "./withPrograms.ts"
 
 /**
@@ -51,6 +52,7 @@ export const run = Effect.fn("TestRun.run")(
       const { send } = yield* Effect.promise(() => import("../output/Otlp.ts"))
       yield* send(output.otlp, ReportTable.title(report), record.journal)
     }
+    const repeats = yield* Repetition.check(plan, { record, report }, output)
     if (output.keep === "invalid" && report.valid) {
       yield* begun === undefined ? Effect.void : RunFolder.removeFolder(begun)
       return report
@@ -69,7 +71,7 @@ export const run = Effect.fn("TestRun.run")(
       )
     })
     const smallest =
-      !output.shrink || nodes.kind === "cluster"
+      !output.shrink || !repeats || nodes.kind === "cluster"
         ? undefined
         : yield* findSmallest(plan, report, record, {
             onSmaller: (smaller) => void (soFar = smaller),
@@ -85,7 +87,7 @@ export const run = Effect.fn("TestRun.run")(
   },
   (effect, plan) =>
     Effect.mapError(effect, (error) =>
-      error instanceof NodeFailed ? RunFailed.because(plan, error) : CannotRun.because(error)
+      error instanceof NodeFailed ? RunFailed.because(plan, error, isStuck(error)) : CannotRun.because(error)
     )
 )
 

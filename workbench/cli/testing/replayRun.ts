@@ -23,7 +23,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
     return yield* cannotRun("tests of a cluster are not shrunk: see glomers replay")
   }
   yield* prepareFolder(out)
-  const output = { directory: out, keep: "all", shrink } as const
+  const output = { directory: out, keep: "all", shrink, original: run } as const
   // Runs of processes are not repeatable, so it may take several runs until one fails again.
   const times = shrink && plan.nodes.kind === "process" ? 10 : 1
   const again = runAndPrint(Array.replicate(plan, times), output, { json, untilInvalid: true })

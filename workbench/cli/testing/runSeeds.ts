@@ -96,7 +96,12 @@ export const runSeeds = Effect.fnUntraced(function* (
       (plan) => plan.options.changePoints !== undefined && isAnyJudged(soFar(plan).tally)
     )
     const lines = [...totals(done, total, seconds), ...(yield* confidence(done))]
-    yield* Console.log([...lines, ...(hasPriorities ? [Tally.withoutLatencies] : [])].join("\n"))
+    const failed = [...done.values()].find(({ invalid }) => invalid !== undefined)?.invalid
+    const notes = [
+      hasPriorities ? Tally.withoutLatencies : "",
+      failed === undefined ? "" : yield* RepeatCommand.simulation(failed)
+    ]
+    yield* Console.log([...lines, ...notes.filter((note) => note !== "")].join("\n"))
   }
   for (const [subject, { tally }] of done) {
     const left = size([seeds]) - tally.runs

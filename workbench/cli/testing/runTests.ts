@@ -124,6 +124,8 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     !isSingle && RunOutcome.isJudged(outcome) && FailureText.isOnlyIdle(outcome)
   /** Whether the details of a run have named its folder. */
   let isNamed = false
+  /** The first plan whose run was judged and is not valid. */
+  let failed: TestPlan | undefined
   for (const plan of plans) {
     // The threads of a pool have no connection to a cluster, so the whole command moves, and still ends its faults.
     if (plan.nodes.kind === "cluster" && Heap.mayRunOutIn(plan)) {
@@ -145,6 +147,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
       yield* Console.log(json ? text : `${isSingle && folder !== undefined ? namedOnce(text, folder, latest) : text}\n`)
     }
     outcomes.push(outcome)
+    failed ??= RunOutcome.isJudged(outcome) && !outcome.valid ? plan : undefined
     if ((untilInvalid && !RunOutcome.isValid(outcome)) || RunOutcome.isBlocked(outcome)) {
       break
     }
@@ -161,7 +164,8 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
         : "",
       whereStored(outcomes, { directory: output.directory, latest, isNamed }, program),
       isSingle ? "" : countLine(outcomes, first!),
-      isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : ""
+      isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : "",
+      failed === undefined ? "" : yield* RepeatCommand.simulation(failed)
     ]
     yield* Console.log(paragraphs.filter((text) => text !== "").join("\n\n"))
   }

@@ -1,4 +1,4 @@
-/** Lets plans run programs and clusters: WebAssembly and scripts in simulated time, any other program as processes. */
+/** Lets plans run programs and clusters: in simulated time, as processes, or on a NATS server. */
 import { Effect, type FileSystem, Option, type Path } from "effect"
 import type { ChildProcessSpawner } from "effect/process/ChildProcessSpawner"
 import { cannotRun } from "../../plan/CannotRun.ts"
@@ -16,7 +16,13 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   const { nodes, options } = plan
   const workload = workloads[plan.workload]
   if (nodes.kind === "guest") {
-    const { start } = yield* Effect.promise(() => import("../../world/guests/ProgramFile.ts"))
+    const { runsInLockStep, start } = yield* Effect.promise(() => import("../../world/guests/ProgramFile.ts"))
+    if (breaksDisks(options) && runsInLockStep(nodes.bin)) {
+      return yield* cannotRun(
+        `${nodes.bin} uses the real disk even in simulated time, so its disk cannot fail: ` +
+          "leave out the faults of disks, or build it as WebAssembly"
+      )
+    }
     const program = yield* start({ program: nodes.bin, args: nodes.args })
     return yield* SimulatedTest.run(program, workload, options, setting)
   }
@@ -31,6 +37,9 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   const ClusterTest = yield* Effect.promise(() => import("../../nats/ClusterTest.ts"))
   return yield* ClusterTest.run(plan, nodes, setting).pipe(Effect.provideService(Nats, nats.value))
 })
+
+const breaksDisks = ({ interventions = [], nemesis }: TestPlan["options"]): boolean =>
+  nemesis.includes("disk") || interventions.some(({ what }) => what === "fail-disk" || what === "hang-disk")
 
 /** Provides `Programs` to an effect that executes plans. */
 export const withPrograms: {

@@ -29,6 +29,7 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
     `${start} --bin ${language.bin}`
   ]
   const { simulated } = language
+  const isSimulated = language.needsLinux !== true || process.platform === "linux"
 
   const source = yield* PackageSource.of(path.join(templates, "../.."), folder)
   const files = new Map<string, string>()
@@ -37,12 +38,12 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
     files.set(name, source.fillIn(fillIn(template, language, challenge)))
   }
   const page = yield* fileSystem.readFileString(path.join(templates, "README.md"))
-  const readme = withWords(simulated === undefined ? withoutSimulation(page) : page, {
+  const readme = withWords(page, {
     ID: challenge.id,
     TITLE: challenge.title,
     SUMMARY: summary,
     TEST: language.test,
-    SIMULATED: simulated?.(test(["npx", "glomers"])).join("\n") ?? "",
+    SIMULATED: simulated(test(["npx", "glomers"])).join("\n"),
     PROCESSES: processes(test(["npx", "glomers"])).join("\n"),
     HANDLERS: language.handlers
   })
@@ -69,7 +70,7 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   }
   const steps = kept.includes(manifest)
     ? [quoted(["npm", "install", source.name, ...peers]), "npx vitest run"]
-    : (simulated ?? processes)(test(RepeatCommand.program(path, path.resolve(folder))))
+    : (isSimulated ? simulated : processes)(test(RepeatCommand.program(path, path.resolve(folder))))
   const isDone = rpcs.calls.every(({ type }) => type === WorkloadCalls.Echo.echo.type)
   const isHere = path.resolve(folder) === process.cwd()
   return yield* Console.log(
@@ -99,9 +100,6 @@ const filesIn = Effect.fnUntraced(function* (folder: string) {
     Effect.map(fileSystem.stat(path.join(folder, name)), ({ type }) => type === "File")
   )
 })
-
-/** Removes the section on simulated time, for languages that only run as processes. */
-const withoutSimulation = (readme: string): string => readme.replace(/^## In simulated time\n.*?(?=^## )/ms, "")
 
 /** Replaces placeholders, which are words in capitals. */
 const withWords = (template: string, words: { readonly [word: string]: string }): string =>

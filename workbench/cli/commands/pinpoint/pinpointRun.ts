@@ -8,6 +8,7 @@ import { mainProblem } from "../../../plan/TestReport.ts"
 import { failureOf } from "../../../search/tryFuture.ts"
 import * as TurningPoint from "../../../search/TurningPoint.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import { cpuMillisOf } from "../../../world/guests/lockstep/Usage.ts"
 import * as ProgressLine from "../../output/ProgressLine.ts"
 import { sinceThen } from "../../testing/replayRun.ts"
 import * as ThreadPool from "../../threads/ThreadPool.ts"
@@ -54,9 +55,8 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   }
 
   const beganMillis = yield* Clock.currentTimeMillis
-  // The futures run on other threads, so this is the CPU time of the whole process.
-  const beganUsage = process.cpuUsage()
-  const usedShare = () => Number.sumAll(Object.values(process.cpuUsage(beganUsage))) / (atMost * 1e6)
+  const beganCpuMillis = cpuMillisOfAll()
+  const usedShare = () => (cpuMillisOfAll() - beganCpuMillis) / (atMost * 1000)
   const print = (point: TurningPoint.TurningPoint) =>
     Console.log(json ? JSON.stringify(point) : TurningPoint.lines(point, report.smallest?.steps).join("\n"))
   let tried = 0
@@ -94,3 +94,7 @@ export const pinpointRun = Effect.fn("pinpointRun")(function* ({ atMost, json, r
   const page = yield* RunPage.make(run, name)
   yield* Option.isSome(page) ? fileSystem.writeFileString(path.join(folder, fileName), page.value) : Effect.void
 }, Effect.scoped)
+
+/** The futures run on other threads, and their nodes may be child processes. */
+const cpuMillisOfAll = (): number =>
+  Number.sumAll(Object.values(process.cpuUsage())) / 1000 + cpuMillisOf(process.pid, "children")

@@ -3,6 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { execFileSync, spawnSync } from "node:child_process"
 import { type Language, languageNames, languages } from "../../../../cli/templates/Language.ts"
+import { hasLockStep } from "../../../world/guests/lockstep/probes.ts"
 import { Bundle } from "../../Bundle.ts"
 import { temporaryDirectory } from "../../Printed.ts"
 import { buildRust, go, goEnvironment as env, rust } from "../../Toolchains.ts"
@@ -54,7 +55,10 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   }
 
   /** Writes a node and runs the commands of its README for simulated time, except for the build if there is another. */
-  const simulate = Effect.fnUntraced(function* (lang: "go" | "js" | "rust", build?: (folder: string) => void) {
+  const simulate = Effect.fnUntraced(function* (
+    lang: "go" | "java" | "js" | "python" | "rust",
+    build?: (folder: string) => void
+  ) {
     const { executable } = yield* Bundle
     const cwd = yield* temporaryDirectory
     sh(`node ${executable} init 5b --lang ${lang}`, cwd)
@@ -66,6 +70,12 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
   })
 
   it.effect("in JavaScript is valid in simulated time", () => simulate("js"))
+
+  for (const lang of ["python", "java"] as const) {
+    it.effect.skipIf(!hasLockStep || !isThere(languages[lang]))(`in ${lang} is valid in simulated time`, () =>
+      simulate(lang)
+    )
+  }
 
   it.effect.skipIf(go === undefined)("in Go is valid in simulated time, if Go is 1.21 or later", () => simulate("go"))
 
