@@ -44,6 +44,9 @@ static bool wakeReaders(void) {
   return isAnyWoken;
 }
 
+/* As on Linux, a timer may be this late. Threads whose deadlines are closer together continue in any order. */
+#define TIMER_SLACK (50 * MICROSECOND)
+
 /* A random thread that can continue. Ends turns until there is one. */
 static Thread *choose(void) {
   for (;;) {
@@ -59,7 +62,7 @@ static Thread *choose(void) {
     }
     if (chosen) return chosen;
     if (!wakeReaders()) {
-      endTurn(deadline);
+      endTurn(deadline == NEVER ? NEVER : deadline + TIMER_SLACK);
       wakeReaders();
     }
   }
