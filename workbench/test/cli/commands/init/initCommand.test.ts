@@ -44,24 +44,25 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
     })
   )
 
-  it.effect(
-    "writes a README that starts with simulated time, if the language supports it, and then covers processes",
-    () =>
-      Effect.gen(function* () {
-        const fileSystem = yield* FileSystem.FileSystem
-        const root = yield* temporaryDirectory
-        const commandsOf = Effect.fnUntraced(function* (lang: string) {
-          yield* invoke(["init", "3b", `${root}/${lang}`, "--lang", lang])
-          const readme = yield* fileSystem.readFileString(`${root}/${lang}/README.md`)
-          return Array.from(readme.matchAll(/^```sh\n(.*?)\n```$/gms), ([, commands]) => commands)
-        })
-        assert.deepStrictEqual(yield* commandsOf("go"), [
-          "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later\nnpx glomers test 3b --bin node.wasm",
-          "go build -o node .\nnpx glomers test 3b --bin ./node"
-        ])
-        assert.deepStrictEqual(yield* commandsOf("python"), ["npx glomers test 3b --bin ./node.py"])
-        assert.include(yield* fileSystem.readFileString(`${root}/go/go.mod`), "\ngo 1.22\n")
+  it.effect("writes a README that starts with simulated time, and then covers processes", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const root = yield* temporaryDirectory
+      const commandsOf = Effect.fnUntraced(function* (lang: string) {
+        yield* invoke(["init", "3b", `${root}/${lang}`, "--lang", lang])
+        const readme = yield* fileSystem.readFileString(`${root}/${lang}/README.md`)
+        return Array.from(readme.matchAll(/^```sh\n(.*?)\n```$/gms), ([, commands]) => commands)
       })
+      assert.deepStrictEqual(yield* commandsOf("go"), [
+        "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later\nnpx glomers test 3b --bin node.wasm",
+        "go build -o node .\nnpx glomers test 3b --bin ./node"
+      ])
+      assert.deepStrictEqual(yield* commandsOf("python"), [
+        "npx glomers test 3b --bin ./node.py --simulated # needs Linux and a C compiler",
+        "npx glomers test 3b --bin ./node.py"
+      ])
+      assert.include(yield* fileSystem.readFileString(`${root}/go/go.mod`), "\ngo 1.22\n")
+    })
   )
 
   it.effect("writes a TypeScript package with the same dependency versions as glomers", () =>
