@@ -229,6 +229,18 @@ describe("Kv", () => {
   })
 
   describe("write, cas and createIfNotExists", () => {
+    it.effect.each(["key", "from", "to"])("refuse a compare-and-set whose `%s` alone makes it too long", (field) =>
+      Effect.gen(function* () {
+        const { context, node } = yield* TestNode.services({ peers: { "lin-kv": TestStore.make().peer } })
+        const kv = Context.get(context, LinKv).collection({ key: Json, value: Json })
+        const long = Array.from({ length: 64 }).fill("x".repeat(1 << 20)) as Schema.Json
+        const valueOf = (name: string) => (name === field ? long : 1)
+        const cas = kv.cas(valueOf("key"), valueOf("from"), valueOf("to"))
+        assert.strictEqual((yield* Effect.flip(cas))._tag, "MalformedRequest")
+        assert.isEmpty(sentOf(node, "cas"))
+      })
+    )
+
     it.effect("are not retried if they are unanswered", () =>
       Effect.gen(function* () {
         const kv = yield* counters(unanswered)

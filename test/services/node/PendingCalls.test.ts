@@ -5,6 +5,7 @@ import { MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
+import { jumpingClock } from "../jumpingClock.ts"
 import { settle, withTime } from "../settle.ts"
 
 const Call = Schema.Struct({
@@ -72,11 +73,7 @@ describe("a call", () => {
   ])("is repeated until its timeout, even if the wall clock is set $direction", ({ millis }) =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock
-      const wallMillis = () => clock.currentTimeMillisUnsafe() + (clock.currentTimeMillisUnsafe() < 1_000 ? 0 : millis)
-      const wrongClock = Object.create(clock, {
-        currentTimeMillisUnsafe: { value: wallMillis },
-        currentTimeMillis: { value: Effect.sync(wallMillis) }
-      })
+      const wrongClock = yield* jumpingClock(millis)
       const sent: Array<number> = []
       const call = makePendingCalls()
         .call("read from lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
