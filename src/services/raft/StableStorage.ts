@@ -1,8 +1,10 @@
 /** The disk of a Raft server. Unless `Durability` is `synced`, it stores nothing. */
-import { Effect, type Scope } from "effect"
+import { Array, Effect, type Schema, type Scope } from "effect"
 import { Node } from "../Node.ts"
 import { Durability, type Storage } from "../storage/Storage.ts"
-import * as StateJournal from "../storage/StateJournal.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as CheckpointedJournal from "../storage/CheckpointedJournal.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import * as Persistent from "./Persistent.ts"
 
@@ -29,8 +31,9 @@ export const open = Effect.fnUntraced(function* (
     return [none, Persistent.initial()]
   }
   const { nodeIds } = yield* Node
+  const budget = MessageBudget.of(yield* NodeLimits)
   const isOurs = (change: Persistent.Change) => Persistent.isOfCluster(change, nodeIds)
-  const { journal, recovered } = yield* StateJournal.openCheckpointed(
+  const { elements, journal, recovered } = yield* CheckpointedJournal.open(
     name,
     Persistent.Change,
     isOurs,
@@ -38,17 +41,39 @@ export const open = Effect.fnUntraced(function* (
   )
   const storage: StableStorage = {
     store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
-    checkpoint: (changes) => Effect.sync(() => journal.checkpointUnsafe(changes)),
+    checkpoint: (changes) =>
+      Effect.sync(() =>
+        journal.checkpointUnsafe(
+          changes.flatMap((change) => toRecords(change, budget)),
+          changes.flatMap(elementsOf)
+        )
+      ),
     hasRoomUnsafe: journal.hasRoomUnsafe,
     sync: journal.sync
   }
   const state = Persistent.recover(recovered)
+  state.snapshot = { ...state.snapshot, elements: state.snapshot.elements.concat(elements) }
   // Only a checkpoint names the cluster, so the server writes one before it promises anything.
   if (!recovered.some((change) => "nodeIds" in change)) {
     yield* storage.checkpoint(Persistent.toChanges(state, nodeIds))
   }
   return [storage, state]
 })
+
+/** A change in a checkpoint, as records of bounded size. The journal stores the elements of the snapshot separately. */
+const toRecords = (
+  change: Persistent.Change,
+  budget: MessageBudget.MessageBudget
+): ReadonlyArray<Persistent.Change> => {
+  if ("entries" in change) {
+    const parts = MessageBudget.partsOf(change.entries, budget)
+    return Array.mapAccum(parts, change.first, (first, entries) => [first + entries.length, { first, entries }])[1]
+  }
+  return ["snapshot" in change ? { ...change, snapshot: { ...change.snapshot, elements: [] } } : change]
+}
+
+const elementsOf = (change: Persistent.Change): ReadonlyArray<Schema.Json> =>
+  "snapshot" in change ? change.snapshot.elements : []
 
 const none: StableStorage = {
   store: () => Effect.void,

@@ -4,7 +4,7 @@ import { Json } from "../../protocol/Json.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { Incarnation } from "../shared/Incarnation.ts"
 import type { Storage } from "../storage/Storage.ts"
-import { openCheckpointed } from "../storage/StateJournal.ts"
+import * as CheckpointedJournal from "../storage/CheckpointedJournal.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import type { Application } from "./Application.ts"
 import { LogName } from "./Gossip.ts"
@@ -52,10 +52,10 @@ export const open = Effect.fnUntraced(function* (
   const checkpoint = (): void => {
     if (hasSnapshots) {
       const includes = Replica.includes(replica)
-      const elements = application.take()
+      const state = application.take()
       const view = { logs: includes.map(([log]) => log) }
-      MutableRef.set(maxEntries, limits.journalRecords + 2 * elements.length)
-      journal.checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count), elements }])
+      MutableRef.set(maxEntries, limits.journalRecords + 2 * state.length)
+      journal.checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count) }], state)
     }
   }
 
@@ -68,7 +68,7 @@ export const open = Effect.fnUntraced(function* (
 
   const isOurs = (entry: typeof Entry.Type) =>
     "nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)
-  const { journal, recovered } = yield* openCheckpointed(name, Entry, isOurs, renew)
+  const { elements, journal, recovered } = yield* CheckpointedJournal.open(name, Entry, isOurs, renew)
   const isNew = recovered.length === 0
 
   /** Whether an action changes the application's state by something other than items. */
@@ -79,7 +79,7 @@ export const open = Effect.fnUntraced(function* (
     journal.appendUnsafe({ ...application.originOf(log), first, items })
 
   return {
-    recovered: isNew ? undefined : recover(recovered, nodeIds),
+    recovered: isNew ? undefined : recover(recovered, elements, nodeIds),
     record: (event, actions) => {
       if (event._tag === "Started") {
         // The items that a node delivers at its start are in its journal already.
@@ -94,10 +94,7 @@ export const open = Effect.fnUntraced(function* (
           append(action.log, action.first, action.items)
         }
       }
-      if (actions.some(needsCheckpoint)) {
-        checkpoint()
-      } else if (journal.isLongerThan(maxEntries.current)) {
-        limits.reached("journalRecords")
+      if (actions.some(needsCheckpoint) || journal.isLongerThan(maxEntries.current)) {
         checkpoint()
       }
     },
@@ -115,7 +112,8 @@ const Checkpoint = Schema.Struct({
     retired: Schema.optionalKey(Schema.Array(Schema.Tuple([Count, Incarnation, Count])))
   }),
   version: VersionVector,
-  elements: Schema.Array(Json)
+  /** The state, before version 2 of the format. This field is read, but never written. */
+  elements: Schema.optionalKey(Schema.Array(Json))
 })
 
 /** Items of one log, the first of which has the number `first`. */
@@ -126,15 +124,19 @@ const Entry = Schema.Union([Checkpoint, Items])
 /** While the disk keeps failing, not every request should encode the whole state. */
 const renewalNanos = 100_000_000n
 
-const recover = (entries: ReadonlyArray<typeof Entry.Type>, nodeIds: ReadonlyArray<NodeId>): Recovered => {
-  const checkpoint = entries.findLast((entry) => "elements" in entry)
+const recover = (
+  entries: ReadonlyArray<typeof Entry.Type>,
+  elements: Replica.Items,
+  nodeIds: ReadonlyArray<NodeId>
+): Recovered => {
+  const checkpoint = entries.findLast((entry) => "view" in entry)
   const { logs = [], retired = [] } = checkpoint?.view ?? {}
   return {
     includes: [
       ...logs.map((log, index) => [log, checkpoint!.version[index]!] as const),
       ...retired.map(([node, incarnation, count]) => [[node, incarnation], count] as const)
     ],
-    elements: checkpoint?.elements ?? [],
+    elements: checkpoint?.elements ?? elements,
     runs: entries.flatMap((entry) =>
       "items" in entry ? [[[nodeIds.indexOf(entry.node), entry.incarnation], entry.first, entry.items] as const] : []
     )

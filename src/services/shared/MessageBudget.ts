@@ -7,6 +7,8 @@ import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 export interface MessageBudget {
   readonly items: number
   readonly characters: number
+  /** The characters of the empty message. */
+  readonly capacity: number
   readonly limits: NodeLimits
   /** The limit from which `items` stems, if there is one. */
   readonly itemLimit: LimitName | undefined
@@ -17,25 +19,35 @@ export const of = (
   limits: NodeLimits,
   itemLimit?: LimitName,
   items: number = itemLimit === undefined ? Infinity : limits[itemLimit]
-): MessageBudget => ({ items, characters: limits.messageCharacters, limits, itemLimit })
+): MessageBudget => ({
+  items,
+  characters: limits.messageCharacters,
+  capacity: limits.messageCharacters,
+  limits,
+  itemLimit
+})
+
+/** The budget of an empty message that has at most this many characters. */
+export const shortened = (budget: MessageBudget, characters: number): MessageBudget =>
+  characters < budget.capacity ? { ...budget, characters, capacity: characters } : budget
 
 /** Takes the first items that fit, and returns the budget that is left. An empty message takes even a longer item. */
 export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonly [MessageBudget, ReadonlyArray<A>] => {
-  const { itemLimit, limits } = budget
+  const { capacity, itemLimit, limits } = budget
   const most = Math.min(items.length, budget.items)
   let { characters } = budget
   for (let count = 0; count < most; count++) {
-    const isEmpty = characters === limits.messageCharacters
+    const isEmpty = characters === capacity
     characters -= lengthOf(items[count])
     if (characters < 0) {
       limits.reached("messageCharacters")
-      return [{ items: 0, characters: 0, limits, itemLimit }, items.slice(0, isEmpty ? 1 : count)]
+      return [{ items: 0, characters: 0, capacity, limits, itemLimit }, items.slice(0, isEmpty ? 1 : count)]
     }
   }
   if (itemLimit !== undefined && most > 0 && most === budget.items) {
     limits.reached(itemLimit)
   }
-  const left = { items: budget.items - most, characters, limits, itemLimit }
+  const left = { items: budget.items - most, characters, capacity, limits, itemLimit }
   return [left, most === items.length ? items : items.slice(0, most)]
 }
 

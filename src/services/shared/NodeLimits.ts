@@ -48,6 +48,8 @@ const sizes = {
   queuedCharacters: 64 << 20,
   /** The requests whose handlers wait, for any reason. It leaves room for a full queue and a batch of that size. */
   waitingRequests: 20_000,
+  /** The characters in the requests whose handlers wait, and likewise in those that wait for their node to start. */
+  waitingCharacters: 64 << 20,
   /** The calls that one request has in flight, if it needs a call for each of its keys. */
   callsOfRequest: 1_000,
 
@@ -57,6 +59,12 @@ const sizes = {
   unwrittenRecords: 100_000,
   /** The records up to which a journal is not compacted. A starting node reads that many quickly. */
   journalRecords: 1_000,
+  /** The characters in the records that wait for the disk. */
+  unwrittenCharacters: 64 << 20,
+  /** The characters up to which a journal is not compacted, and likewise the log of Raft. */
+  journalCharacters: 16 << 20,
+  /** The characters from which a write takes no further record. */
+  writeCharacters: 16 << 20,
 
   // Replicated logs
 
@@ -81,6 +89,8 @@ const sizes = {
   raftItems: 500,
   /** The full messages that a leader sends ahead of their responses. */
   raftMessagesAhead: 8,
+  /** The characters that a leader sends ahead of a peer's responses, and that a node proposes ahead of the leader's. */
+  raftWindowCharacters: 1 << 20,
   /** The uncommitted commands in a leader's log. */
   raftUncommitted: 10_000,
   /** The applied entries after which a new snapshot is worth writing. */

@@ -1,21 +1,25 @@
 /**
- * Bounds the records that a journal keeps in memory while its disk hangs or fails.
+ * Bounds the records that a journal keeps in memory while its disk hangs or fails, by their number and their size.
  *
  * A state machine appends records within its step, where it can neither wait nor fail. So the node asks beforehand
  * whether there is room. If there is none, it refuses a client's write, and drops a peer's message as the network may.
  */
 import { Effect, FiberHandle, MutableRef, type Scope } from "effect"
 import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
-import type { StorageError } from "./StorageError.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import type { StorageLog } from "./LogFile.ts"
+import type { StorageError } from "./StorageError.ts"
 
-export interface Backpressure {
-  /** Counts a record or a checkpoint that the journal has accepted. */
-  countUnsafe(): void
+export interface Backpressure<A> {
+  /** Appends a record to the log, and counts it. */
+  appendUnsafe(record: A): void
+
+  /** Counts a checkpoint as one record. Its size is that of the state, and must not make the node refuse writes. */
+  countCheckpointUnsafe(): void
 
   /**
-   * Whether fewer than `unwrittenRecords` wait for the disk. From half of that number on, it also starts a
-   * sync in the background: a node that only receives items from peers, or refuses all writes, has no other reason to.
+   * Whether the records that wait for the disk are within their limits. From half of a limit on, it also starts a sync
+   * in the background: a node that only receives items from peers, or refuses all writes, has no other reason to.
    */
   hasRoomUnsafe(): boolean
 
@@ -28,30 +32,52 @@ export const refuse: Effect.Effect<never, TemporarilyUnavailable> = Effect.failS
   () => new TemporarilyUnavailable({ text: "too many records are already waiting for the disk" })
 )
 
-/** Watches a journal, given its sync, until the scope closes. */
-export const make = Effect.fnUntraced(function* (
+/** Watches the log of a journal, given the journal's sync, until the scope closes. */
+export const make = Effect.fnUntraced(function* <A>(
+  log: StorageLog<A>,
   syncJournal: Effect.Effect<void, StorageError>
-): Effect.fn.Return<Backpressure, never, Scope.Scope> {
+): Effect.fn.Return<Backpressure<A>, never, Scope.Scope> {
   const limits = yield* NodeLimits
   const inBackground = yield* FiberHandle.makeRuntime<never>()
-  // Not `Ref`s: a state machine counts and checks within its step. Both numbers stay in this function.
-  const counted = MutableRef.make(0)
-  const written = MutableRef.make(0)
+  // Not `Ref`s: a state machine counts and checks within its step. Both totals stay in this function.
+  const counted = MutableRef.make<Total>({ records: 0, characters: 0 })
+  const written = MutableRef.make(counted.current)
+
+  const count = (size: number): void => {
+    const { characters, records } = counted.current
+    MutableRef.set(counted, { records: records + 1, characters: characters + size })
+  }
 
   const sync = Effect.suspend(() => {
     const upTo = counted.current
-    return Effect.map(syncJournal, () => void MutableRef.update(written, (before) => Math.max(before, upTo)))
+    return Effect.map(
+      syncJournal,
+      () => void MutableRef.update(written, (old) => (old.records < upTo.records ? upTo : old))
+    )
   })
 
   return {
-    countUnsafe: () => void MutableRef.increment(counted),
+    appendUnsafe: (record) => {
+      const before = log.size ?? 0
+      log.append(record)
+      count((log.size ?? 0) - before)
+    },
+    countCheckpointUnsafe: () => count(0),
     hasRoomUnsafe: () => {
-      if (counted.current - written.current >= limits.unwrittenRecords / 2) {
+      const records = counted.current.records - written.current.records
+      const characters = counted.current.characters - written.current.characters
+      if (2 * records >= limits.unwrittenRecords || 2 * characters >= limits.unwrittenCharacters) {
         // After a failure, the next call tries again.
         inBackground(Effect.ignore(sync), { onlyIfMissing: true })
       }
-      return !limits.isReached("unwrittenRecords", counted.current - written.current)
+      return !limits.isReached("unwrittenRecords", records) && !limits.isReached("unwrittenCharacters", characters)
     },
     sync
   }
 })
+
+/** Records since the journal was opened, and the characters in them. */
+interface Total {
+  readonly records: number
+  readonly characters: number
+}

@@ -1,6 +1,7 @@
 /** An append-only log in a file: recovers its records, appends with group commit, and replaces the file atomically. */
 import { Effect, type FileSystem, MutableRef, Ref, Result, Schema, type Scope } from "effect"
 import { explain } from "../../protocol/Text.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as GroupCommit from "../shared/GroupCommit.ts"
 import * as LogWriter from "./LogWriter.ts"
 import { StorageError } from "./StorageError.ts"
@@ -31,6 +32,9 @@ export interface StorageLog<A> {
 
   /** The number of records, including those that are not on the disk yet. Used to schedule checkpoints. */
   readonly length: number
+
+  /** The approximate characters in the JSON of those records. Without it, only `length` schedules checkpoints. */
+  readonly size?: number
 }
 
 /** An opened log. `recovered` has the records on the disk, in order. Do not keep a reference to it. */
@@ -49,27 +53,30 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   record: Schema.Codec<A, Schema.Json>
 ): Effect.fn.Return<Opened<A>, StorageError, FileSystem.FileSystem | Scope.Scope> {
   const path = `${folder}/${name}.log`
-  const [writer, recovered] = yield* LogWriter.open(folder, path, (records) => decode(path, record, records))
+  const limits = yield* NodeLimits
+  const [writer, recovered, bytes] = yield* LogWriter.open(folder, path, (records) => decode(path, record, records))
   const encodeRecord = Schema.encodeSync(record)
   const encode = (value: A) => JSON.stringify(encodeRecord(value))
 
   // A `MutableRef`, because a state machine appends within its step.
-  const newest = MutableRef.make<Appended>({ number: 0, text: "", next: undefined })
-  const disk = yield* Ref.make<OnDisk>({ upTo: newest.current, length: recovered.length, isDurable: true })
+  const newest = MutableRef.make<Appended>({ number: 0, total: 0, text: "", next: undefined })
+  const disk = yield* Ref.make<OnDisk>({ upTo: newest.current, length: recovered.length, size: bytes, isDurable: true })
 
   const replace = Effect.fnUntraced(function* ({ covers, texts }: Replacement) {
     const { upTo } = yield* Ref.get(disk)
     // Later records that are in the old file may have been acknowledged, so the new file must have them too.
     const records = [...texts, ...textsBetween(covers, upTo)]
-    yield* writer.replace(records)
-    yield* Ref.set(disk, { upTo: later(covers, upTo), length: records.length, isDurable: false })
+    yield* writer.replace(writesOf(limits, records))
+    const size = records.reduce((sum, text) => sum + text.length, 0)
+    yield* Ref.set(disk, { upTo: later(covers, upTo), length: records.length, size, isDurable: false })
   })
 
+  /** Each write is synced before the next begins, so a failure or a crash leaves the first of the records. */
   const append = Effect.fnUntraced(function* (end: Appended) {
-    const { length, upTo } = yield* Ref.get(disk)
-    const texts = textsBetween(upTo, end)
-    yield* writer.append(texts)
-    yield* Ref.set(disk, { upTo: later(upTo, end), length: length + texts.length, isDurable: true })
+    for (const texts of writesOf(limits, textsBetween((yield* Ref.get(disk)).upTo, end))) {
+      yield* writer.append(texts)
+      yield* Ref.update(disk, (before) => withAppended(before, texts.length))
+    }
   })
 
   /** The last sync that waits for the next batch. */
@@ -98,7 +105,8 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
 
   const log: StorageLog<A> = {
     append: (value) => {
-      const appended = { number: newest.current.number + 1, text: encode(value), next: undefined }
+      const [{ number, total }, text] = [newest.current, encode(value)]
+      const appended = { number: number + 1, total: total + text.length, text, next: undefined }
       MutableRef.getAndSet(newest, appended).next = appended
     },
     sync: Effect.flatMap(Ref.get(disk), ({ isDurable, upTo }) =>
@@ -115,6 +123,10 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
     get length() {
       const { length, upTo } = Ref.getUnsafe(disk)
       return length + newest.current.number - upTo.number
+    },
+    get size() {
+      const { size, upTo } = Ref.getUnsafe(disk)
+      return size + newest.current.total - upTo.total
     }
   }
   return { recovered, log }
@@ -126,6 +138,8 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
  */
 interface Appended {
   readonly number: number
+  /** The characters in all appended records up to this one. */
+  readonly total: number
   readonly text: string
   next: Appended | undefined
 }
@@ -134,8 +148,9 @@ interface Appended {
 interface OnDisk {
   /** The last appended record that the file has, or that a replacement in it covers. */
   readonly upTo: Appended
-  /** The number of records in the file. */
+  /** The number of records in the file, and their size. */
   readonly length: number
+  readonly size: number
   /** False while a crash could undo a replacement. */
   readonly isDurable: boolean
 }
@@ -167,6 +182,30 @@ const textsBetween = (start: Appended, end: Appended): ReadonlyArray<string> => 
     texts.push(record.text)
   }
   return texts
+}
+
+/** The file after the next `count` records have been appended to it. */
+const withAppended = ({ length, size, upTo }: OnDisk, count: number): OnDisk => {
+  let last = upTo
+  while (last.number < upTo.number + count) {
+    last = last.next!
+  }
+  return { upTo: last, length: length + count, size: size + last.total - upTo.total, isDurable: true }
+}
+
+/** Splits records into one or more writes. Each write becomes a string, so it ends with the record that fills it. */
+const writesOf = (limits: NodeLimits, texts: ReadonlyArray<string>): ReadonlyArray<ReadonlyArray<string>> => {
+  const writes: Array<Array<string>> = [[]]
+  let characters = 0
+  for (const text of texts) {
+    if (limits.isReached("writeCharacters", characters)) {
+      writes.push([])
+      characters = 0
+    }
+    writes.at(-1)!.push(text)
+    characters += text.length
+  }
+  return writes
 }
 
 const decode = <A>(

@@ -10,10 +10,10 @@ export interface LogWriter {
   append(records: ReadonlyArray<string>): Effect.Effect<void, PlatformError.PlatformError>
 
   /**
-   * Replaces the file atomically. After a failure the old file is still in use. A crash may bring the old file back
-   * until the next `append` has succeeded, which may be empty.
+   * Replaces the file atomically by the records of one or more writes. After a failure the old file is still in use. A
+   * crash may bring the old file back until the next `append` has succeeded, which may be empty.
    */
-  replace(records: ReadonlyArray<string>): Effect.Effect<void, PlatformError.PlatformError>
+  replace(writes: ReadonlyArray<ReadonlyArray<string>>): Effect.Effect<void, PlatformError.PlatformError>
 }
 
 interface State {
@@ -27,8 +27,8 @@ interface State {
 }
 
 /**
- * Opens a file until the scope closes, or creates it, and returns its records as `decode` makes them. Removes a torn
- * write, but only from a file that `decode` accepts.
+ * Opens a file until the scope closes, or creates it, and returns its records as `decode` makes them, and its length.
+ * Removes a torn write, but only from a file that `decode` accepts.
  */
 export const open = Effect.fnUntraced(
   function* <A>(
@@ -36,7 +36,7 @@ export const open = Effect.fnUntraced(
     path: string,
     decode: (records: ReadonlyArray<Schema.Json>) => Effect.Effect<A, StorageError>
   ): Effect.fn.Return<
-    readonly [LogWriter, A],
+    readonly [writer: LogWriter, recovered: A, bytes: number],
     StorageError | PlatformError.PlatformError,
     FileSystem.FileSystem | Scope.Scope
   > {
@@ -74,22 +74,26 @@ export const open = Effect.fnUntraced(
           yield* Effect.andThen(writeFrame(state, records), seal(state))
         }
       }),
-      replace: Effect.fnUntraced(function* (records) {
+      replace: Effect.fnUntraced(function* ([first = [], ...others]) {
         const next = yield* openFile(fileSystem, scope, `${path}.new`)
-        const whole = LogFormat.file([LogFormat.header, ...records])
-        yield* Effect.gen(function* () {
+        const syncedBytes = yield* Effect.gen(function* () {
           yield* next.handle.truncate(0)
-          yield* next.handle.writeAll(whole)
+          let length = 0
+          for (const records of [[LogFormat.header, ...first], ...others]) {
+            const part = LogFormat.file(records)
+            yield* next.handle.writeAll(part)
+            length += part.length
+          }
           yield* next.handle.sync
           yield* fileSystem.rename(`${path}.new`, path)
+          return length - LogFormat.seal.length
         }).pipe(Effect.onError(() => next.close))
-        const syncedBytes = whole.length - LogFormat.seal.length
         const old = (yield* Ref.get(state)).file
         yield* patch(state, { file: next, syncedBytes, tail: "Seal", isListed: false })
         yield* old.close
       })
     }
-    return [writer, recovered]
+    return [writer, recovered, goodBytes]
   },
   Effect.catchTag("PlatformError", (error) => Effect.fail(StorageError.because(error)))
 )

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Layer, Logger, MutableRef, Option, Schema } from "effect"
 import { Durability, Storage } from "../../../src/services/storage/Storage.ts"
+import * as CheckpointedJournal from "../../../src/services/storage/CheckpointedJournal.ts"
 import * as StateJournal from "../../../src/services/storage/StateJournal.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"
@@ -82,7 +83,7 @@ describe("the journal of a replicated state machine", () => {
       }
       const renew: Effect.Effect<void> = Effect.sync(() => journal.checkpointUnsafe([3]))
       const { journal } = yield* Effect.provideService(
-        StateJournal.openCheckpointed("state", Schema.Int, () => true, renew),
+        CheckpointedJournal.open("state", Schema.Int, () => true, renew),
         Storage,
         { open: () => Effect.succeed({ log, recovered: [] }) }
       )

@@ -2,6 +2,7 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, FileSystem, Layer, PlatformError, Schema, Scope } from "effect"
 import { Storage } from "../../../src/services/storage/Storage.ts"
+import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
 import { withoutRawJson } from "../../protocol/withoutRawJson.ts"
 import * as LogRecorder from "../LogRecorder.ts"
@@ -31,6 +32,9 @@ const append = (folder: string, ...records: ReadonlyArray<Schema.Json>) =>
   )
 
 const fork = <A, E>(effect: Effect.Effect<A, E>) => Effect.forkChild(effect, { startImmediately: true })
+
+/** Each word has a write to itself. */
+const shortWrites = Layer.succeed(NodeLimits, makeLimits({ writeCharacters: 5 }))
 
 /** A file system that records the operations on files, and lets some of them fail. */
 const makeWatched = Effect.gen(function* () {
@@ -131,6 +135,51 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       // Records, and their seal.
       assert.deepStrictEqual(done, ["write file", "sync file", "write file"])
       assert.deepStrictEqual(yield* recoveredOf(folder), [1, 2, 3, 4])
+    })
+  )
+
+  it.effect("splits long records into writes, and repeats only the writes that have failed", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const { done, failing, layer } = yield* makeWatched
+      const { log } = yield* Effect.provide(open(folder), [layer, shortWrites])
+      const records = ["first", "second", "third"]
+      records.forEach(log.append)
+      done.length = 0
+      const syncing = yield* fork(Effect.flip(log.sync))
+      yield* Effect.repeat(Effect.yieldNow, { until: () => done.length >= 3 })
+      failing.add("sync file")
+      yield* Fiber.join(syncing)
+      failing.clear()
+      done.length = 0
+      yield* log.sync
+      const write = ["write file", "sync file", "write file"]
+      assert.deepStrictEqual(done, ["truncate file", ...write, ...write])
+      assert.deepStrictEqual(yield* recoveredOf(folder), records)
+    })
+  )
+
+  it.effect("keeps the old log until all writes of a long replacement are on the disk", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      yield* append(folder, "old")
+      const { done, failing, layer } = yield* makeWatched
+      const { log } = yield* Effect.provide(open(folder), [layer, shortWrites])
+      const records = ["first", "second", "third"]
+      done.length = 0
+      failing.add("sync new")
+      yield* Effect.flip(log.replace(records))
+      assert.deepStrictEqual(done, ["truncate new", "write new", "write new", "write new", "sync new"])
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["old"])
+      failing.clear()
+      yield* log.replace(records)
+      // The write after a failure truncates the file to the length of all parts.
+      failing.add("write new")
+      log.append("last")
+      yield* Effect.flip(log.sync)
+      failing.clear()
+      yield* log.sync
+      assert.deepStrictEqual(yield* recoveredOf(folder), [...records, "last"])
     })
   )
 
@@ -357,7 +406,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       const folder = yield* temporaryFolder
       const items = Effect.map(fileSystem.readFileString(`${folder}/items.log`), (text) => text.split("\n"))
       yield* append(folder, 1)
-      assert.include((yield* items)[0], `[{"format":{"name":"log","version":1,"since":"0.2.0"}},1]`)
+      assert.include((yield* items)[0], `[{"format":{"name":"log","version":2,"since":"0.4.0"}},1]`)
       // Release 0.1.0 wrote no format.
       yield* fileSystem.writeFile(`${folder}/items.log`, LogFormat.frame(["1", "2"]))
       yield* Effect.scoped(
@@ -367,7 +416,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
           yield* log.replace([3])
         })
       )
-      assert.include((yield* items)[0], `[{"format":{"name":"log","version":1,"since":"0.2.0"}},3]`)
+      assert.include((yield* items)[0], `[{"format":{"name":"log","version":2,"since":"0.4.0"}},3]`)
       assert.deepStrictEqual(yield* recoveredOf(folder), [3])
     })
   )
