@@ -1,11 +1,13 @@
 /**
- * The requests that arrive while a node starts. They keep their order, their number is bounded, and every wait ends.
+ * The requests that arrive while a node starts. They keep their order, their number and size are bounded, and every
+ * wait ends.
  */
 import { Chunk, Effect, FiberSet, Ref, type Scope } from "effect"
 import type { Message } from "../../protocol/Message.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { sleep, type Timers } from "../Timers.ts"
+import { lengthOf } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Backlog {
@@ -22,7 +24,7 @@ export interface Backlog {
 type Handle = (request: Message) => Effect.Effect<void>
 
 type State =
-  | { readonly _tag: "Holding"; readonly requests: Chunk.Chunk<Message> }
+  | { readonly _tag: "Holding"; readonly requests: Chunk.Chunk<Message>; readonly characters: number }
   | { readonly _tag: "Drained"; readonly handle: Handle }
 
 /** Makes an empty backlog. */
@@ -32,7 +34,7 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Backlog, never, Scope.Scope> {
   const limits = yield* NodeLimits
   const timeout = yield* Policy.DurableTimeout
-  const state = yield* Ref.make(holding(Chunk.empty()))
+  const state = yield* Ref.make(empty)
   const timeouts = yield* FiberSet.make()
 
   /** Changes the state, and then runs the effect that goes with the change. */
@@ -40,11 +42,14 @@ export const make = Effect.fnUntraced(function* (
     Effect.asVoid(Effect.flatten(Ref.modify(state, next)))
 
   /** All requests wait equally long, so a timeout belongs to the oldest request. */
-  const expireOldest = transition((now) =>
-    now._tag === "Holding" && Chunk.isNonEmpty(now.requests)
-      ? [refuse(Chunk.headNonEmpty(now.requests), stillStarting()), holding(Chunk.tailNonEmpty(now.requests))]
-      : [Effect.void, now]
-  ).pipe(Effect.uninterruptible)
+  const expireOldest = transition((now) => {
+    if (now._tag === "Drained" || !Chunk.isNonEmpty(now.requests)) {
+      return [Effect.void, now]
+    }
+    const oldest = Chunk.headNonEmpty(now.requests)
+    const rest = holding(Chunk.tailNonEmpty(now.requests), now.characters - lengthOf(oldest.body))
+    return [refuse(oldest, stillStarting()), rest]
+  }).pipe(Effect.uninterruptible)
   const expireLater = Effect.andThen(sleep(timers, "refuse a waiting request", timeout), expireOldest)
 
   const add: Backlog["add"] = (request) =>
@@ -52,21 +57,31 @@ export const make = Effect.fnUntraced(function* (
       if (now._tag === "Drained") {
         return [Effect.suspend(() => now.handle(request)), now]
       }
-      return limits.isReached("startingRequests", now.requests.length)
+      const { characters, requests } = now
+      return limits.isReached("startingRequests", requests.length) || limits.isReached("waitingCharacters", characters)
         ? [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
-        : [FiberSet.run(timeouts, expireLater), holding(Chunk.append(now.requests, request))]
+        : [
+            FiberSet.run(timeouts, expireLater),
+            holding(Chunk.append(requests, request), characters + lengthOf(request.body))
+          ]
     })
 
   const drain: Backlog["drain"] = (handle) =>
     transition((now) =>
       now._tag === "Holding" && Chunk.isNonEmpty(now.requests)
-        ? [Effect.andThen(Effect.forEach(now.requests, handle), drain(handle)), holding(Chunk.empty())]
+        ? [Effect.andThen(Effect.forEach(now.requests, handle), drain(handle)), empty]
         : [FiberSet.clear(timeouts), { _tag: "Drained", handle }]
     )
 
   return { add, drain }
 })
 
-const holding = (requests: Chunk.Chunk<Message>): State => ({ _tag: "Holding", requests })
+const holding = (requests: Chunk.Chunk<Message>, characters: number): State => ({
+  _tag: "Holding",
+  requests,
+  characters
+})
+
+const empty = holding(Chunk.empty(), 0)
 
 const stillStarting = (): RpcError => new TemporarilyUnavailable({ text: "this node is still starting" })

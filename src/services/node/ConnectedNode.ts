@@ -1,6 +1,6 @@
 /** Implements the service `Node` over a connection, its handlers and its pending calls. */
 import { Array, Effect, Function, Layer, Order, Result, Schema } from "effect"
-import type { Body, Init, MessageId } from "../../protocol/Message.ts"
+import type { Body, Init, Message, MessageId } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { encoder, toJson } from "../../protocol/Payload.ts"
 import type { AnyRpc, Reply, Request } from "../../protocol/Rpc.ts"
@@ -57,8 +57,10 @@ export const make = (
       options?: CallOptions
     ) {
       const payload = encoder(rpc.request)(request)
+      // All copies are the same object, so a transport can recognise a request that it has not written yet.
+      let message: Message | undefined
       const send = (msg_id: MessageId) =>
-        transport.send({ src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } })
+        transport.send((message ??= { src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } }))
       const body = yield* calls.call(`${rpc.type} from ${dest}`, send, options)
       return yield* replyOf(rpc, dest, body)
     }, spanOfCall(node_id)),

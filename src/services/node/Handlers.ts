@@ -1,5 +1,5 @@
 /** Server side of a node: dispatches messages to their handlers and answers with the result. */
-import { Cause, Effect, Exit, FiberSet, Option, Ref, Schema, type Scope } from "effect"
+import { Cause, Effect, Exit, type Fiber, FiberSet, MutableRef, Option, Ref, Schema, type Scope } from "effect"
 import { isLongerThan } from "../../protocol/JsonText.ts"
 import { maxLineLength } from "../../protocol/Limits.ts"
 import * as Line from "../../protocol/Line.ts"
@@ -17,6 +17,7 @@ import {
 } from "../../protocol/RpcError.ts"
 import type { Handler } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
@@ -35,7 +36,7 @@ export interface Handlers {
   /**
    * Starts the handler of a message with the call, as a transport expects, and does not wait for it. The returned
    * effect does what remains, such as refusing a type without a handler. It is usually `Effect.void`. While 20,000
-   * handlers are running, a further request is refused with `TemporarilyUnavailable`.
+   * handlers are running, or their messages have 64 Mi characters, a further request gets `TemporarilyUnavailable`.
    */
   dispatchUnsafe(message: Message): Effect.Effect<void>
 
@@ -53,11 +54,25 @@ export const make = Effect.fnUntraced(function* (
   const limits = yield* NodeLimits
   const running = yield* FiberSet.make<unknown, unknown>()
   const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
-  /** A timeout ends each wait, but only a count bounds how many requests arrive until then. */
-  const isFull = () => running.state._tag === "Open" && limits.isReached("waitingRequests", running.state.backing.size)
-  const overloaded = Effect.failSync(
-    () => new TemporarilyUnavailable({ text: `${limits.waitingRequests} requests are already waiting` })
-  )
+  /** The size of the messages whose handlers are running. Not a `Ref`, because a handler starts with a call. */
+  const characters = MutableRef.make(0)
+
+  /** A timeout ends each wait, but only these limits bound what arrives until then. */
+  const refusal = (): Effect.Effect<never, RpcError> | undefined => {
+    if (running.state._tag === "Open" && limits.isReached("waitingRequests", running.state.backing.size)) {
+      return overloaded(`${limits.waitingRequests} requests`)
+    }
+    return limits.isReached("waitingCharacters", characters.current)
+      ? overloaded(`requests of ${limits.waitingCharacters} characters`)
+      : undefined
+  }
+
+  const track = (fiber: Fiber.Fiber<unknown, unknown>, { body }: Message): void => {
+    const length = MessageBudget.lengthOf(body)
+    characters.current += length
+    fiber.addObserver(() => void (characters.current -= length))
+    FiberSet.addUnsafe(running, fiber)
+  }
 
   /** Runs `handler` for each message of a type, and then `finish`, which is not interrupted. */
   const register = Effect.fnUntraced(function* <A, Env>(
@@ -67,14 +82,14 @@ export const make = Effect.fnUntraced(function* (
   ) {
     const runFork = Effect.runForkWith(yield* Effect.context<Env>())
     const start = (message: Message): Effect.Effect<void> => {
-      const work = isFull() && !isOneWay ? overloaded : handler(message)
+      const work = (isOneWay ? undefined : refusal()) ?? handler(message)
       // Most handlers do not suspend. `Effect.succeed` needs no fiber, and a fiber that has ended needs no tracking.
       if (Exit.isExit(work)) {
         return finish(message, work as Exit.Exit<A, RpcError>)
       }
       const fiber = runFork(Effect.onExit(work, (exit) => finish(message, exit)))
       if (fiber.pollUnsafe() === undefined) {
-        FiberSet.addUnsafe(running, fiber)
+        track(fiber, message)
       }
       return Effect.void
     }
@@ -114,6 +129,9 @@ export const make = Effect.fnUntraced(function* (
     interruptAll: FiberSet.clear(running)
   }
 })
+
+const overloaded = (requests: string): Effect.Effect<never, RpcError> =>
+  Effect.fail(new TemporarilyUnavailable({ text: `${requests} are already waiting` }))
 
 /** How the messages of one type are handled. */
 interface Route {

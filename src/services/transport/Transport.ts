@@ -20,9 +20,10 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
    *
    * Incoming chunks may end anywhere, even within a character. Lines have up to 64 Mi characters. A line that is not a
    * message is logged and dropped. Messages that wait while stdout is busy are written together. When too many wait,
-   * stdin is not read until there is room again, and senders wait too. If 10,000 senders wait behind 16 Mi characters,
-   * a further message is lost, unless it is a reply. Closing the layer's scope writes the waiting messages first,
-   * unless stdout accepts nothing for `Policy.OutputGrace`.
+   * stdin is not read until there is room again, and senders wait too. Behind 16 Mi characters, messages wait without
+   * being encoded. If 10,000 senders wait there, a further message is lost, unless it is a reply. A call's request is
+   * not repeated while its last copy waits. Closing the layer's scope writes the waiting messages first, unless stdout
+   * accepts nothing for `Policy.OutputGrace`.
    */
   static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(Transport, StdioTransport.make)
 

@@ -5,7 +5,7 @@ import * as Backlog from "../../../src/services/node/Backlog.ts"
 import { Timers } from "../../../src/services/Timers.ts"
 import { pass, settle } from "../settle.ts"
 import { request } from "../TestStdio.ts"
-import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
+import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const makeBacklog = Effect.gen(function* () {
   const [refused, handled]: [Array<unknown>, Array<unknown>] = [[], []]
@@ -14,7 +14,12 @@ const makeBacklog = Effect.gen(function* () {
     Effect.sync(() => refused.push([body.msg_id, code]))
   )
   const handle = ({ body }: Message) => Effect.asVoid(Effect.sync(() => handled.push(body.msg_id)))
-  return { add: (id: number) => backlog.add(request(id)), drain: backlog.drain(handle), refused, handled }
+  return {
+    add: (id: number) => backlog.add(request(id, "x".repeat(1_000))),
+    drain: backlog.drain(handle),
+    refused,
+    handled
+  }
 })
 
 describe("the backlog of a starting node", () => {
@@ -41,6 +46,20 @@ describe("the backlog of a starting node", () => {
       assert.isUndefined(next.pollUnsafe())
       yield* Effect.andThen(drain, Fiber.join(next))
       assert.deepStrictEqual(handled, Array.range(1, defaultLimits.startingRequests + 1))
+    })
+  )
+
+  it.effect("makes a request wait while it holds too many characters, until those have expired", () =>
+    Effect.gen(function* () {
+      const limits = makeLimits({ waitingCharacters: 2_000 })
+      const { add, drain, handled, refused } = yield* Effect.provideService(makeBacklog, NodeLimits, limits)
+      const adding = yield* Effect.forkChild(Effect.forEach([1, 2, 3, 4], add))
+      yield* pass("3999 millis")
+      assert.isUndefined(adding.pollUnsafe())
+      yield* pass("1 millis")
+      assert.isDefined(adding.pollUnsafe())
+      yield* drain
+      assert.deepStrictEqual({ handled, refused: refused.length }, { handled: [3, 4], refused: 2 })
     })
   )
 })

@@ -7,11 +7,12 @@ import * as Rpc from "../../../src/protocol/Rpc.ts"
 import type { RpcServer } from "../../../src/protocol/Rpcs.ts"
 import { Abort, CustomError, TxnConflict } from "../../../src/protocol/RpcError.ts"
 import { Node } from "../../../src/services/Node.ts"
+import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import * as LogRecorder from "../LogRecorder.ts"
 import { answers, isError } from "../replies.ts"
 import { echo, slow } from "../testChallenges.ts"
 import * as TestNode from "../TestNode.ts"
-import { settle } from "../settle.ts"
+import { settle, withTime } from "../settle.ts"
 
 describe("Handlers", () => {
   it.effect("refuses a type without a handler with NotSupported", () =>
@@ -32,6 +33,18 @@ describe("Handlers", () => {
       )
       isError(yield* node.ask({ type: "echo" }), 12, /^echo: /)
       isError(yield* node.ask({ type: "poll", offsets: { a: 0, b: -1 } }), 12, /^offsets\.b: /)
+    })
+  )
+
+  it.effect("refuses a request while the waiting ones have too many characters, and accepts it afterwards", () =>
+    Effect.gen(function* () {
+      const node = yield* TestNode.start(
+        Node.serve(Echo.echo, (request) => Effect.delay(Effect.succeed(request), "1 second")),
+        { settings: Layer.succeed(NodeLimits, makeLimits({ waitingCharacters: 2_000 })) }
+      )
+      const ask = Effect.map(node.ask({ type: "echo", echo: "x".repeat(1_000) }), ({ code, type }) => code ?? type)
+      const three = withTime(Effect.replicateEffect(ask, 3, { concurrency: "unbounded" }))
+      assert.sameMembers([...(yield* three), ...(yield* three)], ["echo_ok", "echo_ok", 11, "echo_ok", "echo_ok", 11])
     })
   )
 

@@ -1,15 +1,20 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Layer, Sink, Stdio, Stream } from "effect"
+import { vi } from "vitest"
+import { Deferred, Effect, Fiber, Latch, Layer, Schedule, Sink, Stdio, Stream } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
+import { Node } from "../../../src/services/Node.ts"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
+import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import * as LogRecorder from "../LogRecorder.ts"
 import { echo } from "../testChallenges.ts"
 import { brokenPipe, bytes, line, recording, request, textInput } from "../TestStdio.ts"
-import { settle } from "../settle.ts"
+import { pass, settle } from "../settle.ts"
 
 /** A whole node between a stdin and a stdout. */
-const program = (stdio: Partial<Stdio.Stdio>) =>
-  NodeProgram.run(echo).pipe(
+const program = (stdio: Partial<Stdio.Stdio>, layer: NodeProgram.NodeLayer = echo) =>
+  NodeProgram.run(layer).pipe(
     Effect.provide(Transport.layerStdio.pipe(Layer.provide(Stdio.layerTest(stdio)))),
     Effect.provide(LogRecorder.make().layer)
   )
@@ -20,6 +25,14 @@ const range = (from: number, to: number) => Array.from({ length: to - from + 1 }
 
 /** The requests with these ids as they are written. */
 const lines = (ids: ReadonlyArray<number>) => ids.map((id) => line(request(id)))
+
+/** A stdout that takes nothing until `isRead` opens. */
+const stalled = () => {
+  const [output, isRead] = [recording(), Latch.makeUnsafe()]
+  const stdout = () =>
+    Sink.forEach((write: string | Uint8Array) => isRead.whenOpen(Effect.sync(() => output.record(write))))
+  return { messages: output.messages, isRead, stdout }
+}
 
 describe("a node on stdin and stdout", () => {
   it.effect("answers every request that arrived before stdin ended, despite invalid lines in between", () =>
@@ -78,6 +91,45 @@ describe("a node on stdin and stdout", () => {
           .toSorted((a, b) => a - b),
         range(0, 50_000)
       )
+    })
+  )
+
+  it.effect("encodes no reply that had to wait while stdout is overfull, and still writes all before it ends", () =>
+    Effect.gen(function* () {
+      const { isRead, messages, stdout } = stalled()
+      const stringify = yield* Effect.acquireRelease(
+        Effect.sync(() => vi.spyOn(JSON, "stringify")),
+        (spy) => Effect.sync(() => spy.mockRestore())
+      )
+      const waiting = Node.serve(Echo.echo, () => Effect.delay(Effect.succeed({ echo: "x".repeat(1_000) }), 10))
+      const node = yield* program({ stdin: textInput(init, lines(range(1, 50)).join("")), stdout }, waiting).pipe(
+        Effect.provideService(NodeLimits, makeLimits({ outputCharacters: 1_000, overfullCharacters: 5_000 })),
+        Effect.forkChild
+      )
+      yield* Effect.replicateEffect(pass("50 millis"), 4)
+      const encoded = stringify.mock.calls.filter(([value]) => value?.body?.type === "echo_ok")
+      yield* Effect.andThen(isRead.open, Fiber.join(node))
+      assert.lengthOf(encoded, 5)
+      assert.sameMembers(
+        messages().map(({ body }) => body.in_reply_to as number),
+        range(0, 50)
+      )
+    })
+  )
+
+  it.effect("repeats the request of a call only after its last copy has left", () =>
+    Effect.gen(function* () {
+      const { isRead, messages, stdout } = stalled()
+      const options = { schedule: Schedule.spaced("1 second") }
+      const call = Node.use((node) => node.call(Echo.echo, NodeId.make("n2"), { echo: "again" }, options))
+      const calling = Layer.effectDiscard(Effect.forkScoped(Effect.delay(call, "1 second")))
+      yield* Effect.forkChild(program({ stdin: Stream.concat(textInput(init), Stream.never), stdout }, calling))
+      const copies = () => messages().filter(({ dest }) => dest === "n2").length
+      yield* Effect.replicateEffect(pass("1 second"), 5)
+      yield* Effect.andThen(isRead.open, settle)
+      assert.strictEqual(copies(), 1)
+      yield* pass("1 second")
+      assert.strictEqual(copies(), 2)
     })
   )
 

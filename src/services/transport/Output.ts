@@ -1,0 +1,177 @@
+/**
+ * The messages that wait for stdout, and the fiber that writes them.
+ *
+ * From `outputCharacters` on, the output has no room: senders wait, and the node reads no further input. From
+ * `overfullCharacters` on, no further message is encoded until stdout has caught up. A reply then takes its place in
+ * the queue without its text, and there are no more of those than handlers were running. Timers and repeated calls have
+ * no such bound, so their messages wait outside the queue, where an interruption withdraws them.
+ */
+import {
+  type Array,
+  type Cause,
+  Effect,
+  Fiber,
+  Latch,
+  MutableRef,
+  Option,
+  Queue,
+  Result,
+  Schedule,
+  type Scope,
+  Semaphore,
+  type Stdio,
+  Stream
+} from "effect"
+import * as Line from "../../protocol/Line.ts"
+import type { Message } from "../../protocol/Message.ts"
+import * as Policy from "../Policy.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
+
+export interface Output {
+  /** Queues a message, and waits for room. The message is lost if too many senders wait, unless it is a reply. */
+  offer(message: Message): Effect.Effect<void>
+  /** Queues a message without waiting. Returns false if it cannot be encoded. */
+  offerUnsafe(message: Message): boolean
+  readonly awaitRoom: Effect.Effect<void>
+  /** Whether so much waits that not even the rest of a chunk of input may be answered. False once stdout is closed. */
+  isOverfull(): boolean
+  readonly awaitClosed: Effect.Effect<void>
+}
+
+/** Writes to stdout until the scope closes, and then writes the messages that are still in the queue. */
+export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Output, never, Scope.Scope> {
+  const limits = yield* NodeLimits
+  const grace = yield* Policy.OutputGrace
+  const queue = yield* Queue.unbounded<Piece, Cause.Done>()
+  const room = yield* Latch.make(true)
+  const blocked = yield* Semaphore.make(limits.blockedMessages)
+
+  // Mutable, because `offerUnsafe` runs outside of a fiber. `queued` and `written` are totals of characters.
+  const [queued, written, unencoded] = [MutableRef.make(0), MutableRef.make(0), MutableRef.make(0)]
+  /** For each request, the value of `written` at which its last copy has left the queue. */
+  const leavesAt = new WeakMap<Message, number>()
+  const waiting = () => queued.current - written.current
+  const isOverfull = () =>
+    !room.isOpen() && (unencoded.current > 0 || limits.isReached("overfullCharacters", waiting()))
+
+  const pass = (text: string): Effect.Effect<string> => {
+    written.current += text.length
+    const hasRoom = unencoded.current === 0 && waiting() < limits.outputCharacters
+    return hasRoom ? Effect.as(room.open, text) : Effect.succeed(text)
+  }
+  const encodeAndPass = (reply: Message): Effect.Effect<string> =>
+    Effect.flatMap(lineOrError(reply), (line) => {
+      unencoded.current -= 1
+      queued.current += line.length
+      return pass(line)
+    })
+
+  const writer = yield* Stream.fromQueue(queue).pipe(
+    Stream.mapArray(joinLines),
+    Stream.mapEffect((piece) => (typeof piece === "string" ? pass(piece) : encodeAndPass(piece))),
+    Stream.run(stdio.stdout({ endOnDone: true })),
+    Effect.catch((error) =>
+      Effect.logWarning("stdout is closed, replies can no longer be sent", error.message).pipe(ofTransport)
+    ),
+    Effect.ensuring(Effect.andThen(Queue.shutdown(queue), room.open)),
+    Effect.forkDetach
+  )
+  const awaitClosed = Effect.asVoid(Fiber.await(writer))
+
+  const makesProgress = Effect.suspend(() => {
+    const before = written.current
+    return Effect.map(Effect.sleep(grace), () => written.current > before)
+  })
+  const giveUp = Effect.repeat(makesProgress, { schedule: Schedule.forever, while: (progress) => progress }).pipe(
+    Effect.andThen(Effect.logWarning("stdout is not read, replies are lost").pipe(ofTransport)),
+    Effect.andThen(Effect.forkDetach(Fiber.interrupt(writer)))
+  )
+  yield* Effect.addFinalizer(() => Effect.andThen(Queue.end(queue), Effect.raceFirst(awaitClosed, giveUp)))
+
+  const enqueue = (line: string): void => {
+    if (Queue.offerUnsafe(queue, line)) {
+      queued.current += line.length
+      if (limits.isReached("outputCharacters", waiting())) {
+        room.closeUnsafe()
+      }
+    }
+  }
+
+  const offerUnsafe = (message: Message): boolean => {
+    if (isReply(message) && isOverfull()) {
+      unencoded.current += Queue.offerUnsafe(queue, message) ? 1 : 0
+      return true
+    }
+    const text = Line.encodeMessage(message)
+    if (Result.isSuccess(text)) {
+      enqueue(`${text.success}\n`)
+    }
+    return Result.isSuccess(text)
+  }
+
+  const offer = (message: Message): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const isRequest = message.body.msg_id !== undefined && !isReply(message)
+      if (isRequest && (leavesAt.get(message) ?? 0) > written.current) {
+        return room.await
+      }
+      if (!isReply(message) && isOverfull()) {
+        return offerLater(message)
+      }
+      if (!offerUnsafe(message)) {
+        return Effect.map(lineOrError(message), enqueue)
+      }
+      if (isRequest) {
+        leavesAt.set(message, queued.current)
+      }
+      return room.await
+    })
+
+  const offerLater = (message: Message): Effect.Effect<void> =>
+    Effect.flatMap(
+      blocked.withPermitsIfAvailable(1)(room.await),
+      Option.match({ onNone: () => Effect.sync(() => limits.reached("blockedMessages")), onSome: () => offer(message) })
+    )
+
+  return { offer, offerUnsafe, awaitRoom: room.await, isOverfull, awaitClosed }
+})
+
+/** Whole lines, or a reply that is encoded when its turn comes. */
+type Piece = string | Message
+
+const isReply = ({ body }: Message): boolean => body.in_reply_to !== undefined
+
+/** The line of a message. If it cannot be encoded, an error takes the place of a reply, and nothing that of others. */
+const lineOrError = (message: Message): Effect.Effect<string> =>
+  Result.match(Line.encodeMessage(message), {
+    onSuccess: (text) => Effect.succeed(`${text}\n`),
+    onFailure: (error) => {
+      const instead = isReply(message)
+        ? Result.getOrUndefined(Line.encodeMessage(Line.asUnwritable(message, error)))
+        : undefined
+      return Effect.logError("A message cannot be written", String(error)).pipe(
+        Effect.annotateLogs({ type: message.body.type, to: message.dest }),
+        ofTransport,
+        Effect.as(instead === undefined ? "" : `${instead}\n`)
+      )
+    }
+  })
+
+/** The approximate size of a write, in characters: the capacity of a pipe. Larger writes cost more memory than time. */
+const writeSize = 1 << 16
+
+const joinLines = ([first, ...others]: Array.NonEmptyReadonlyArray<Piece>): Array.NonEmptyReadonlyArray<Piece> => {
+  const writes: Array.NonEmptyArray<Piece> = [first]
+  for (const piece of others) {
+    const last = writes[writes.length - 1]
+    if (typeof piece === "string" && typeof last === "string" && last.length < writeSize) {
+      writes[writes.length - 1] = last + piece
+    } else {
+      writes.push(piece)
+    }
+  }
+  return writes
+}
+
+/** Marks the log entries of the transport on stdin and stdout. */
+export const ofTransport = Effect.annotateLogs({ component: "Transport" })
