@@ -117,19 +117,22 @@ const leadIfElected = (server: Server, votes: ReadonlySet<NodeId>): void => {
   }
   const { applied, log, now, peers, settings, term } = server
   const first = RaftLog.lastIndex(log) + 1
-  const unapplied = RaftLog.from(log, applied + 1).flatMap(({ request }) => request ?? [])
+  const unapplied = RaftLog.from(log, applied + 1).flatMap(({ command, request }) =>
+    request ? [{ request, command }] : []
+  )
   server.leader = settings.self
   server.role = {
     _tag: "Leader",
     first,
     progress: new Map(peers.map((peer) => [peer, Progress.make(first)])),
-    unapplied: new Set(unapplied.map(Sessions.nameOf)),
+    unapplied: new Map(unapplied.map((proposal) => [Sessions.nameOf(proposal.request), proposal])),
     synced: 0,
     syncing: 0,
     round: 1,
     roundsAt: new Map([[1, now]]),
     confirmed: 0,
     confirmedAt: Number.NEGATIVE_INFINITY,
+    answeredAt: now,
     heldReads: []
   }
   // A leader knows which entries of earlier terms are committed once it commits an entry of its own term (§ 3.6.2).

@@ -47,11 +47,9 @@ export const replicate = (server: Server, leader: Leader): void => {
 /** Sends the next entries, or a heartbeat if the round is new. Returns false if there was nothing to send. */
 const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Progress.Progress): boolean => {
   const { commit, log, settings, term } = server
-  const { flow, match, next } = progress
+  const { flow, next } = progress
   const maySend =
-    (flow._tag === "Probe" && !flow.isSent) ||
-    (flow._tag === "Replicate" &&
-      !settings.limits.isReached("raftMessagesAhead", (next - match - 1) / settings.maxItems))
+    (flow._tag === "Probe" && !flow.isSent) || (flow._tag === "Replicate" && !isFarAhead(server, progress))
   const entries = maySend ? MessageBudget.firstPart(RaftLog.from(log, next, settings.maxItems), budgetOf(server)) : []
   if (entries.length === 0 && progress.sentRound === leader.round) {
     return false
@@ -59,7 +57,7 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   const previous = flow._tag === "Snapshot" ? RaftLog.origin : RaftLog.positionAt(log, next - 1)
   send(server, peer, { _tag: "AppendEntries", term, previous, entries, commit, round: leader.round })
   if (flow._tag === "Replicate") {
-    progress.next += entries.length
+    Progress.onSent(progress, entries)
   } else if (flow._tag === "Probe") {
     progress.flow = { _tag: "Probe", isSent: true }
   }
@@ -67,6 +65,11 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(commit, previous.index + entries.length))
   return true
 }
+
+/** Whether so many entries or characters are on their way to a peer that the leader waits for responses. */
+const isFarAhead = ({ settings }: Server, { inFlightCharacters, match, next }: Progress.Progress): boolean =>
+  settings.limits.isReached("raftMessagesAhead", (next - match - 1) / settings.maxItems) ||
+  settings.limits.isReached("raftWindowCharacters", inFlightCharacters)
 
 export const onAppended = (server: Server, from: NodeId, response: RaftMessage.Of<"Appended">): void => {
   const { index, isRefused, previous, round } = response
@@ -110,6 +113,7 @@ export const advanceCommit = (server: Server, leader: Leader): void => {
   }
   while (server.commit < index) {
     server.commit += 1
+    leader.answeredAt = server.now
     const { request } = RaftLog.at(log, server.commit)
     const origin = request && settings.nodeIds[request.node]
     const progress = origin && leader.progress.get(origin)

@@ -1,11 +1,17 @@
 /** A leader's record of how far each peer has come, after the tracker of etcd's raft. */
 import type { Snapshot } from "./Persistent.ts"
+import * as RaftLog from "./RaftLog.ts"
 
 export interface Progress {
   /** The next entry to send, and the last entry up to which the peer's log is known to equal the leader's. */
   next: number
   match: number
   flow: Flow
+  /** The messages with entries that the peer has not answered, in order, and their total size. */
+  inFlight: Array<{ readonly last: number; readonly characters: number }>
+  inFlightCharacters: number
+  /** Whether the peer has accepted a part of a snapshot since the leader took its last one. */
+  isRestoring: boolean
   /** The last round that was sent to the peer, and the last round that the peer has answered. */
   sentRound: number
   answeredRound: number
@@ -28,6 +34,9 @@ export const make = (next: number): Progress => ({
   next,
   match: 0,
   flow: { _tag: "Probe", isSent: false },
+  inFlight: [],
+  inFlightCharacters: 0,
+  isRestoring: false,
   sentRound: 0,
   answeredRound: 0,
   sentCommit: 0,
@@ -38,6 +47,18 @@ export const make = (next: number): Progress => ({
 export const probeFrom = (progress: Progress, next: number): void => {
   progress.next = next
   progress.flow = { _tag: "Probe", isSent: false }
+  progress.inFlight = []
+  progress.inFlightCharacters = 0
+}
+
+/** Records that the next entries were sent. */
+export const onSent = (progress: Progress, entries: ReadonlyArray<RaftLog.Entry>): void => {
+  if (entries.length > 0) {
+    const characters = RaftLog.charactersOf(entries)
+    progress.next += entries.length
+    progress.inFlight.push({ last: progress.next - 1, characters })
+    progress.inFlightCharacters += characters
+  }
 }
 
 /** Records that the peer's log equals the leader's up to `index`, and continues after that entry. */
@@ -45,6 +66,9 @@ export const replicateAfter = (progress: Progress, index: number): void => {
   progress.match = Math.max(progress.match, index)
   progress.next = Math.max(progress.next, index + 1)
   progress.flow = { _tag: "Replicate" }
+  while (progress.inFlight[0] !== undefined && progress.inFlight[0].last <= index) {
+    progress.inFlightCharacters -= progress.inFlight.shift()!.characters
+  }
 }
 
 /** The highest value that a majority has reached, given the leader's own value and a field of its peers' progress. */

@@ -2,6 +2,7 @@
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import { invariant } from "../shared/Halt.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import { RequestId } from "./Sessions.ts"
 
 /** Entries by index, from 1. A snapshot has replaced the entries up to `base`. */
@@ -72,5 +73,12 @@ export const compact = (log: RaftLog, index: number): void => {
 /** Whether a log that ends at `one` is at least as up-to-date as a log that ends at `other` (§ 3.6.1 of the thesis). */
 export const isUpToDate = (one: Position, other: Position): boolean =>
   one.term > other.term || (one.term === other.term && one.index >= other.index)
+
+/** Estimates the size of the entry for a command: its JSON text, with about 100 characters for term and request. */
+export const charactersIn = (command: Schema.Json): number => MessageBudget.lengthOf(command) + 100
+
+/** Estimates the size of entries. */
+export const charactersOf = (entries: ReadonlyArray<Pick<Entry, "command">>): number =>
+  entries.reduce((sum, { command }) => sum + charactersIn(command), 0)
 
 const offsetOf = ({ base }: RaftLog, index: number): number => index - base.index - 1

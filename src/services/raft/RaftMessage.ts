@@ -75,6 +75,21 @@ const payloads = {
   /** Commands for the leader to append. */
   Propose: tagged("Propose", { commands: Schema.Array(Proposal) }),
 
+  /**
+   * Asks the leader about `count` commands of a node, from the number `first` on. `sent` is the total of characters
+   * that the node has proposed before this message.
+   */
+  Inquire: tagged("Inquire", {
+    node: Natural,
+    incarnation: Incarnation,
+    first: Natural,
+    count: Natural,
+    sent: Natural
+  }),
+
+  /** The response to `Inquire`: the commands that the leader does not have. */
+  Missing: tagged("Missing", { incarnation: Incarnation, numbers: Schema.Array(Natural), sent: Natural }),
+
   /** Asks the leader which index must be applied before these reads may be answered. */
   ReadIndex: tagged("ReadIndex", { reads: ReadRange }),
 

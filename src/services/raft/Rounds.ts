@@ -28,12 +28,13 @@ export const onResponse = (
 }
 
 /** Records the last round that a majority has answered. */
-export const confirm = (leader: Leader): void => {
+export const confirm = (server: Server, leader: Leader): void => {
   const answered = Progress.reachedByMajority(leader.round, leader.progress, "answeredRound")
   for (const [round, beganAt] of leader.roundsAt) {
     if (round <= answered) {
       leader.confirmed = round
       leader.confirmedAt = beganAt
+      leader.answeredAt = server.now
       leader.roundsAt.delete(round)
     }
   }
@@ -41,11 +42,12 @@ export const confirm = (leader: Leader): void => {
 
 /**
  * Starts a round of heartbeats, or steps down if a majority has stopped answering. If only the answers are lost, the
- * followers still receive heartbeats, and would never elect another leader.
+ * followers still receive heartbeats, and would never elect another leader. On a slow link a round waits behind
+ * entries, so the answers to those count too.
  */
 export const onHeartbeatTimer = (server: Server, leader: Leader): void => {
   const [oldest = server.now] = leader.roundsAt.values()
-  if (server.now - oldest <= maxUnconfirmedTimeouts * server.settings.electionMillis) {
+  if (server.now - Math.max(oldest, leader.answeredAt) <= maxUnconfirmedTimeouts * server.settings.electionMillis) {
     return begin(server, leader)
   }
   emit(server, { _tag: "Log", level: "Info", text: `steps down in term ${server.term}: no answers from a majority` })

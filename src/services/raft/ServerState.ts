@@ -6,16 +6,16 @@
  */
 import type { Schema } from "effect"
 import type { NodeId } from "../../protocol/NodeId.ts"
+import type { NodeLimits } from "../shared/NodeLimits.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { Incarnation } from "../shared/Incarnation.ts"
 import { invariant } from "../shared/Halt.ts"
 import type { Persistent, Snapshot } from "./Persistent.ts"
 import type { Progress } from "./Progress.ts"
 import type { Action, Timer } from "./RaftEvent.ts"
 import * as RaftLog from "./RaftLog.ts"
-import type { RaftMessage, ReadAnswer } from "./RaftMessage.ts"
+import type { Proposal, RaftMessage, ReadAnswer } from "./RaftMessage.ts"
 import * as Sessions from "./Sessions.ts"
-import * as MessageBudget from "../shared/MessageBudget.ts"
-import type { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** Every change of the persistent fields is accompanied by an action that stores it. */
 export interface Server extends Persistent {
@@ -35,6 +35,9 @@ export interface Server extends Persistent {
   commit: number
   applied: number
   sessions: Sessions.Sessions
+  /** The size of the snapshot, and of the entries that have been applied after it. */
+  snapshotCharacters: number
+  appliedCharacters: number
   /** The part of a snapshot that has been received so far. */
   incoming: Snapshot | undefined
 
@@ -50,8 +53,9 @@ export interface Server extends Persistent {
   incarnation: Incarnation
   /** The commands of this node's clients that have not been applied, in the order of their numbers. */
   readonly pending: Map<number, PendingCommand>
+  readonly outgoing: Outgoing
   readonly reads: OwnReads
-  /** The leader to which all pending commands and reads have been sent. */
+  /** The leader that has been asked about all pending commands and reads. */
   forwardedTo: NodeId | undefined
 }
 
@@ -80,8 +84,8 @@ export interface Leader {
   /** The first entry of the leader's term. Once this entry is committed, all earlier commits are known. */
   readonly first: number
   readonly progress: ReadonlyMap<NodeId, Progress>
-  /** The requests in the log that have not been applied, by `Sessions.nameOf`. */
-  readonly unapplied: Set<string>
+  /** The commands in the log that have not been applied, by `Sessions.nameOf`. */
+  readonly unapplied: Map<string, Proposal>
   /** The last entry that is on this node's disk, and the last entry that is being written. */
   synced: number
   syncing: number
@@ -91,6 +95,8 @@ export interface Leader {
   /** The last round that a majority has answered, and its start. */
   confirmed: number
   confirmedAt: number
+  /** When a majority last confirmed a round or an entry. */
+  answeredAt: number
   /** Answers to reads that are held back until a majority has answered their round. */
   heldReads: ReadonlyArray<{ readonly from: NodeId; readonly answer: ReadAnswer; readonly round: number }>
 }
@@ -98,7 +104,20 @@ export interface Leader {
 export interface PendingCommand {
   request: Sessions.RequestId
   readonly command: Schema.Json
+  readonly characters: number
   isSent: boolean
+  /** How often the command was sent, and `Outgoing.sent` after its last copy. */
+  copies: number
+  sentUpTo: number
+}
+
+/** The commands on their way to the leader. */
+interface Outgoing {
+  /** The numbers of the commands that wait for a leader, or for room in the window. */
+  queued: Set<number>
+  /** The characters in all copies that were sent, and how many of those are known to have arrived or to be lost. */
+  sent: number
+  arrived: number
 }
 
 /** The reads of this node's clients. */
@@ -122,6 +141,8 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   commit: persistent.snapshot.lastIncluded.index,
   applied: persistent.snapshot.lastIncluded.index,
   sessions: Sessions.restore(persistent.snapshot.sessions),
+  snapshotCharacters: MessageBudget.lengthOf(persistent.snapshot.elements),
+  appliedCharacters: 0,
   incoming: undefined,
   role: { _tag: "Follower" },
   leader: undefined,
@@ -129,13 +150,17 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   preVotes: new Set(),
   incarnation,
   pending: new Map(),
+  outgoing: { queued: new Set(), sent: 0, arrived: 0 },
   reads: { last: 0, released: 0, answers: [] },
   forwardedTo: undefined
 })
 
-/** What fits into one message. */
-export const budgetOf = ({ settings }: Server): MessageBudget.MessageBudget =>
-  MessageBudget.of(settings.limits, "raftItems", settings.maxItems)
+/**
+ * What fits into one message: an eighth of the window. Heartbeats wait behind a message, and a follower starts an
+ * election if that takes too long. So messages are much shorter than those of other protocols.
+ */
+export const budgetOf = ({ settings: { limits, maxItems } }: Server): MessageBudget.MessageBudget =>
+  MessageBudget.shortened(MessageBudget.of(limits, "raftItems", maxItems), limits.raftWindowCharacters / 8)
 
 // Actions
 

@@ -13,21 +13,55 @@ import * as Sessions from "./Sessions.ts"
 
 // Every server
 
-/** Requests a snapshot once enough entries have been applied. A larger state waits longer, so the cost is amortised. */
+/**
+ * Requests a snapshot once enough entries or characters have been applied. A larger state waits longer, so the cost is
+ * amortised. While a peer catches up from the last snapshot, it needs the entries after that snapshot. So the leader
+ * lets its log grow to twice the size limit, and does not count entries.
+ */
 export const takeIfDue = (server: Server): void => {
-  const { applied, settings, snapshot } = server
-  if (applied - snapshot.lastIncluded.index >= Math.max(settings.snapshotAfter, 2 * snapshot.elements.length)) {
-    settings.limits.reached("raftSnapshotEntries")
+  const { applied, appliedCharacters, settings, snapshot, snapshotCharacters } = server
+  const { limits, snapshotAfter } = settings
+  const isLong = applied - snapshot.lastIncluded.index >= Math.max(snapshotAfter, 2 * snapshot.elements.length)
+  const excess = appliedCharacters - 2 * snapshotCharacters
+  if (excess < (isLong ? 0 : limits.journalCharacters)) {
+    return
+  }
+  if (!isPeerCatchingUp(server) || appliedCharacters >= 2 * (limits.journalCharacters + 2 * snapshotCharacters)) {
+    limits.reached(isLong ? "raftSnapshotEntries" : "journalCharacters")
     emit(server, { _tag: "TakeSnapshot" })
   }
 }
 
+const isPeerCatchingUp = ({ applied, role }: Server): boolean =>
+  role._tag === "Leader" && [...role.progress.values()].some(({ isRestoring, next }) => isRestoring && next <= applied)
+
 export const onSnapshotTaken = (server: Server, elements: ReadonlyArray<Schema.Json>): void => {
-  const { applied, log, sessions, settings } = server
-  server.snapshot = { lastIncluded: RaftLog.positionAt(log, applied), sessions: Sessions.take(sessions), elements }
-  // Keeps the last entries for peers that are only a little behind.
-  RaftLog.compact(log, Math.max(log.base.index, applied - Math.floor(settings.snapshotAfter / 2)))
+  const { applied, log, role, sessions } = server
+  adopt(server, { lastIncluded: RaftLog.positionAt(log, applied), sessions: Sessions.take(sessions), elements })
+  RaftLog.compact(log, lastToDrop(server))
+  if (role._tag === "Leader") {
+    role.progress.forEach((progress) => void (progress.isRestoring = false))
+  }
   checkpoint(server)
+}
+
+const adopt = (server: Server, snapshot: Persistent.Snapshot): void => {
+  server.snapshot = snapshot
+  server.snapshotCharacters = MessageBudget.lengthOf(snapshot.elements)
+  server.appliedCharacters = 0
+}
+
+/** The last entries stay in the log for peers that are only a little behind: up to half of each limit. */
+const lastToDrop = ({ applied, log, settings }: Server): number => {
+  const lowest = Math.max(log.base.index, applied - Math.floor(settings.snapshotAfter / 2))
+  let room = settings.limits.journalCharacters / 2
+  for (let index = applied; index > lowest; index--) {
+    room -= RaftLog.charactersIn(RaftLog.at(log, index).command)
+    if (room < 0) {
+      return index
+    }
+  }
+  return lowest
 }
 
 /** Replaces everything on the disk by the current state. */
@@ -66,6 +100,7 @@ export const onSnapshotReceived = (
   if (progress?.flow._tag !== "Snapshot" || progress.flow.of.lastIncluded.index !== index) {
     return
   }
+  progress.isRestoring = true
   if (received === progress.flow.of.elements.length) {
     Progress.replicateAfter(progress, index)
   } else if (received !== progress.flow.received) {
@@ -111,7 +146,7 @@ const install = (server: Server, snapshot: Persistent.Snapshot): void => {
     server.log = RaftLog.make(lastIncluded)
   }
   server.incoming = undefined
-  server.snapshot = snapshot
+  adopt(server, snapshot)
   server.commit = lastIncluded.index
   server.applied = lastIncluded.index
   server.sessions = Sessions.restore(snapshot.sessions)

@@ -16,8 +16,9 @@ export interface Timing {
   readonly heartbeat: Duration.Duration
 
   /**
-   * The time after which an unanswered request is sent to the leader again. Clients wait for a second, and a lossy
-   * network takes several attempts. Less than two round trips costs messages, and nothing else.
+   * The time after which a node asks the leader again about unanswered requests. Clients wait for a second, and a
+   * lossy network takes several attempts. Less than two round trips costs short messages: long commands are repeated
+   * only if the leader reports them missing.
    */
   readonly retry: Duration.Duration
 }

@@ -11,7 +11,7 @@ import * as Server from "../../../src/services/raft/Server.ts"
 import * as ServerState from "../../../src/services/raft/ServerState.ts"
 import type { Chance } from "./Chance.ts"
 import * as Invariants from "./Invariants.ts"
-import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
+import { defaultLimits, type NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 export interface Machine {
   server: ServerState.Server
@@ -42,6 +42,7 @@ export interface Setting {
   readonly size: number
   readonly chance: Chance
   readonly hasLeases?: boolean
+  readonly limits?: NodeLimits
   readonly step?: typeof Server.step
 }
 
@@ -58,7 +59,7 @@ const durable = ({ disk, synced }: Machine) => {
   return Persistent.recover(kept.slice(Math.max(0, kept.findLastIndex(Array.isArray))).flat())
 }
 
-export const make = ({ hasLeases = false, chance, size, step = Server.step }: Setting) => {
+export const make = ({ hasLeases = false, chance, limits = defaultLimits, size, step = Server.step }: Setting) => {
   const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
   const invariants = Invariants.make(size)
   /** The pending tasks, the latest first. */
@@ -79,7 +80,7 @@ export const make = ({ hasLeases = false, chance, size, step = Server.step }: Se
         maxItems: 3,
         maxUncommitted: 8,
         snapshotAfter: 12,
-        limits: defaultLimits,
+        limits,
         hasLeases
       },
       persistent,

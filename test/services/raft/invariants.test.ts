@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Result } from "effect"
+import { makeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import { mistakes } from "./mistakes.ts"
 import { assertRecovers, runWithFaults } from "./randomFaults.ts"
 
@@ -14,6 +15,13 @@ const finds = (reason: string, run: () => unknown) =>
 describe("servers under random faults", () => {
   it.each(seeds(20))("keep the paper's invariants at every step, and recover: seed %s", (seed) =>
     assertRecovers(runWithFaults(seed, settingOf(seed)), seed)
+  )
+
+  // Two commands fill the window, so most lost commands are found by an inquiry.
+  const limits = makeLimits({ raftWindowCharacters: 200, journalCharacters: 600 })
+
+  it.each(seeds(10))("do so with short windows, and with snapshots by size: seed %s", (seed) =>
+    assertRecovers(runWithFaults(seed, { ...settingOf(seed), limits }), seed)
   )
 })
 

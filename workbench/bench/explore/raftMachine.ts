@@ -218,7 +218,9 @@ export const make = ({
         settings: undefined,
         timers: [...timers].toSorted(),
         sessions: Sessions.take(sessions),
-        pending: [...pending],
+        // A search is too short to fill a window, or to use up the copies of a command.
+        outgoing: [...server.outgoing.queued],
+        pending: Array.from(pending.values(), ({ command, isSent, request }) => [request, command, isSent]),
         preVotes: [...server.preVotes].toSorted(),
         leaderSeenAt: left(server.leaderSeenAt + electionMillis),
         role: role._tag,
@@ -228,7 +230,8 @@ export const make = ({
             ...role,
             confirmedAt: hasLeases ? left(role.confirmedAt + settings.electionMillis) : 0,
             roundsAt: Array.from(role.roundsAt, ([round, at]) => [round, at - now]),
-            progress: [...role.progress.values()]
+            answeredAt: Math.max(role.answeredAt, role.roundsAt.values().next().value ?? now) - now,
+            progress: Array.from(role.progress.values(), (one) => ({ ...one, inFlight: 0, inFlightCharacters: 0 }))
           }
         })
       }

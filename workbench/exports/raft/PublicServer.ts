@@ -25,7 +25,7 @@ export interface PublicServer extends Pick<Server, "now" | "term" | "vote" | "lo
   electionTimeout: number
   requests: {
     incarnation: number
-    commands: Map<number, PendingCommand>
+    commands: Map<number, Pick<PendingCommand, "request" | "command" | "isSent">>
     lastRead: number
     readableUpTo: number
     awaited: ReadonlyArray<{ readonly upTo: number; readonly index: number }>
@@ -74,7 +74,7 @@ export const publicServer = <Extra extends object>(
     retryMillis: field(delays, "retryMillis")
   })
   const requests = view<PublicServer["requests"]>(server, {
-    commands: field(server, "pending"),
+    commands: field<{ pending: PublicServer["requests"]["commands"] }, "pending">(server, "pending"),
     lastRead: field(server.reads, "last"),
     readableUpTo: field(server.reads, "released"),
     awaited: mapped(

@@ -35,9 +35,15 @@ type Action =
   | { readonly _tag: "Arm"; readonly timer: Inner.Timer; readonly millis: number }
 
 type Message =
-  | Exclude<RaftMessage, { _tag: "InstallSnapshot" | "Committed" }>
+  | Exclude<RaftMessage, { _tag: "InstallSnapshot" | "Committed" } | HiddenMessage>
   | (Omit<Of<"InstallSnapshot">, "snapshot"> & { readonly snapshot: Snapshot })
   | { readonly _tag: "Committed"; readonly place: Position; readonly answer?: ReadAnswer }
+
+/** The messages that have no public form. They pass between servers without the program's step. */
+type HiddenMessage = Of<"Inquire" | "Missing">
+
+const isHidden = (message: RaftMessage): message is HiddenMessage =>
+  message._tag === "Inquire" || message._tag === "Missing"
 
 type Change =
   | Exclude<Persistent.Change, { snapshot: unknown }>
@@ -66,11 +72,12 @@ export interface Shell {
 export const adapt = (step: Step, shell: Shell): typeof innerStep => {
   let known: Adapter | undefined
   return (server, event, now) => {
-    if (event._tag === "CheckpointFailed") {
+    const adapter = (known ??= makeAdapter(server, shell, now))
+    const shown = publicEvent(adapter, event)
+    if (shown === undefined) {
       return innerStep(server, event, now)
     }
-    const adapter = (known ??= makeAdapter(server, shell, now))
-    const actions = step(adapter.view, publicEvent(adapter, event), now)
+    const actions = step(adapter.view, shown, now)
     // A timer that was started again after its stop keeps running.
     const hidden = adapter.hidden.splice(0).filter((one) => one._tag !== "StopTimer" || !server.timers.has(one.timer))
     return [...actions.flatMap((action) => innerActions(adapter, action)), ...hidden]
@@ -104,12 +111,15 @@ const makeAdapter = (server: Server, shell: Shell, now: number): Adapter => {
   return adapter
 }
 
-const publicEvent = ({ server, shell }: Adapter, event: Exclude<Inner.Event, { _tag: "CheckpointFailed" }>): Event => {
+/** Undefined for an event that has no public form. */
+const publicEvent = ({ server, shell }: Adapter, event: Inner.Event): Event | undefined => {
   switch (event._tag) {
     case "Started":
       return { ...event, chance: shell.chance(), isNew: server.term === 0 }
     case "Received":
-      return { ...event, message: publicMessage(event.message) }
+      return isHidden(event.message) ? undefined : { ...event, message: publicMessage(event.message) }
+    case "CheckpointFailed":
+      return undefined
     case "TimerFired":
       return { ...event, chance: shell.chance() }
     case "ReadWanted":
@@ -133,6 +143,10 @@ const innerEvent = (event: Event): Inner.Event => {
 const publicActions = ({ hidden, originals }: Adapter, action: PublicDelays.Action): ReadonlyArray<Action> => {
   switch (action._tag) {
     case "Send":
+      if (isHidden(action.message)) {
+        hidden.push(action)
+        return []
+      }
       return [{ ...action, message: publicMessage(action.message) }]
     case "Store": {
       const { change } = action
@@ -186,7 +200,7 @@ const innerActions = (adapter: Adapter, action: Action): ReadonlyArray<Inner.Act
   }
 }
 
-const publicMessage = (message: RaftMessage): Message => {
+const publicMessage = (message: Exclude<RaftMessage, HiddenMessage>): Message => {
   if (message._tag === "Committed") {
     const { commit, ...rest } = message
     return { ...rest, place: commit }

@@ -4,18 +4,20 @@
  * Why it is correct: a record gets its offset when its command is applied, after all earlier ones, so the offset is the
  * same at every node. It is acknowledged then, when a majority has the command. Committed offsets are commands too.
  * Polls are answered from a node's own copy, which is a prefix of every log and contains everything that this node has
- * acknowledged.
+ * acknowledged. After a restart, polls wait until a leader has brought the copy up to date.
  *
  * Cost with n nodes: 2 (n − 1) messages for each record, and up to two more if its node is not the leader. Polls are
  * free.
  *
- * Not guaranteed: a reply to a send without a majority, so two nodes have to reach each other. A poll may miss a record
- * that another node has just acknowledged. A node survives a crash only with `Durability` `synced`.
+ * Not guaranteed: a reply to a send without a majority, or to the first poll of a node with a disk. So two nodes have
+ * to reach each other. A poll may miss a record that another node has just acknowledged. A node survives a crash only
+ * with `Durability` `synced`.
  */
 import { Effect, type Layer } from "effect"
 import { isList, Kafka, type RpcServer } from "../../../protocol/index.ts"
 import type { Node, Storage, StorageError, Timers } from "../../../services/index.ts"
 import * as Raft from "../../../services/raft/Raft.ts"
+import * as Startup from "../../shared/Startup.ts"
 import * as Topics from "../../shared/Topics.ts"
 import { NodeLimits } from "../../../services/index.ts"
 
@@ -35,12 +37,13 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
       snapshot: Topics.snapshot,
       restore: (elements) => elements.reduce(Topics.merge, Topics.empty)
     })
+    const recovered = yield* Startup.begin(Effect.asVoid(copy.getLocal))
+    const read = Effect.andThen(recovered, copy.getLocal)
     return {
       send: ({ key, msg }) => Effect.map(copy.submit([key, msg]), (offset) => ({ offset })),
-      poll: ({ offsets }) => Effect.map(copy.getLocal, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) })),
+      poll: ({ offsets }) => Effect.map(read, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) })),
       commit_offsets: ({ offsets }) => Effect.as(copy.submit(offsets), {}),
-      list_committed_offsets: ({ keys }) =>
-        Effect.map(copy.getLocal, (topics) => ({ offsets: Topics.committed(topics, keys) }))
+      list_committed_offsets: ({ keys }) => Effect.map(read, (topics) => ({ offsets: Topics.committed(topics, keys) }))
     }
   })
 )

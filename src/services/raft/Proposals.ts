@@ -1,0 +1,144 @@
+/**
+ * Brings the commands of a node's clients to the leader, and never floods the link.
+ *
+ * - The commands on their way have at most a window of characters. The others wait in a queue, so a command whose
+ *   client gives up in the meantime is never sent.
+ * - A timer cannot distinguish a lost command from a slow one. So it repeats commands only a few times, and only while
+ *   that costs about as much as a heartbeat. Otherwise it sends `Inquire`, which travels behind the commands. The
+ *   leader answers with the commands that are `Missing`, and only those are sent again.
+ */
+import type { NodeId } from "../../protocol/NodeId.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
+import * as RaftLog from "./RaftLog.ts"
+import type * as RaftMessage from "./RaftMessage.ts"
+import { budgetOf, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
+import * as Sessions from "./Sessions.ts"
+
+// The node that a client has asked
+
+/** Sends the queued commands that fit into the window to the leader, if there is one. */
+export const sendQueued = (server: Server): void => {
+  const { leader, outgoing, pending, settings } = server
+  if (leader === undefined || outgoing.queued.size === 0) {
+    return
+  }
+  const proposals: Array<RaftMessage.Proposal> = []
+  for (const number of outgoing.queued) {
+    if (isWindowFull(server)) {
+      break
+    }
+    outgoing.queued.delete(number)
+    const next = pending.get(number)
+    if (next !== undefined) {
+      outgoing.sent += next.characters
+      next.sentUpTo = outgoing.sent
+      next.isSent = true
+      next.copies += 1
+      proposals.push({ request: next.request, command: next.command })
+    }
+  }
+  if (leader === settings.self) {
+    return onPropose(server, proposals)
+  }
+  for (const commands of MessageBudget.partsOf(proposals, budgetOf(server))) {
+    send(server, leader, { _tag: "Propose", commands })
+  }
+}
+
+/** Repeats the commands that have not been applied if that is cheap, and otherwise asks the leader about them. */
+export const retry = (server: Server): void => {
+  const { incarnation, leader, outgoing, pending, self, settings } = server
+  if (leader === undefined || pending.size === 0) {
+    return
+  }
+  const sent = [...pending.values()].filter(({ request }) => !outgoing.queued.has(request.number))
+  const numbers = sent.map(({ request }) => request.number)
+  if (isCheapToRepeat(sent) && !isWindowFull(server)) {
+    return queueFirst(server, numbers)
+  }
+  const first = numbers[0] ?? 0
+  const count = (numbers.at(-1) ?? -1) - first + 1
+  const inquiry = { _tag: "Inquire", node: self, incarnation, first, count, sent: outgoing.sent } as const
+  return leader === settings.self ? onInquire(server, leader, inquiry) : send(server, leader, inquiry)
+}
+
+/** Queues the missing commands again, except for those whose last copy was sent after the inquiry. */
+export const onMissing = (server: Server, { incarnation, numbers, sent }: RaftMessage.Of<"Missing">): void => {
+  const { outgoing, pending } = server
+  if (incarnation === server.incarnation && sent <= outgoing.sent) {
+    outgoing.arrived = Math.max(outgoing.arrived, sent)
+    const lost = numbers.filter((number) => (pending.get(number)?.sentUpTo ?? Number.POSITIVE_INFINITY) <= sent)
+    queueFirst(server, lost)
+  }
+}
+
+/** An applied command shows that everything sent before it has arrived, or is lost. */
+export const onApplied = ({ outgoing }: Server, { sentUpTo }: PendingCommand): void => {
+  outgoing.arrived = Math.max(outgoing.arrived, sentUpTo)
+}
+
+const isWindowFull = ({ outgoing, settings }: Server): boolean =>
+  settings.limits.isReached("raftWindowCharacters", outgoing.sent - outgoing.arrived)
+
+const queueFirst = ({ outgoing }: Server, numbers: ReadonlyArray<number>): void => {
+  outgoing.queued = new Set([...numbers, ...outgoing.queued])
+}
+
+const isCheapToRepeat = (commands: ReadonlyArray<PendingCommand>): boolean =>
+  commands.every(({ copies }) => copies < maxCheapCopies) &&
+  commands.reduce((sum, { characters }) => sum + characters, 0) <= maxCheapCharacters
+
+/** A repetition takes one message where an inquiry takes three, so it gets through a lossy network sooner. */
+const maxCheapCopies = 6
+const maxCheapCharacters = 2_048
+
+// The leader
+
+/**
+ * Appends the commands that the log does not have. They are ignored if this server does not lead, or has too many
+ * uncommitted commands: their node sends them again.
+ */
+export const onPropose = (server: Server, proposals: ReadonlyArray<RaftMessage.Proposal>): void => {
+  const { log, role, sessions, settings, term } = server
+  if (role._tag !== "Leader") {
+    return
+  }
+  const entries: Array<RaftLog.Entry> = []
+  for (const proposal of proposals) {
+    const { command, request } = proposal
+    const name = Sessions.nameOf(request)
+    const isKnown = role.unapplied.has(name) || Sessions.isDone(sessions, request)
+    if (!isKnown && role.unapplied.size < settings.maxUncommitted) {
+      role.unapplied.set(name, proposal)
+      entries.push({ term, command, request })
+    } else if (!isKnown) {
+      settings.limits.reached("raftUncommitted")
+    }
+  }
+  if (entries.length > 0) {
+    storeEntries(server, RaftLog.lastIndex(log) + 1, entries)
+  }
+}
+
+/**
+ * Reports which commands the log does not have. An answer opens the node's window, so there is none while a whole
+ * window of its commands is uncommitted. That bounds the size of the uncommitted entries.
+ */
+export const onInquire = (server: Server, from: NodeId, inquiry: RaftMessage.Of<"Inquire">): void => {
+  const { role, sessions, settings } = server
+  const { count, first, incarnation, node, sent } = inquiry
+  if (role._tag !== "Leader" || role.unapplied.size >= settings.maxUncommitted) {
+    return
+  }
+  const uncommitted = [...role.unapplied.values()].filter(({ request }) => request.node === node)
+  if (settings.limits.isReached("raftWindowCharacters", RaftLog.charactersOf(uncommitted))) {
+    return
+  }
+  const isMissing = (number: number) => {
+    const request = { node, incarnation, number, floor: first }
+    return !Sessions.isDone(sessions, request) && !role.unapplied.has(Sessions.nameOf(request))
+  }
+  const asked = Array.from({ length: Math.min(count, settings.maxUncommitted) }, (_, offset) => first + offset)
+  const missing = { _tag: "Missing", incarnation, numbers: asked.filter(isMissing), sent } as const
+  return from === settings.self ? onMissing(server, missing) : send(server, from, missing)
+}

@@ -1,0 +1,52 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import * as log from "../../../src/challenges/5-log/further/raft.ts"
+import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
+import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
+import { pass, withTime } from "../settle.ts"
+import * as TestCluster from "../TestCluster.ts"
+
+describe("a follower that needs a snapshot", () => {
+  it.effect("catches up under load, although the transfer takes longer than the leader needs for the next one", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(linKv.layer({ hasLeases: false }), {
+        nodes: 3,
+        latency: "50 millis",
+        settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
+      })
+      const write = (value: number) => cluster.node("n0").ask({ type: "write", key: value % 20, value })
+      // 20 parts take 2 s, in which the leader applies 80 commands. A snapshot is due after 40.
+      let written = 0
+      const load = Effect.suspend(() => Effect.forkScoped(write(written++))).pipe(Effect.delay(25), Effect.forever)
+      yield* cluster.isolate("n2")
+      yield* Effect.forkScoped(load)
+      yield* withTime(Effect.sleep("2 seconds"))
+      yield* cluster.heal
+      yield* withTime(Effect.sleep("4 seconds"))
+      const reply = yield* withTime(cluster.node("n2").ask({ type: "read", key: 0 }), "1 second")
+      assert.strictEqual(reply.type, "read_ok")
+    })
+  )
+})
+
+describe("a node of the logs over Raft that restarts with its disk", () => {
+  const poll = { type: "poll", offsets: { k: 0 } }
+  const list = { type: "list_committed_offsets", keys: ["k"] }
+
+  it.effect.each(["n0", "n1"])("shows what it has acknowledged, or gives an error while it cannot: %s", (id) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(log.layer, { durability: "synced" })
+      yield* cluster.ask(id, { type: "send", key: "k", msg: 7 })
+      yield* cluster.ask(id, { type: "commit_offsets", offsets: { k: 0 } })
+      yield* cluster.cut("n0", "n1")
+      yield* cluster.restart(id)
+      assert.deepInclude(yield* cluster.ask(id, poll), { type: "error", code: 11 })
+      assert.deepInclude(yield* cluster.ask(id, list), { type: "error", code: 11 })
+
+      yield* cluster.heal
+      assert.deepInclude(yield* cluster.ask(id, poll), { msgs: { k: [[0, 7]] } })
+      yield* Effect.andThen(cluster.cut("n0", "n1"), pass("5 seconds"))
+      assert.deepInclude(yield* cluster.ask(id, list), { offsets: { k: 0 } })
+    })
+  )
+})

@@ -1,0 +1,114 @@
+/** Raft with long values, on links that carry a megabyte a second and lose nothing. */
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Layer, Logger, Queue } from "effect"
+import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
+import { Node } from "../../../src/services/Node.ts"
+import { makeLimits, NodeLimits, type Sizes } from "../../../src/services/shared/NodeLimits.ts"
+import { withTime } from "../settle.ts"
+import * as TestCluster from "../TestCluster.ts"
+
+/** The messages of this node wait in a queue that the node cannot see, and leave at 1,000 characters a millisecond. */
+const slowNode = Effect.gen(function* () {
+  const node = yield* Node
+  const link = yield* Queue.unbounded<Effect.Effect<void>>()
+  yield* Effect.forkScoped(Effect.forever(Effect.flatten(Queue.take(link))))
+  return Node.of({
+    ...node,
+    send: (oneWay, to, payload) => {
+      const arrival = Effect.delay(node.send(oneWay, to, payload), Math.floor(JSON.stringify(payload).length / 1_000))
+      return Effect.asVoid(Queue.offer(link, arrival))
+    }
+  })
+})
+
+/** Three nodes of `lin-kv`, led by n0. One of them is slow. */
+const start = Effect.fnUntraced(function* (slow: string, limits: Partial<Sizes> = {}) {
+  const layer = linKv.layer({ hasLeases: false })
+  const logged: Array<unknown> = []
+  const cluster = yield* TestCluster.start(
+    (id) => (id === slow ? Layer.provide(layer, Layer.effect(Node, slowNode)) : layer),
+    {
+      nodes: 3,
+      settings: Layer.merge(
+        Layer.succeed(NodeLimits, makeLimits(limits)),
+        Logger.layer([Logger.make(({ message }) => void logged.push(message))])
+      )
+    }
+  )
+  /** The type of the reply, or the code of the error. */
+  const write = (id: string, key: number, length: number) =>
+    Effect.map(
+      cluster.node(id).ask({ type: "write", key, value: "x".repeat(length) }),
+      ({ code, type }) => code ?? type
+    )
+  const burst = (id: string, count: number) =>
+    withTime(Effect.forEach(Array.range(1, count), (key) => write(id, key, 100_000), { concurrency: "unbounded" }))
+  /** The keys of all commands that were proposed, including copies. */
+  const proposed = () =>
+    cluster.sent.flatMap(({ body }: any) => (body.commands ?? []).map(({ command }: any) => command.key))
+  yield* withTime(write("n0", 0, 1))
+  return { cluster, logged, write, burst, proposed }
+})
+
+describe("a follower on a slow link", () => {
+  it.effect("sends each long command once, and all of them succeed", () =>
+    Effect.gen(function* () {
+      const { burst, proposed } = yield* start("n1")
+      assert.deepStrictEqual(yield* burst("n1", 20), Array.replicate("write_ok", 20))
+      yield* withTime(Effect.sleep("1 second"))
+      assert.sameMembers(proposed(), Array.range(1, 20))
+    })
+  )
+
+  it.effect("never sends the commands whose clients gave up while they waited, and recovers at once", () =>
+    Effect.gen(function* () {
+      const { burst, proposed, write } = yield* start("n1", { raftWindowCharacters: 200_000 })
+      const refused = (yield* burst("n1", 80)).flatMap((reply, index) => (reply === 11 ? [index + 1] : []))
+      assert.strictEqual(yield* withTime(write("n1", 0, 1), "500 millis"), "write_ok")
+      assert.isAtLeast(refused.length, 35)
+      assert.isEmpty(Array.intersection(refused, proposed()))
+    })
+  )
+
+  it.effect("sends a long command again once the leader reports it missing", () =>
+    Effect.gen(function* () {
+      const { cluster, proposed, write } = yield* start("n1")
+      const toLose = new Set(["lin-kv Propose", "lin-kv Missing"])
+      yield* cluster.lose(({ body }) => toLose.delete(body.type))
+      assert.strictEqual(yield* withTime(write("n1", 7, 300_000)), "write_ok")
+      assert.deepStrictEqual([proposed(), toLose.size], [[7, 7], 0])
+    })
+  )
+
+  it.effect("stops repeating a short command that gets no answer, and sends it again when the link is back", () =>
+    Effect.gen(function* () {
+      const { cluster, proposed, write } = yield* start("n1")
+      yield* cluster.lose(({ src }) => src === "n1")
+      yield* Effect.forkChild(Effect.delay(cluster.heal, "3 seconds"))
+      assert.strictEqual(yield* withTime(write("n1", 7, 1)), "write_ok")
+      assert.lengthOf(proposed(), 6 + 1)
+    })
+  )
+})
+
+describe("a leader on a slow link", () => {
+  it.effect("keeps its role through a burst, and commits small writes soon afterwards", () =>
+    Effect.gen(function* () {
+      const { burst, logged, write } = yield* start("n0")
+      yield* burst("n0", 60)
+      assert.strictEqual(yield* withTime(write("n0", 0, 1)), "write_ok")
+      assert.deepStrictEqual(logged, [["leads in term 1"]])
+    })
+  )
+
+  it.effect("sends a snapshot in parts that leave room for heartbeats", () =>
+    Effect.gen(function* () {
+      const { cluster, logged, write } = yield* start("n0", { raftSnapshotEntries: 16 })
+      yield* cluster.isolate("n2")
+      yield* withTime(Effect.forEach(Array.range(1, 16), (key) => write("n0", key, 100_000)))
+      yield* cluster.heal
+      assert.strictEqual((yield* cluster.ask("n2", { type: "read", key: 16 })).type, "read_ok")
+      assert.deepStrictEqual(logged, [["leads in term 1"]])
+    })
+  )
+})
