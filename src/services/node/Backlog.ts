@@ -2,7 +2,7 @@
  * The requests that arrive while a node starts. They keep their order, their number and size are bounded, and every
  * wait ends.
  */
-import { Chunk, Effect, FiberSet, Ref, type Scope } from "effect"
+import { Chunk, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
 import type { Message } from "../../protocol/Message.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
@@ -12,8 +12,9 @@ import { NodeLimits } from "../shared/NodeLimits.ts"
 
 export interface Backlog {
   /**
-   * Keeps a request until `drain`, or refuses it after `Policy.DurableTimeout`. While the backlog is full this waits,
-   * so the node reads no further input.
+   * Keeps a request until `drain`, or refuses it after `Policy.DurableTimeout`. The first time that the backlog is
+   * full, this waits for up to a quarter of that time, so a quick start refuses nothing. The node reads no input
+   * meanwhile, and its start may need a later message. So from then on, a full backlog refuses a request at once.
    */
   add(request: Message): Effect.Effect<void>
 
@@ -52,19 +53,30 @@ export const make = Effect.fnUntraced(function* (
   }).pipe(Effect.uninterruptible)
   const expireLater = Effect.andThen(sleep(timers, "refuse a waiting request", timeout), expireOldest)
 
-  const add: Backlog["add"] = (request) =>
+  const pauseOnce = yield* Effect.cached(
+    Effect.timeoutOption(FiberSet.awaitEmpty(timeouts), Duration.divideUnsafe(timeout, 4))
+  )
+
+  const addOr = (request: Message, whenFull: () => Effect.Effect<void>): Effect.Effect<void> =>
     transition((now) => {
       if (now._tag === "Drained") {
         return [Effect.suspend(() => now.handle(request)), now]
       }
       const { characters, requests } = now
-      return limits.isReached("startingRequests", requests.length) || limits.isReached("waitingCharacters", characters)
-        ? [Effect.andThen(FiberSet.awaitEmpty(timeouts), add(request)), now]
-        : [
-            FiberSet.run(timeouts, expireLater),
-            holding(Chunk.append(requests, request), characters + lengthOf(request.body))
-          ]
+      if (limits.isReached("startingRequests", requests.length) || limits.isReached("waitingCharacters", characters)) {
+        return [whenFull(), now]
+      }
+      const held = holding(Chunk.append(requests, request), characters + lengthOf(request.body))
+      return [FiberSet.run(timeouts, expireLater), held]
     })
+
+  const add: Backlog["add"] = (request) =>
+    addOr(request, () =>
+      Effect.andThen(
+        pauseOnce,
+        addOr(request, () => refuse(request, stillStarting()))
+      )
+    )
 
   const drain: Backlog["drain"] = (handle) =>
     transition((now) =>

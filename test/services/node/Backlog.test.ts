@@ -49,17 +49,24 @@ describe("the backlog of a starting node", () => {
     })
   )
 
-  it.effect("makes a request wait while it holds too many characters, until those have expired", () =>
-    Effect.gen(function* () {
-      const limits = makeLimits({ waitingCharacters: 2_000 })
-      const { add, drain, handled, refused } = yield* Effect.provideService(makeBacklog, NodeLimits, limits)
-      const adding = yield* Effect.forkChild(Effect.forEach([1, 2, 3, 4], add))
-      yield* pass("3999 millis")
-      assert.isUndefined(adding.pollUnsafe())
-      yield* pass("1 millis")
-      assert.isDefined(adding.pollUnsafe())
-      yield* drain
-      assert.deepStrictEqual({ handled, refused: refused.length }, { handled: [3, 4], refused: 2 })
-    })
+  it.effect.each([{ startingRequests: 2 }, { waitingCharacters: 2_000 }])(
+    "holds up the input only once and for a second, as the start may need a later message: %j",
+    (sizes) =>
+      Effect.gen(function* () {
+        const { add, drain, handled, refused } = yield* Effect.provideService(
+          makeBacklog,
+          NodeLimits,
+          makeLimits(sizes)
+        )
+        const adding = yield* Effect.forkChild(Effect.forEach([1, 2, 3, 4], add))
+        yield* pass("999 millis")
+        assert.isUndefined(adding.pollUnsafe())
+        yield* pass("1 millis")
+        assert.isDefined(adding.pollUnsafe())
+        // The first two requests expire, which makes room again.
+        yield* pass("3 seconds")
+        yield* Effect.andThen(add(5), drain)
+        assert.deepStrictEqual({ handled, refused }, { handled: [5], refused: [3, 4, 1, 2].map((id) => [id, 11]) })
+      })
   )
 })
