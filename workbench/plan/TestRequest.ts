@@ -1,9 +1,9 @@
 /** The planner: converts the flags of a test into plans, and reports conflicting flags. All plans are made here. */
-import { Duration, Effect, Option } from "effect"
+import { Duration, Effect, Option, Struct } from "effect"
 import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
 import { promisedModels } from "./Challenges.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
-import type { TestOptions } from "../run/TestOptions.ts"
+import { strictDefaults, type TestOptions } from "../run/TestOptions.ts"
 import { usualChangePoints } from "../world/network/DeliveryOrder.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
 import { type WorkloadName, workloads } from "../workloads/Workloads.ts"
@@ -124,8 +124,8 @@ const subjectsOf = Effect.fnUntraced(function* (request: Request): Effect.fn.Ret
 })
 
 /**
- * The options that a strict test adds to the official flags. With one client for each node, or without latencies,
- * hardly anything happens while a request waits. And official models are weaker than the guarantees of most nodes.
+ * The defaults of a strict test, except for those that a flag or the challenge sets. It also checks the guarantees of a
+ * strategy, which are mostly stronger than the official models.
  */
 const strictOptions = (
   flags: Request,
@@ -133,11 +133,11 @@ const strictOptions = (
   { nodeCount }: TestOptions
 ): Partial<TestOptions> => {
   const models = promisedModels({ workload }, nodeCount, strategy)
-  // Official limits are for the official load.
-  const hasOfficialLoad = challenge?.flags.concurrency !== undefined || challenge?.limits !== undefined
+  const set = (["latency", "concurrency"] as const).filter(
+    (key) => Option.isSome<unknown>(flags[key]) || challenge?.flags[key] !== undefined
+  )
   return {
-    ...(Option.isNone(flags.latency) && challenge?.flags.latency === undefined && { latency: Duration.millis(2) }),
-    ...(Option.isNone(flags.concurrency) && !hasOfficialLoad && { concurrency: 4 * nodeCount }),
+    ...Struct.omit(strictDefaults(nodeCount, challenge?.limits !== undefined), set),
     ...(Option.isNone(flags.consistencyModels) && models !== undefined && { consistencyModels: models })
   }
 }
@@ -154,8 +154,7 @@ const plan = (request: Request, subject: Subject): TestPlan => {
     ...(strict && strictOptions(request, subject, given)),
     ...silenceOf(nodes, request),
     // The network of a cluster is real, so latencies are not simulated.
-    ...(nodes.kind === "cluster" && { latency: Duration.zero }),
-    seed: String(seed ?? usualSeed(given))
+    ...(nodes.kind === "cluster" && { latency: Duration.zero })
   }
   const changed = TestFlags.excluding("limits", request)
   const isOfficial = workload === challenge?.workload && changed === undefined && Option.isNone(nodeNames)
@@ -170,7 +169,11 @@ const plan = (request: Request, subject: Subject): TestPlan => {
     challenge: challenge?.id ?? null,
     workload,
     nodes,
-    options: { ...options, ...(hasPriorities && { changePoints: usualChangePoints }) },
+    options: {
+      ...options,
+      seed: String(seed ?? usualSeed(options)),
+      ...(hasPriorities && { changePoints: usualChangePoints })
+    },
     // The limits assume the official distribution of latencies and faults.
     limits: search === "random" ? limits : null,
     strict

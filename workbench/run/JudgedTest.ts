@@ -17,7 +17,10 @@ import type { TestResult } from "./TestResult.ts"
 export interface Settings extends TestOptions.Settings {
   /** The name of a workload of Maelstrom, or a workload of your own. */
   readonly workload: WorkloadName | AnyWorkload
-  /** Whether warnings make a test invalid. False by default. */
+  /**
+   * Looks harder, as `--strict` does: warnings make the test invalid, and it has final reads and only faults with an
+   * effect. Unless they are set, there are four clients for each node and a latency of 2 ms. False by default.
+   */
   readonly strict?: boolean
   /** Limits on the messages and latencies of a broadcast, as challenges 3d and 3e have them. None by default. */
   readonly limits?: Limits | undefined
@@ -43,7 +46,11 @@ export const run = Effect.fn("JudgedTest.run")(function* (
   }
   const workload: AnyWorkload = typeof chosen === "string" ? workloads[chosen] : chosen
   const { nodeCount = TestOptions.defaults.nodeCount } = settings
-  const options = TestOptions.make({ concurrency: nodeCount, ...settings })
+  const options = TestOptions.make({
+    concurrency: nodeCount,
+    ...(strict && TestOptions.strictDefaults(nodeCount, limits !== undefined)),
+    ...settings
+  })
   const record = yield* InProcessTest.run(nodes, workload, options)
   const test: JudgedTest = {
     workload,

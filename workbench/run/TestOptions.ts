@@ -127,6 +127,17 @@ export const defaults: TestOptions = {
   seed: "0"
 }
 
+/**
+ * The defaults of a strict test, for `--strict` as for `strict: true`. With one client for each node, or without
+ * latencies, hardly anything happens while a request waits. A test with limits keeps the load for which they were set.
+ */
+export const strictDefaults = (nodeCount: number, hasLimits: boolean): Partial<TestOptions> => ({
+  nemesisAlwaysStrikes: true,
+  finalReads: true,
+  latency: Duration.millis(2),
+  ...(!hasLimits && { concurrency: 4 * nodeCount })
+})
+
 /** The default names `n0`, `n1`, … */
 export const nodeIds = (count: number): ReadonlyArray<NodeId> =>
   Array.from({ length: count }, (_, index) => NodeId.make(`n${index}`))

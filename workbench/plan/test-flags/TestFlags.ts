@@ -324,10 +324,10 @@ export interface UsualFlags extends Partial<Omit<OfficialFlags, "availability" |
 
 /**
  * All options of a test: from its flags, else from the usual values, else Maelstrom's defaults. `nodeNames` are the
- * names of the nodes if they were given, see `NodeFlags`.
+ * names of the nodes if they were given, see `NodeFlags`. The planner adds the options of `--strict`.
  */
 export const testOptions = (
-  { strict = false, ...flags }: Partial<TestFlags>,
+  { strict: _strict, ...flags }: Partial<TestFlags>,
   { consistencyModels, nemesis, ...others }: UsualFlags,
   seed: number,
   nodeNames: Option.Option<ReadonlyArray<NodeId>> = Option.none()
@@ -345,7 +345,6 @@ export const testOptions = (
   let options: TestOptions = {
     ...defaults,
     ...(Option.isSome(nodeNames) && { nodeNames: nodeNames.value }),
-    ...(strict && { nemesisAlwaysStrikes: true, finalReads: true }),
     seed: String(seed)
   }
   for (const [key, { option = key, set = Function.identity }] of Object.entries(rows)) {

@@ -3,6 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import { gunzipSync } from "node:zlib"
+import { official } from "../../../src/challenges/Official.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { Store } from "../../cli/commands/serve/Store.ts"
 import * as StoredRuns from "../../cli/commands/serve/StoredRuns.ts"
@@ -35,12 +36,13 @@ const served = Effect.fnUntraced(function* (store: string) {
   return [...new Set(runs.map(({ verdict }: any) => verdict))].join()
 })
 
-/** Asserts the verdict and the exit code of every command that judges a program with these flags. */
+/** Asserts the verdict and exit code of every command with these flags, and the verdict of `it.simulate` with these settings. */
 const assertVerdict = Effect.fnUntraced(function* (
   expected: TestReport.VerdictWord,
   challenge: string,
   program: string,
-  flags: ReadonlyArray<string>
+  flags: ReadonlyArray<string>,
+  settings: Omit<Simulate.Options, "seeds">
 ) {
   const folder = yield* temporaryDirectory
   const glomers = (...args: ReadonlyArray<string>) => withoutThreads(`${folder}/other`)(invoke([...args, "--json"]))
@@ -52,10 +54,8 @@ const assertVerdict = Effect.fnUntraced(function* (
   const grading = ["--simulated", "--seeds", "0..0", "--out", `${folder}/grades`]
   const [grade] = parsed((yield* glomers("grade", challenge, program, ...grading, ...flags)).stdout)
 
-  const { plan } = yield* StoredRun.repeatable(yield* StoredRun.open(`${store}/latest`))
-  const settings = { ...plan.options, limits: plan.limits ?? undefined, strict: plan.strict, workload: plan.workload }
   const context = { task: { name: "one verdict", file: { filepath: import.meta.filename } } }
-  const simulate = yield* Simulate.run({ program }, settings, context).pipe(
+  const simulate = yield* Simulate.run({ program }, { ...settings, seed: "0" }, context).pipe(
     Effect.matchEffect({ onSuccess: () => Effect.succeed("valid"), onFailure: () => verdictAt(`${folder}/it/latest`) }),
     Effect.provideService(FailedTest.Directory, `${folder}/it`)
   )
@@ -100,27 +100,35 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         const { id } = challenges.find((challenge) => challenge.workload === workload)!
         const flags = ["--node-count", "1", "--time-limit", "2", "--rate", "20", "--availability", "0", "--nemesis", ""]
         const throws = yield* single("throws", 'if (++n === 28) throw new Error("oops")')
-        yield* assertVerdict("valid", id, yield* single("right", ""), [...flags, "--strict"])
-        yield* assertVerdict("valid", id, throws, flags)
-        yield* assertVerdict("invalid", id, throws, [...flags, "--strict"])
-        yield* assertVerdict("invalid", id, yield* single("broken", 'throw new Error("oops")'), flags)
+        const settings = { workload, nodeCount: 1, timeLimit: "2 seconds", rate: 20, availability: 0 } as const
+        const strictly = [[...flags, "--strict"], { ...settings, strict: true }] as const
+        yield* assertVerdict("valid", id, yield* single("right", ""), ...strictly)
+        yield* assertVerdict("valid", id, throws, flags, settings)
+        yield* assertVerdict("invalid", id, throws, ...strictly)
+        yield* assertVerdict("invalid", id, yield* single("broken", 'throw new Error("oops")'), flags, settings)
       })
     )
 
     it.effect("give one verdict for a race that needs the additional clients of --strict", () =>
-      assertVerdict("invalid", "2", fixture("racy"), [
-        "--node-count",
-        "1",
-        "--rate",
-        "200",
-        "--time-limit",
-        "1",
-        "--strict"
-      ])
+      assertVerdict("invalid", "2", fixture("racy"), "--node-count 1 --rate 200 --time-limit 1 --strict".split(" "), {
+        workload: "unique-ids",
+        nodeCount: 1,
+        rate: 200,
+        timeLimit: "1 second",
+        strict: true
+      })
     )
 
     it.effect("give one verdict for a run over a limit", () =>
-      assertVerdict("over limit", "3e", fixture("twice"), ["--time-limit", "1.5", "--recovery", "2"])
+      assertVerdict("over limit", "3e", fixture("twice"), ["--time-limit", "1.5", "--recovery", "2"], {
+        workload: "broadcast",
+        nodeCount: 25,
+        rate: 100,
+        latency: "100 millis",
+        timeLimit: "1.5 seconds",
+        recovery: "2 seconds",
+        limits: official["3e"].limits
+      })
     )
 
     it.effect.each([
@@ -133,7 +141,7 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         const fs = yield* FileSystem.FileSystem
         const store = yield* temporaryDirectory
         const folder = `${store}/broadcast/run`
-        const official = flagArguments(challenges.find(({ id }) => id === "3e")!.flags).join(" ")
+        const usual = flagArguments(official["3e"].flags).join(" ")
         const recorded = `${import.meta.dirname}/../recorded/bc-ok-goA3d-1`
         const results = gunzipSync(yield* fs.readFile(`${recorded}/results.edn.gz`)).toString()
         yield* fs.makeDirectory(folder, { recursive: true })
@@ -142,7 +150,7 @@ layer(NodeServices.layer, { excludeTestServices: true })(
         yield* fs.writeFileString(`${folder}/results.edn`, results.replace("3.7602525", "25.0"))
         yield* fs.writeFileString(
           `${folder}/jepsen.log`,
-          `Command line:\nlein run test -w broadcast ${official} ${more}\n`
+          `Command line:\nlein run test -w broadcast ${usual} ${more}\n`
         )
         const check = verdictIn((yield* invoke(["check", folder, "--json"])).stdout)
         assert.deepStrictEqual([check, yield* served(store)], [expected, expected])

@@ -136,12 +136,6 @@ describe("the flags of a test", () => {
     })
   )
 
-  it.effect("draw only partitions that cut a link in a strict test", () =>
-    Effect.gen(function* () {
-      assert.isTrue(testOptions(yield* parseFlags(["--strict"]), {}, 0).nemesisAlwaysStrikes)
-    })
-  )
-
   it.effect.each([
     { args: "--nemesis clock,kill --clock-skew 5 --nemesis-targets all", processes: false, problem: undefined },
     { args: "--nemesis-targets all", processes: true, problem: undefined },

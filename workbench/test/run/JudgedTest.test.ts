@@ -1,0 +1,46 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { find } from "../../../src/challenges/registry.ts"
+import { fromArguments } from "../../plan/Scenario.ts"
+import { planOf } from "../../plan/ScenarioPlan.ts"
+import * as JudgedTest from "../../run/JudgedTest.ts"
+
+const layerOf = (id: string, strategy: string) => find(id)!.strategies[strategy]!.layer
+
+describe("a test with strict: true", () => {
+  it.effect("fails nodes that never replicate, which a test without it accepts", () =>
+    Effect.gen(function* () {
+      const test = (strict: boolean) =>
+        JudgedTest.run(layerOf("6c", "no-replication"), {
+          workload: "txn-rw-register",
+          nodeCount: 2,
+          consistencyModels: ["read-committed"],
+          timeLimit: "5 seconds",
+          strict
+        })
+      assert.isTrue((yield* test(false)).result.valid)
+      assert.isFalse((yield* test(true)).result.valid)
+    })
+  )
+
+  it.effect.each([
+    { flags: "", settings: {} },
+    { flags: " --concurrency 2 --latency 0", settings: { concurrency: 2, latency: "0 millis" } }
+  ] as const)("has the options of --strict$flags", ({ flags, settings }) =>
+    Effect.gen(function* () {
+      const plan = yield* planOf(fromArguments(`1 --node-count 3 --time-limit 1 --strict${flags}`.split(" ")))
+      const usual = { workload: "echo", nodeCount: 3, timeLimit: "1 second", strict: true } as const
+      const { options } = yield* JudgedTest.run(layerOf("1", "echo"), { ...usual, ...settings })
+      assert.deepStrictEqual(options, plan.options)
+      assert.deepInclude(options, { nemesisAlwaysStrikes: true, finalReads: true })
+    })
+  )
+
+  it.effect("keeps one client for each node if it has limits, as --strict does", () =>
+    Effect.gen(function* () {
+      const { limits } = find("3d")!
+      const settings = { workload: "broadcast", nodeCount: 3, timeLimit: "1 second", limits, strict: true } as const
+      assert.strictEqual((yield* JudgedTest.run(layerOf("3d", "direct"), settings)).options.concurrency, 3)
+    })
+  )
+})
