@@ -9,14 +9,14 @@ import { Evidence } from "../explain/Evidence.ts"
 import { fromText } from "../data/ExactNumber.ts"
 import { lastLines, type NodeFailed } from "../world/hosts/NodeHost.ts"
 import {
-  checkLimits,
   figures,
   LimitResult,
   type Limits,
   limitsOf,
   resultsOf,
   type RunResults,
-  Size
+  Size,
+  withinLimits
 } from "../run/Figures.ts"
 import { TestOptions } from "../run/TestOptions.ts"
 import { WorkloadName, workloadNames } from "../workloads/Workloads.ts"
@@ -139,10 +139,10 @@ export const make = <Name extends string>(
 })
 
 /** A report that was judged without limits, judged with these limits. */
-export const withLimits = (report: TestReport, limits: Partial<Limits>): TestReport => {
-  const checked = checkLimits(limits, figures(report.workload, report.results))
-  return { ...report, valid: report.valid && checked.every(({ ok }) => ok), limits: checked }
-}
+export const withLimits = (report: TestReport, limits: Partial<Limits>): TestReport => ({
+  ...report,
+  ...withinLimits(report.valid, limits, figures(report.workload, report.results))
+})
 
 /** The seed of a report, from the seed of its options. */
 export const seedFrom = (text: string): number | null =>

@@ -75,20 +75,23 @@ type MeasuredFigures = Pick<Figures, "serverMessagesPerOperation"> & {
   readonly stableLatencyMillis: { readonly median: number; readonly maximum: number } | undefined
 }
 
-export const checkLimits = (
-  limits: Partial<Limits>,
+/** Adds limits to the verdict of the checkers: a run passes if it is valid and within all of them. */
+export const withinLimits = (
+  isValid: boolean,
+  limits: Partial<Limits> | undefined,
   { serverMessagesPerOperation, stableLatencyMillis }: MeasuredFigures
-): ReadonlyArray<LimitResult> => {
+): { readonly valid: boolean; readonly limits: ReadonlyArray<LimitResult> } => {
   const measured = {
     serverMessagesPerOperation,
     medianLatencyMillis: stableLatencyMillis?.median,
     maximumLatencyMillis: stableLatencyMillis?.maximum
   }
-  return Record.keys(Limits.fields).flatMap((id) => {
-    const limit = limits[id]
+  const checked = Record.keys(Limits.fields).flatMap((id) => {
+    const limit = limits?.[id]
     const ok = limit !== undefined && (measured[id] ?? Number.POSITIVE_INFINITY) < limit
     return limit === undefined ? [] : [{ id, limit, measured: measured[id], ok }]
   })
+  return { valid: isValid && checked.every(({ ok }) => ok), limits: checked }
 }
 
 export const limitsOf = (checked: ReadonlyArray<LimitResult>): Limits | undefined =>

@@ -10,7 +10,7 @@ import { statistics } from "../record/Statistics.ts"
 import type { Workload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
 import * as LateRefusals from "./LateRefusals.ts"
-import { checkLimits, figuresOf, type LimitResult, type Limits } from "./Figures.ts"
+import { figuresOf, type LimitResult, type Limits, withinLimits } from "./Figures.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
@@ -70,19 +70,12 @@ export const judgeBy = <Results extends CheckerResults>(
     ? specific
     : [...refusals(record.history, workload.isConditional, punctual), ...unknownOutcomes(record.history, punctual)]
   const results = { ...checked, net: net ?? { ...statistics(record.journal, record.history), validity: true } }
-  const limitResults = limits === undefined ? [] : checkLimits(limits, figuresOf(workload, results))
-  if (record.stopped !== undefined) {
-    // Other anomalies are ignored: a stopped test has an incomplete history.
-    const anomalies = [record.stopped]
-    return { valid: false, results: { ...results, validity: false }, limits: limitResults, anomalies, warnings: [] }
-  }
-  return {
-    valid: validity === true && limitResults.every(({ ok }) => ok) && !(strict && warnings.length > 0),
-    results,
-    limits: limitResults,
-    anomalies,
-    warnings
-  }
+  const isValid = validity === true && record.stopped === undefined && !(strict && warnings.length > 0)
+  const verdict = withinLimits(isValid, limits, figuresOf(workload, results))
+  // A stopped test has an incomplete history, so other anomalies are ignored.
+  return record.stopped === undefined
+    ? { ...verdict, results, anomalies, warnings }
+    : { ...verdict, results: { ...results, validity: false }, anomalies: [record.stopped], warnings: [] }
 }
 
 /**

@@ -80,8 +80,8 @@ const measure = (
     latencyMillis,
     availability: figures.okFraction ?? null,
     within: Record.toEntries(limits).flatMap(([id, limit]) => {
-      const checked = Figures.checkLimits(limit, { ...figures, stableLatencyMillis: latencyMillis ?? undefined })
-      return report.valid && checked.every(({ ok }) => ok) ? [id] : []
+      const measured = { ...figures, stableLatencyMillis: latencyMillis ?? undefined }
+      return Figures.withinLimits(report.valid, limit, measured).valid ? [id] : []
     })
   }
 }

@@ -4,7 +4,7 @@ import { ChildProcess } from "effect/process"
 import { flagArguments, limitsUnderMaelstrom } from "../../../plan/Challenges.ts"
 import type { TestReport } from "../../../plan/TestReport.ts"
 import { build } from "../../../plan/Version.ts"
-import { checkLimits, figures, type Limits } from "../../../run/Figures.ts"
+import { figures, type Limits, withinLimits } from "../../../run/Figures.ts"
 import * as ChallengeLookup from "../../../plan/ChallengeLookup.ts"
 import * as Arguments from "../../../plan/test-flags/Arguments.ts"
 import { cannotRun } from "../../../plan/CannotRun.ts"
@@ -56,16 +56,14 @@ export const run = Effect.fn("MaelstromRun.run")(function* (plan: MaelstromPlan,
   }
 
   const results = MaelstromResults.results(challenge.workload, written.value)
-  const checked = limits === undefined ? [] : checkLimits(limits, figures(challenge.workload, results))
   return {
     challenge: challenge.id,
     workload: challenge.workload,
     strategy: strategy.name,
     seed: null,
-    valid: results.validity === true && checked.every(({ ok }) => ok),
+    ...withinLimits(results.validity === true, limits, figures(challenge.workload, results)),
     wallMillis: (yield* Clock.currentTimeMillis) - beganMillis,
     results,
-    limits: checked,
     strict: false,
     warnings: [],
     anomalies: MaelstromResults.anomalies(written.value),

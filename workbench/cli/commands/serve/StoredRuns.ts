@@ -122,11 +122,12 @@ const read = Effect.fnUntraced(function* (
     return Option.isNone(written) ? ofMaelstrom : { ...ofMaelstrom, verdict: MaelstromResults.verdict(written.value) }
   }
   const results = MaelstromResults.results(workload, written.value)
-  const limits = Figures.checkLimits(
-    (yield* JepsenLog.limits(folder, workload)) ?? {},
+  const official = yield* JepsenLog.limits(folder, workload)
+  const { limits, valid } = Figures.withinLimits(
+    results.validity === true,
+    official,
     Figures.figures(workload, results)
   )
-  const valid = results.validity === true && limits.every(({ ok }) => ok)
   return {
     ...ofMaelstrom,
     verdict: TestReport.verdict({ limits, results, valid }),
