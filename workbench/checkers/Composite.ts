@@ -39,7 +39,7 @@ export const composite =
     const verdicts: Record<string, Verdict.Verdict> = {
       perf: Latency.check(history),
       exceptions: checkExceptions(history, options),
-      stats: checkStats(history, workload.neverSucceeds),
+      stats: checkStats(history, workload.neverSucceeds, workload.isConditional ?? false),
       availability: checkAvailability(history, options),
       workload: workload.check(history, options)
     }
@@ -93,13 +93,15 @@ export interface Net extends Schema.Schema.Type<typeof Net> {}
  * function that never succeeds was not tested. To Jepsen a history without completions is valid; strict judges get a
  * warning. If a fault was in force whenever a function was tried, its failure is not evidence of a bug, so the
  * validity is unknown. The same holds if a correct node might have refused each of a few attempts. Jepsen calls such
- * runs invalid.
+ * runs invalid. Nothing excuses an error that says the request is wrong, or a missing key unless operations are
+ * `isConditional` on keys: such an error is a bug of the node, whatever the network does.
  *
  * After `jepsen.checker/stats`, as wrapped by `jepsen.tests.kafka/stats-checker`.
  */
 export const checkStats = (
   history: History,
-  neverSucceed: ReadonlyArray<string> = []
+  neverSucceed: ReadonlyArray<string> = [],
+  isConditional = true
 ): Verdict.Verdict<StatsResults> => {
   const ended = completions(history)
   const byFunction = Map.groupBy(ended, (operation) => operation.f)
@@ -108,11 +110,17 @@ export const checkStats = (
   const invocationOf = pairs(history)
   const isUndisturbed = (operation: ClientOperation) =>
     !wasFaulty((invocationOf.get(operation) ?? operation).time, operation.time)
+  const wrongErrors = new Set(["not-supported", "malformed-request", ...(isConditional ? [] : ["key-does-not-exist"])])
+  const isInexcusable = (operation: ClientOperation) => wrongErrors.has(refusalIn(operation) ?? "")
   const refused = byFunction.get("cas")?.every(isRefusedCas) === true ? byFunction.get("cas") : undefined
   const futile = functions
     .filter(([, operations]) => operations !== refused)
     .filter(([f, operations]) => !neverSucceed.includes(f) && operations.every(({ type }) => type !== "ok"))
-    .map(([f, operations]) => ({ f, operations, excuse: excuseFor(operations.filter(isUndisturbed)) }))
+    .map(([f, operations]) => ({
+      f,
+      operations,
+      excuse: operations.some(isInexcusable) ? undefined : excuseFor(operations.filter(isUndisturbed))
+    }))
   return Verdict.make(
     {
       ...counts(ended),

@@ -119,6 +119,26 @@ describe("Stats", () => {
     assert.isFalse(checkStats(...failed, [0, "ok", "read"], ...crash, ...failed).validity)
   })
 
+  it.each([
+    { workload: "g-counter", error: "key-does-not-exist", expected: false },
+    { workload: "g-counter", error: "not-supported", expected: false },
+    { workload: "g-counter", error: "temporarily-unavailable", expected: "unknown" },
+    { workload: "lin-kv", error: "not-supported", expected: false },
+    { workload: "lin-kv", error: "key-does-not-exist", expected: "unknown" }
+  ] as const)(
+    "is $expected if all reads of $workload end with $error during a partition",
+    ({ error, expected, workload }) => {
+      const value = workload === "lin-kv" ? [0, null] : null
+      const history = tinyHistory(
+        ["nemesis", "info", "start-partition", "majority"],
+        ["nemesis", "info", "start-partition", ["isolated", { n0: ["n1"], n1: ["n0"] }]],
+        [0, "invoke", "read", value],
+        [0, "fail", "read", value, { error: [error, "no"] }]
+      )
+      assert.strictEqual(check(workload, history).results.stats.validity, expected)
+    }
+  )
+
   it("returns unknown after a few legitimate refusals", () => {
     const values = refusedBy("precondition-failed")
     const { anomalies, validity } = checkStats([0, "ok", "read"], values, refusedBy("key-does-not-exist"))
