@@ -11,6 +11,7 @@ import type { Workload } from "../workloads/Workload.ts"
 import { type WorkloadName, type WorkloadResults, workloads } from "../workloads/Workloads.ts"
 import * as LateRefusals from "./LateRefusals.ts"
 import { figuresOf, type LimitResult, type Limits, withinLimits } from "./Figures.ts"
+import { messageWarnings } from "./messageWarnings.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
@@ -66,9 +67,10 @@ export const judgeBy = <Results extends CheckerResults>(
   ]
   const isExplained = anomalies.length > 0 || specific.length > 0
   const punctual = isNetworkKnown && isPunctual(options)
-  const warnings = isExplained
+  const ofOperations = isExplained
     ? specific
     : [...refusals(record.history, workload.isConditional, punctual), ...unknownOutcomes(record.history, punctual)]
+  const warnings = [...ofOperations, ...messageWarnings(record, options)]
   const results = { ...checked, net: net ?? { ...statistics(record.journal, record.history), validity: true } }
   const isValid = validity === true && record.stopped === undefined && !(strict && warnings.length > 0)
   const verdict = withinLimits(isValid, limits, figuresOf(workload, results))

@@ -27,7 +27,7 @@ const echoRequest = ({ node, value }: EchoRequest): string => `The request to ${
 export const nodes = {
   "never-succeeded": {
     headline: ({ f }: NeverSucceeded) => `No ${f} succeeded.`,
-    meaning: "No request of one kind succeeded. The verdict is unknown if a fault was in force during each.",
+    meaning: "No request of one kind succeeded. The verdict is unknown if a fault may explain each failure.",
     sentence: ({ count, excuse, f, problem }: NeverSucceeded) =>
       `No ${f} operation succeeded` +
       (excuse === "disturbed"
@@ -83,6 +83,11 @@ export const nodes = {
     meaning: "A node sent a client a message whose in_reply_to is not the id of a request. Clients ignore it.",
     sentence: ({ problem }: { node: string; problem: string }) => problem
   },
+  "repeated-init-reply": {
+    headline: "A node answered init twice.",
+    meaning: "A node sent more than one reply to the same init, for instance from its handler and from its library.",
+    sentence: ({ count, node }: { node: string; count: number }) => `${node} answered one init ${count} times`
+  },
   "unfinished-output": {
     headline: "A message is incomplete.",
     meaning: "A node printed the beginning of a message, and never ended the line.",
@@ -97,6 +102,14 @@ export const nodes = {
       "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
     ],
     blames: "none"
+  },
+  "circulating-message": {
+    name: "endless-messages",
+    headline: "The nodes never stop sending.",
+    meaning:
+      "After the last request, a node kept sending another node over 200 messages a second, and one of them over 20 times.",
+    sentence: ({ content, count, dest, src }: { src: string; dest: string; content: string; count: number }) =>
+      `In the last second before the final reads, ${src} still sent ${dest} the same message ${count} times: ${content}`
   },
   "too-many-messages": {
     headline: "Too many messages.",

@@ -115,7 +115,9 @@ const observedOnly = (report: TestReport.TestReport | undefined): Pick<TestRecor
   return { complaints: Object.fromEntries(complaints), ...(stopped && { stopped }) }
 }
 
-/** Whether messages may show what a history does not: a refusal after a timeout, or a reply that fits no request. */
+/** Whether messages may show what a history does not: a refusal after a timeout, or a warning about messages. */
 const dependsOnMessages = (history: History, report: TestReport.TestReport | undefined): boolean =>
   history.some(({ error }) => error === "net-timeout") ||
-  (report?.warnings.some(({ name }) => name === "unmatched-reply") ?? false)
+  (report?.warnings.some(({ name }) => ofMessages.has(name)) ?? false)
+
+const ofMessages: ReadonlySet<string> = new Set(["unmatched-reply", "repeated-init-reply", "endless-messages"])
