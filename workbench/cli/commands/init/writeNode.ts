@@ -23,11 +23,9 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   const path = yield* Path.Path
   const language: Language = languages[lang]
   const { rpcs, summary = "" }: AnyWorkload = workloads[challenge.workload]
-  const test = (program: ReadonlyArray<string>) => `${program.join(" ")} test ${challenge.id}`
-  const processes = (start: string) => [
-    ...(language.build === undefined ? [] : [language.build]),
-    `${start} --bin ${language.bin}`
-  ]
+  const program = quoted(RepeatCommand.program(path, path.resolve(folder)))
+  const test = `${program} test ${challenge.id}`
+  const processes = [...(language.build === undefined ? [] : [language.build]), `${test} --bin ${language.bin}`]
   const { simulated } = language
   const isSimulated = language.needsLinux !== true || process.platform === "linux"
 
@@ -39,12 +37,13 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   }
   const page = yield* fileSystem.readFileString(path.join(templates, "README.md"))
   const readme = withWords(page, {
+    GLOMERS: program,
     ID: challenge.id,
     TITLE: challenge.title,
     SUMMARY: summary,
     TEST: language.test,
-    SIMULATED: simulated(test(["npx", "glomers"])).join("\n"),
-    PROCESSES: processes(test(["npx", "glomers"])).join("\n"),
+    SIMULATED: simulated(test).join("\n"),
+    PROCESSES: processes.join("\n"),
     HANDLERS: language.handlers
   })
   files.set("README.md", readme)
@@ -70,7 +69,9 @@ export const writeNode = Effect.fn("writeNode")(function* ({ challenge, folder, 
   }
   const steps = kept.includes(manifest)
     ? [quoted(["npm", "install", source.name, ...peers]), "npx vitest run"]
-    : (isSimulated ? simulated : processes)(test(RepeatCommand.program(path, path.resolve(folder))))
+    : isSimulated
+      ? simulated(test)
+      : processes
   const isDone = rpcs.calls.every(({ type }) => type === WorkloadCalls.Echo.echo.type)
   const isHere = path.resolve(folder) === process.cwd()
   return yield* Console.log(

@@ -49,17 +49,20 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers init", (it) =>
       const fileSystem = yield* FileSystem.FileSystem
       const root = yield* temporaryDirectory
       const commandsOf = Effect.fnUntraced(function* (lang: string) {
-        yield* invoke(["init", "3b", `${root}/${lang}`, "--lang", lang])
-        const readme = yield* fileSystem.readFileString(`${root}/${lang}/README.md`)
+        const { stdout } = yield* invoke(["init", "3b", `${root}/${lang}`, "--lang", lang])
+        const [, program] = /^ {2}(.*) test 3b /m.exec(stdout)!
+        // The README starts the program in the same way as the commands that were printed.
+        const readme = (yield* fileSystem.readFileString(`${root}/${lang}/README.md`)).replaceAll(program!, "glomers")
+        assert.notInclude(readme, "npx")
         return Array.from(readme.matchAll(/^```sh\n(.*?)\n```$/gms), ([, commands]) => commands)
       })
       assert.deepStrictEqual(yield* commandsOf("go"), [
-        "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later\nnpx glomers test 3b --bin node.wasm",
-        "go build -o node .\nnpx glomers test 3b --bin ./node"
+        "GOOS=wasip1 GOARCH=wasm go build -o node.wasm . # Go 1.22 or later\nglomers test 3b --bin node.wasm",
+        "go build -o node .\nglomers test 3b --bin ./node"
       ])
       assert.deepStrictEqual(yield* commandsOf("python"), [
-        "npx glomers test 3b --bin ./node.py --simulated # needs Linux and a C compiler",
-        "npx glomers test 3b --bin ./node.py"
+        "glomers test 3b --bin ./node.py --simulated # needs Linux and a C compiler",
+        "glomers test 3b --bin ./node.py"
       ])
       assert.include(yield* fileSystem.readFileString(`${root}/go/go.mod`), "\ngo 1.22\n")
     })

@@ -1,11 +1,11 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Effect, FileSystem, Layer } from "effect"
 import { execFileSync, spawnSync } from "node:child_process"
 import { type Language, languageNames, languages } from "../../../../cli/templates/Language.ts"
 import { hasLockStep } from "../../../world/guests/lockstep/probes.ts"
 import { Bundle } from "../../Bundle.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { parsed, temporaryDirectory } from "../../Printed.ts"
 import { buildRust, go, goEnvironment as env, rust } from "../../Toolchains.ts"
 
 const sh = (command: string, cwd?: string) => spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" })
@@ -18,6 +18,13 @@ const inputOf = (bodies: ReadonlyArray<object>) =>
   bodies.map((body) => JSON.stringify({ src: "c1", dest: "n1", body })).join("\n")
 const init = { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] }
 const echoes = Array.from({ length: 20 }, (_, index) => ({ type: "echo", msg_id: index + 2, echo: "hello" }))
+
+/** Values that JSON cannot express, in the languages in which encoding them throws an exception. */
+const unencodable = {
+  python: { value: "{1}", error: /TypeError.*set/ },
+  js: { value: "1n", error: /TypeError.*BigInt/ },
+  ruby: { value: "Float::NAN", error: /NaN/ }
+}
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("a node of glomers init", (it) => {
   // Nodes in TypeScript need the package itself, which `workbench/test/exports/package.slow.test.ts` installs.
@@ -50,6 +57,25 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
           const replies = run(`echo '${inputOf([init, ...echoes])}' | ${language.bin}`)
           assert.lengthOf(replies.match(/hello/g) ?? [], echoes.length)
         }
+      })
+    )
+  }
+
+  for (const [name, { error, value }] of Object.entries(unencodable)) {
+    const language: Language = languages[name as keyof typeof unencodable]
+    it.effect.skipIf(!isThere(language))(`in ${name} answers with error 13 if its reply is not JSON`, () =>
+      Effect.gen(function* () {
+        const fileSystem = yield* FileSystem.FileSystem
+        const cwd = yield* temporaryDirectory
+        sh(`node ${(yield* Bundle).executable} init 2 --lang ${name}`, cwd)
+        const file = `${cwd}/${language.handlers}`
+        const code = yield* fileSystem.readFileString(file)
+        const reply = language.reply(["id", "number"])
+        yield* fileSystem.writeFileString(file, code.replace(reply, reply.replace("0", value)))
+        const { stdout } = sh(`echo '${inputOf([init, { type: "generate", msg_id: 2 }])}' | ${language.bin}`, cwd)
+        const { body } = parsed(stdout).at(-1)
+        assert.deepInclude(body, { type: "error", code: 13, in_reply_to: 2 })
+        assert.match(body.text, error)
       })
     )
   }

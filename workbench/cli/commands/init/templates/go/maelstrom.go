@@ -22,7 +22,7 @@ type Body map[string]any
 type Handler func(src string, body Body) (Body, error)
 
 // Error is an error reply: return it from a handler to send one; Call returns it on receiving one.
-// `npx glomers doc errors` lists the codes.
+// `glomers doc errors` lists the codes.
 type Error struct {
 	Code int
 	Text string

@@ -28,7 +28,7 @@ final class Node {
   }
 
   /**
-   * An error reply: throw it in a handler to send one; {@link #call} throws it on receiving one. `npx glomers doc
+   * An error reply: throw it in a handler to send one; {@link #call} throws it on receiving one. `glomers doc
    * errors` lists the codes.
    */
   static final class Failure extends Exception {

@@ -14,7 +14,7 @@ import traceback
 class MaelstromError(Exception):
     """An error reply: raise it in a handler to send one; `call` raises it on receiving one.
 
-    `npx glomers doc errors` lists the codes.
+    `glomers doc errors` lists the codes.
     """
 
     def __init__(self, code, text):
@@ -84,11 +84,14 @@ class Node:
                 raise MaelstromError(11, "not initialised yet")
             if body["type"] not in self._handlers:
                 raise MaelstromError(10, f"{body['type']} is not supported")
-            reply = {"type": f"{body['type']}_ok", **(self._handlers[body["type"]](src, body) or {})}
+            fields = self._handlers[body["type"]](src, body) or {}
+            self._reply(src, body, {"type": f"{body['type']}_ok", **fields})  # fails if it is not JSON, as for a set
         except MaelstromError as error:
-            reply = {"type": "error", "code": error.code, "text": error.text}
+            self._reply(src, body, {"type": "error", "code": error.code, "text": error.text})
         except Exception as error:
             traceback.print_exc()  # logs go to stderr
-            reply = {"type": "error", "code": 13, "text": repr(error)}
-        if "msg_id" in body:  # else the sender does not expect a reply
-            self.send(src, {**reply, "in_reply_to": body["msg_id"]})
+            self._reply(src, body, {"type": "error", "code": 13, "text": repr(error)})
+
+    def _reply(self, src, request, reply):
+        if "msg_id" in request:  # else the sender does not expect a reply
+            self.send(src, {**reply, "in_reply_to": request["msg_id"]})

@@ -7,7 +7,7 @@
 
 require "json"
 
-# An error reply: raise it in a handler to send one; `call` raises it on receiving one. `npx glomers doc errors` lists
+# An error reply: raise it in a handler to send one; `call` raises it on receiving one. `glomers doc errors` lists
 # the codes.
 class MaelstromError < StandardError
   attr_reader :code
@@ -104,22 +104,21 @@ class Node
   end
 
   def answer(src, body)
-    reply = handle(src, body)
-    # Without a msg_id the sender does not expect a reply.
-    send(src, reply.merge(in_reply_to: body["msg_id"])) if body.key?("msg_id")
-  end
-
-  def handle(src, body)
     type = body["type"]
     # Clients keep sending while a crashed node restarts.
     raise MaelstromError.new(11, "not initialised yet") if @ids.empty?
 
     handler = @handlers[type] or raise MaelstromError.new(10, "#{type} is not supported")
-    { type: "#{type}_ok" }.merge(handler.call(src, body))
+    reply(src, body, { type: "#{type}_ok" }.merge(handler.call(src, body)))
   rescue MaelstromError => e
-    { type: "error", code: e.code, text: e.message }
+    reply(src, body, { type: "error", code: e.code, text: e.message })
   rescue StandardError => e
     warn e.full_message # logs go to stderr
-    { type: "error", code: 13, text: e.message }
+    reply(src, body, { type: "error", code: 13, text: e.message })
+  end
+
+  def reply(src, request, body)
+    # Without a msg_id the sender does not expect a reply.
+    send(src, body.merge(in_reply_to: request["msg_id"])) if request.key?("msg_id")
   end
 end

@@ -21,7 +21,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::{Duration, Instant};
 
 /// An error reply: return it from a handler to send one; `call` returns it on receiving one.
-/// `npx glomers doc errors` lists the codes.
+/// `glomers doc errors` lists the codes.
 #[derive(Debug)]
 pub struct Error {
     pub code: i64,
