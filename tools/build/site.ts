@@ -370,8 +370,9 @@ const documentation = async () => {
 rmSync(out, { recursive: true, force: true })
 write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
 cpSync(join(root, "workbench/pages/apps/landing/preview.png"), join(out, "preview.png"))
-await landing()
 await workshop()
 await report()
 playground()
 await documentation()
+// Last, because `glomers learn` takes this page as the sign of a complete site.
+await landing()

@@ -6,12 +6,14 @@ import { cannotRun } from "../../../plan/CannotRun.ts"
 import { showPage, succeeds } from "../../output/showPage.ts"
 
 const page = fileURLToPath(new URL("site/index.html", import.meta.url))
+const workshop = fileURLToPath(new URL("site/workshop.html", import.meta.url))
 const project = fileURLToPath(new URL("..", import.meta.url))
 
 /** Fails with `CannotRun` if there is no site and it cannot be built. */
 export const openSite = Effect.fn("openSite")(function* () {
   const fileSystem = yield* FileSystem.FileSystem
-  if (!(yield* Effect.orElseSucceed(fileSystem.exists(page), () => false))) {
+  // A build writes the first page last. Those of earlier versions wrote it first, and may have been interrupted.
+  if (!(yield* Effect.isSuccess(Effect.forEach([page, workshop], (file) => fileSystem.access(file))))) {
     yield* Console.error("glomers: building the site, which takes half a minute the first time")
     if (
       !(yield* succeeds(ChildProcess.make("npm", ["run", "--silent", "build:site", "dist/site"], { cwd: project })))
