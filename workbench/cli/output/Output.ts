@@ -8,6 +8,7 @@ import * as Files from "../../../src/services/storage/Files.ts"
  * - `directory`: the folder in which runs are stored.
  * - `keep`: which runs stay there.
  * - `shrink`: whether to search for the smallest run that fails in the same way.
+ * - `announces`: whether to print the verdict and the anomaly on stderr before that search, which can take minutes.
  * - `logStderr`, `logNetSend`, `logNetRecv`: whether to print the logs of nodes, and messages, on stderr.
  * - `reached`: whether to report the states that nodes reached, for a guided search.
  * - `original`: the path of the stored run that is replayed, if any.
@@ -17,6 +18,7 @@ export const Output = Schema.Struct({
   directory: Schema.String,
   keep: Schema.Literals(["all", "invalid"]),
   shrink: Schema.Boolean,
+  announces: Schema.optionalKey(Schema.Boolean),
   logStderr: Schema.optionalKey(Schema.Boolean),
   logNetSend: Schema.optionalKey(Schema.Boolean),
   logNetRecv: Schema.optionalKey(Schema.Boolean),
@@ -45,5 +47,8 @@ export const prepareFolder = Effect.fn("Output.prepareFolder")(
   },
   Effect.scoped,
   (effect, folder) =>
-    Effect.mapError(effect, (error) => cannotRun(`--out: cannot write to ${folder}: ${Files.describe(error)}`))
+    Effect.mapError(effect, (error) => {
+      const reason = Files.wordsOf(error.reason.cause) ?? error.message
+      return cannotRun(`cannot write the results to ${folder}: ${reason}; choose another folder with --out`)
+    })
 )

@@ -1,5 +1,6 @@
 /** Carries out a plan: runs the test, judges it, and stores the results. */
 import { Clock, Console, Effect, Path, SubscriptionRef } from "effect"
+import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as Drawings from "../../pages/files/Drawings.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
 import * as ReportPage from "../../pages/data/ReportPage.ts"
@@ -70,19 +71,20 @@ export const run = Effect.fn("TestRun.run")(
             : `; the smallest so far, with ${TestReport.sizeInWords(soFar.said)}, is in its folder ${TestReport.smallestFolder}`)
       )
     })
-    const smallest =
-      !output.shrink || !repeats || nodes.kind === "cluster"
-        ? undefined
-        : yield* findSmallest(plan, report, record, {
-            onSmaller: (smaller) => void (soFar = smaller),
-            onTried: (smallest) =>
-              progress === undefined
-                ? Effect.void
-                : SubscriptionRef.update(progress, (before): Progress => ({ ...before, smallest }))
-          }).pipe(
-            withPrograms({}),
-            Effect.onInterrupt(() => Effect.ignore(keep))
-          )
+    const isShrunk = output.shrink && repeats && nodes.kind !== "cluster"
+    yield* isShrunk && output.announces === true ? announce(report) : Effect.void
+    const smallest = !isShrunk
+      ? undefined
+      : yield* findSmallest(plan, report, record, {
+          onSmaller: (smaller) => void (soFar = smaller),
+          onTried: (smallest) =>
+            progress === undefined
+              ? Effect.void
+              : SubscriptionRef.update(progress, (before): Progress => ({ ...before, smallest }))
+        }).pipe(
+          withPrograms({}),
+          Effect.onInterrupt(() => Effect.ignore(keep))
+        )
     return { ...(yield* storeWhole(plan, stored, report, record, smallest)), stored }
   },
   (effect, plan) =>
@@ -90,6 +92,19 @@ export const run = Effect.fn("TestRun.run")(
       error instanceof NodeFailed ? RunFailed.because(plan, error, isStuck(error)) : CannotRun.because(error)
     )
 )
+
+/** Prints the verdict and the problem of a run that is about to be shrunk. */
+const announce = Effect.fnUntraced(function* (report: TestReport.TestReport) {
+  const problem = TestReport.mainProblem(report)
+  if (problem !== undefined) {
+    const [headline] = EvidenceText.headline(problem).split("\n")
+    yield* ProgressLine.clear
+    yield* Console.error(
+      `${ReportTable.title(report)} is ${TestReport.verdict(report)}. ${headline}\n` +
+        "Searching for the smallest run that fails like this. Ctrl+C ends the search and keeps the run."
+    )
+  }
+})
 
 /** Stores a run, and in a subfolder the smallest run that fails in the same way. */
 const storeWhole = Effect.fnUntraced(function* (

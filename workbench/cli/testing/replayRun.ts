@@ -26,7 +26,7 @@ export const replayRun = Effect.fn("replayRun")(function* (
   const output = { directory: out, keep: "all", shrink, original: run } as const
   // Runs of processes are not repeatable, so it may take several runs until one fails again.
   const times = shrink && plan.nodes.kind === "process" ? 10 : 1
-  const again = runAndPrint(Array.replicate(plan, times), output, { json, untilInvalid: true })
+  const again = runAndPrint(Array.replicate(plan, times), output, { json, untilInvalid: true, areAttempts: true })
   return yield* plan.nodes.kind === "cluster"
     ? Effect.provide(again, NatsFlags.layer(yield* NatsFlags.read(plan.nodes.server), login))
     : again

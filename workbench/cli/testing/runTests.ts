@@ -99,6 +99,8 @@ interface Printing {
   readonly json: boolean
   /** Stops at the first run that is not valid. */
   readonly untilInvalid?: boolean
+  /** Whether the plans are attempts at one failure. Once an attempt fails, the others are of no interest. */
+  readonly areAttempts?: boolean
   /** Whether the command line stands for several seeds, so that it does not repeat a single run. */
   readonly hasSeeds?: boolean
   /** Whether a single valid run of a program ends with the command that searches for failures. */
@@ -112,7 +114,7 @@ interface Printing {
 export const runAndPrint = Effect.fn("runAndPrint")(function* (
   plans: TestPlans,
   output: Output,
-  { hasSeeds = false, json, suggestsSearch = false, untilInvalid = false }: Printing
+  { areAttempts = false, hasSeeds = false, json, suggestsSearch = false, untilInvalid = false }: Printing
 ) {
   const path = yield* Path.Path
   const program = RepeatCommand.program(path, process.cwd())
@@ -135,7 +137,9 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     const run = plan.nodes.kind === "guest" || Heap.mayRunOutIn(plan) ? runOnThread : TestRun.run
     const test = json
       ? run(plan, output)
-      : ProgressLine.showing(subject(plan), ProgressLine.ofTest, (progress) => run(plan, output, progress))
+      : ProgressLine.showing(subject(plan), ProgressLine.ofTest, (progress) =>
+          run(plan, { ...output, announces: true }, progress)
+        )
     const noted = hasSeeds ? RepeatCommand.during(test, plan, { json }) : test
     const outcome = yield* isSingle
       ? Effect.catchTag(noted, "RunFailed", ({ description }) => Effect.fail(cannotRun(description)))
@@ -156,14 +160,16 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     const [first] = plans
     const noted = outcomes.filter(isNoted)
     const isSearchNext = suggestsSearch && isSingle && "bin" in first!.nodes && outcomes.every(RunOutcome.isValid)
+    const isFound = areAttempts && failed !== undefined
+    const shown = isFound ? outcomes.slice(-1) : outcomes
     const paragraphs = [
-      ReportTable.table(outcomes),
+      ReportTable.table(shown),
       FailureText.idleNote(noted),
-      outcomes.length < plans.length
+      outcomes.length < plans.length && !isFound
         ? `${outcomes.length} of ${plans.length} tests were run, the last of which is not valid.`
         : "",
-      whereStored(outcomes, { directory: output.directory, latest, isNamed }, program),
-      isSingle ? "" : countLine(outcomes, first!),
+      whereStored(shown, { directory: output.directory, latest, isNamed }, program),
+      isSingle || isFound ? "" : countLine(outcomes, first!),
       isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : "",
       failed === undefined ? "" : yield* RepeatCommand.simulation(failed)
     ]

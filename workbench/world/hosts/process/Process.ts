@@ -172,7 +172,7 @@ const whyNot = (bin: string, error: PlatformError.PlatformError): string => {
     NotFound: info === undefined ? "nothing" : `a script whose interpreter does not exist${advice}`,
     PermissionDenied: info?.isDirectory()
       ? "a directory"
-      : `a file that is not executable, which chmod +x makes it${isScript.test(bin) ? " (--simulated runs it as it is)" : ""}${advice}`
+      : `a file that is not executable; run chmod +x ${bin}${isScript.test(bin) ? ", or add --simulated" : ""}${advice}`
   }
   return (
     misuse(bin) ?? notExecutable(bin, found[error.reason._tag] ?? Files.wordsOf(error.reason.cause) ?? error.message)

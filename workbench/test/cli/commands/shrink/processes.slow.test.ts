@@ -22,6 +22,11 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers shrink", (it) 
 
       const again = yield* invoke(["replay", `${folder}/smallest`, "--out", out, "--json"])
       assert.strictEqual(JSON.parse(again.stdout).anomalies[0].name, "duplicated")
+
+      // The attempts to make the run fail again are not counted beside the repetitions of the smallest run.
+      const text = (yield* invoke(["shrink", `${folder}/smallest`, "--out", out])).stdout
+      assert.match(text, /^challenge 2, seed 5: invalid$/m)
+      assert.notMatch(text, /tests were run|of \d+ valid/)
     })
   )
 })

@@ -155,7 +155,7 @@ describe("Process", () => {
         "./no-such-node": "nothing",
         "no-such-command": "nothing",
         [fixture("echo.mjs")]:
-          "a file that is not executable, which chmod +x makes it (--simulated runs it as it is); " +
+          `a file that is not executable; run chmod +x ${fixture("echo.mjs")}, or add --simulated; ` +
           "its first line has to be #!/usr/bin/env node, or a shell runs it",
         [directory]: "a directory",
         [script]: "a script whose interpreter does not exist"

@@ -1,0 +1,48 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { Bundle } from "../../Bundle.ts"
+import { invoke } from "../../Invocation.ts"
+import { parsed, temporaryDirectory } from "../../Printed.ts"
+import { start } from "../../Process.ts"
+
+const pingPong = `${import.meta.dirname}/../../../fixtures/nodes/ping-pong.mjs`
+
+/** The exit code and the warnings of a test of processes, and the same from checking the stored run. */
+const warningsOf = Effect.fnUntraced(function* (challenge: string, ...flags: ReadonlyArray<string>) {
+  const out = yield* temporaryDirectory
+  const test = yield* invoke(["test", challenge, "--bin", pingPong, "--json", "--out", out, ...flags])
+  const check = yield* invoke(["check", `${out}/latest`, "--json"])
+  return [test, check].map(({ code, stdout }) => [code, ...parsed(stdout)[0].warnings.map(({ name }: any) => name)])
+})
+
+layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers test", (it) => {
+  it.effect("warns of processes that answer init twice, and fails them with --strict", () =>
+    Effect.gen(function* () {
+      const found = yield* warningsOf("3a", "--time-limit", "1", "--recovery", "0", "--strict", "--", "init-twice")
+      const expected = [1, "repeated-init-reply"]
+      assert.deepStrictEqual(found, [expected, expected])
+    })
+  )
+
+  it.effect("prints the verdict and the anomaly before it shrinks a run", () =>
+    Effect.gen(function* () {
+      const flags = "--strategy flood --nemesis partition --time-limit 2".split(" ")
+      const test = yield* start(["test", "3b", ...flags, "--out", yield* temporaryDirectory])
+      yield* test.output
+      assert.match(
+        (yield* test.ending).stderr,
+        /^challenge 3b, flood, seed 5 is invalid\. lost: The value .*\nSearching /m
+      )
+    })
+  )
+
+  it.effect("names a remedy if it cannot write the results", () =>
+    Effect.map(invoke(["test", "1", "--out", "/dev/null/x"]), ({ stderr }) =>
+      assert.strictEqual(
+        stderr,
+        "glomers: cannot write the results to /dev/null/x: not a directory (ENOTDIR); choose another folder with --out\n"
+      )
+    )
+  )
+})
