@@ -61,7 +61,7 @@ const circulating = (
     .filter((link) => link.length > maxOnLink)
     .map((link) => link.filter(({ message }) => message.body.in_reply_to === undefined))
     .filter((link) => link.length > maxOnLink)
-    .flatMap((link) => [...Map.groupBy(link, contentOf)])
+    .flatMap((link) => Array.from(Map.groupBy(link, contentOf)))
     .toSorted(([, left], [, right]) => right.length - left.length)
   if (most === undefined || most[1].length <= maxAlike) {
     return []

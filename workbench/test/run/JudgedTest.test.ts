@@ -7,19 +7,20 @@ import * as JudgedTest from "../../run/JudgedTest.ts"
 
 const layerOf = (id: string, strategy: string) => find(id)!.strategies[strategy]!.layer
 
+const withoutReplication = (strict: boolean) =>
+  JudgedTest.run(layerOf("6c", "no-replication"), {
+    workload: "txn-rw-register",
+    nodeCount: 2,
+    consistencyModels: ["read-committed"],
+    timeLimit: "5 seconds",
+    strict
+  })
+
 describe("a test with strict: true", () => {
   it.effect("fails nodes that never replicate, which a test without it accepts", () =>
     Effect.gen(function* () {
-      const test = (strict: boolean) =>
-        JudgedTest.run(layerOf("6c", "no-replication"), {
-          workload: "txn-rw-register",
-          nodeCount: 2,
-          consistencyModels: ["read-committed"],
-          timeLimit: "5 seconds",
-          strict
-        })
-      assert.isTrue((yield* test(false)).result.valid)
-      assert.isFalse((yield* test(true)).result.valid)
+      assert.isTrue((yield* withoutReplication(false)).result.valid)
+      assert.isFalse((yield* withoutReplication(true)).result.valid)
     })
   )
 

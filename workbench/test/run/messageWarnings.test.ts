@@ -22,7 +22,7 @@ const warningsOf = (journal: ReadonlyArray<JournalEntry>, finalSeconds = 11) => 
     [0, "ok", "broadcast", 7],
     [0, "invoke", "read", null, { final: true }],
     [0, "ok", "read", [7], { final: true }]
-  ).map((entry) => ({ ...entry, time: (entry.final ? finalSeconds : 1) * 1e9 }))
+  ).map((entry) => Object.assign(entry, { time: (entry.final ? finalSeconds : 1) * 1e9 }))
   const options = TestOptions.make({ nodeCount: 2, concurrency: 1 })
   const { valid, warnings } = judge("broadcast", options, { history, journal, originNanos: 0, logs: {} })
   assert.isTrue(valid)
@@ -69,10 +69,10 @@ describe("messages that circulate until the final reads", () => {
   )
 })
 
-describe("a second answer to init", () => {
-  const init = (client: string) => sent(0, client, "n0", { type: "init", msg_id: 1 })
-  const answer = (client: string, type = "init_ok") => sent(0, "n0", client, { type, in_reply_to: 1 })
+const init = (client: string) => sent(0, client, "n0", { type: "init", msg_id: 1 })
+const answer = (client: string, type = "init_ok") => sent(0, "n0", client, { type, in_reply_to: 1 })
 
+describe("a second answer to init", () => {
   it("gets a warning", () =>
     assert.deepStrictEqual(warningsOf([init("c0"), answer("c0"), answer("c0")]), [
       { kind: "repeated-init-reply", node: "n0", count: 2 }
