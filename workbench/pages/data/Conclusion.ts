@@ -3,7 +3,7 @@ import { list } from "../../data/list.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import * as Ending from "./Ending.ts"
 import * as KeyFigures from "./KeyFigures.ts"
-import { lost, type PageData } from "./PageData.ts"
+import type { PageData } from "./PageData.ts"
 import * as Moment from "./Moment.ts"
 
 export interface Conclusion {
@@ -72,9 +72,9 @@ const scoreOf = ({ figures }: PageData["summary"]): ReadonlyArray<string> => {
 }
 
 /** The lost messages, as the end of a sentence about a run that was valid anyway. */
-const losses = ({ messages: { took } }: PageData): string => {
-  const count = took.filter((each) => each === lost).length
-  return count === 0 ? "" : `, though ${count} of ${took.length} messages were lost`
+const losses = (data: PageData): string => {
+  const { count, of } = KeyFigures.lossesOf(data)
+  return count === 0 ? "" : `, though ${count} of ${of} messages between servers were lost`
 }
 
 /** Describes a limit that was missed. */

@@ -1,4 +1,6 @@
 /** The figures of a run in plain words: "27.7 s until the slowest value was in every answer". */
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { isClient } from "../../record/isClient.ts"
 import { duration } from "./Numbers.ts"
 import { lost, type PageData } from "./PageData.ts"
 
@@ -10,9 +12,9 @@ export interface KeyFigure {
 }
 
 export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
-  const { messages, nodeCount, operations, summary } = data
+  const { nodeCount, operations, summary } = data
   const { all, missing } = spread(data)
-  const losses = messages.took.filter((took) => took === lost).length
+  const losses = lossesOf(data)
   const requests = operations.outcome
   const { info: unanswered, ok = [] } = Object.groupBy(requests, (outcome) => outcome)
   const isPerfect = ok.length === requests.length
@@ -21,7 +23,7 @@ export const make = (data: PageData): ReadonlyArray<KeyFigure> => {
     missing > 0 && part(missing, all, "values are missing on at least one node"),
     // A single node sends no messages to other nodes.
     ...summary.figures.filter(({ name }) => name in meanings && (nodeCount > 1 || name !== "msgs/op")).map(measured),
-    losses > 0 && part(losses, messages.took.length, "messages were lost"),
+    losses.count > 0 && part(losses.count, losses.of, "messages between servers were lost"),
     isPerfect && ok.length > 0 && { value: "All", of: String(ok.length), meaning: "requests were answered" },
     !isPerfect && part(ok.length, requests.length, "requests succeeded"),
     unanswered !== undefined && { value: String(unanswered.length), meaning: "requests have an unknown outcome" }
@@ -33,6 +35,13 @@ const part = (count: number, of: number, meaning: string): KeyFigure => ({
   of: `of ${of}`,
   meaning
 })
+
+/** The number of lost messages, and of all messages between servers. Faults of the network spare those of clients. */
+export const lossesOf = ({ messages: { dest, src, took }, parties }: PageData) => {
+  const isServer = parties.map((name) => !isClient(name as NodeId))
+  const between = took.filter((_, index) => isServer[src[index]!] && isServer[dest[index]!])
+  return { count: between.filter((each) => each === lost).length, of: between.length }
+}
 
 /** The number of values in the final reads, the number that some node lacks, and the values that each node lacks. */
 export const spread = ({ finalReads }: PageData) => {

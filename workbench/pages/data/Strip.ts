@@ -20,6 +20,8 @@ export interface Strip extends Omit<Explanation, "steps" | "hints"> {
   /** All nodes of the run. A node may have no lane if it takes no part in the steps. */
   readonly nodes: ReadonlyArray<string>
   readonly ending?: Ending.Ending
+  /** The index of the first row with a final read, which the size of a run does not count as an operation. */
+  readonly firstFinal?: number
 }
 
 export interface Row extends Step {
@@ -99,7 +101,11 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
   const isPinpointed = (index: number) =>
     pinpoint?.verdict === "stretch" && pinpoint.from <= steps[index]!.time && steps[index]!.time <= pinpoint.to
   const decisive = [words.decisive, ...steps.keys()].find(isPinpointed) ?? words.decisive
-  return { ...words, decisive, rows, lanes, nodes, ...(ending && { ending }) }
+  const finalTime = evidence.operations.find(({ final }) => final === true)?.time ?? Infinity
+  const firstFinal = steps.findIndex(
+    ({ message, time }) => time >= finalTime && isClient((message?.src ?? "") as NodeId)
+  )
+  return { ...words, decisive, rows, lanes, nodes, ...(ending && { ending }), ...(firstFinal >= 0 && { firstFinal }) }
 }
 
 const maxLanes = 9

@@ -12,8 +12,14 @@ type Periods = ReadonlyArray<{ readonly from: number; readonly to?: number }>
 
 export const Charts = ({ data, end }: Props) => {
   const charts = useMemo(() => Series.all(data, end), [data, end])
+  const faults = [...new Set(data.faults.map(({ name }) => name))]
   return (
     <div class="charts">
+      {faults.length > 0 && (
+        <p class="shading muted">
+          <i /> Shading marks the times when a fault was in force: {faults.join(", ")}.
+        </p>
+      )}
       {charts.map((chart) => (
         <Chart key={chart.title} chart={chart} shaded={data.faults} />
       ))}

@@ -17,7 +17,7 @@ interface Props {
 }
 
 export const StepsView = ({ onMarks, strip }: Props) => {
-  const { decisive, ending, facts, lanes, nodes, rows, start, title } = strip
+  const { decisive, ending, facts, firstFinal, lanes, nodes, rows, start, title } = strip
   const chosen = useMemo(() => signal<number | undefined>(undefined), [strip])
   const open = chosen.value ?? decisive
   const host = useRef<HTMLDivElement>(null)
@@ -81,6 +81,7 @@ export const StepsView = ({ onMarks, strip }: Props) => {
               class={classes({ row: true, "is-open": index === open, "is-bad": isBad(row) })}
               onClick={() => (chosen.value = index)}
             >
+              {index === firstFinal && <p class="remark after">After the operations, the test reads the result</p>}
               <Caption rows={rows} index={index} isOpen={index === open} />
               <Picture lanes={lanes} row={row} before={rows[index - 1]} isOpen={index === open} />
               {index === open && <div class="sources">{row.marks.map(quote)}</div>}

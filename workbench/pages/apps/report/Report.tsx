@@ -9,7 +9,7 @@ import { Fold } from "../../views/Fold.tsx"
 import * as Player from "../../views/Player.tsx"
 import { StepsView } from "../../views/StepsView.tsx"
 import { Charts, Others, Turn } from "../../views/Charts.tsx"
-import { Copy } from "../../views/Copy.tsx"
+import { CommandLine, Copy } from "../../views/Copy.tsx"
 import { Diagram } from "./Diagram.tsx"
 import * as KeyFigures from "../../data/KeyFigures.ts"
 import type { PageData } from "../../data/PageData.ts"
@@ -79,7 +79,11 @@ export const Report = ({ data, scene }: Props & { readonly scene: Scene }) => {
           {files.map((file) => (
             <a href={file}>{file}</a>
           ))}
-          {data.shortened > 0 && <p>Of {data.shortened} messages the page shows only the beginning.</p>}
+          {data.shortened > 0 && (
+            <p>
+              To stay small, the page shortens the text of {data.shortened} of the {data.messages.id.length} messages.
+            </p>
+          )}
         </footer>
       </div>
     </>
@@ -132,9 +136,7 @@ const Proof = ({ data }: Props) => {
 /** A command for a terminal, with a button that copies it. */
 const Command = ({ text }: { readonly text: string }) => (
   <div class="command">
-    <code class="scrolls" tabIndex={0}>
-      {text}
-    </code>
+    <CommandLine text={text} />
     <Copy name="Copy" text={() => text} />
   </div>
 )

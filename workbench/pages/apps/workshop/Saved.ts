@@ -153,10 +153,21 @@ export const flagOf = (place: Place, name: string): string | undefined =>
 export const interventionsOf = ({ interventions = "" }: Flags): ReadonlyArray<string> =>
   interventions.split(",").flatMap((text) => text.trim() || [])
 
-export const withInterventions = ({ interventions: _before, ...flags }: Flags, done: ReadonlyArray<string>): Flags => ({
-  ...flags,
-  ...(done.length > 0 && { interventions: done.join(", ") })
-})
+/**
+ * The flags of a place with other cuts and crashes. A crashed node cannot answer, so a crash also lifts the total
+ * availability that some challenges require, until the visitor takes it back.
+ */
+export const withInterventions = ({ flags, id }: Place, done: ReadonlyArray<string>): Flags => {
+  const { availability, interventions: _before, ...others } = flags
+  const lifted = (all: ReadonlyArray<string>) =>
+    entryOf(id)!.flags["availability"] === "total" && all.some((text) => text.includes("crash")) ? "0" : undefined
+  const required = availability === lifted(interventionsOf(flags)) ? lifted(done) : availability
+  return {
+    ...others,
+    ...(required !== undefined && { availability: required }),
+    ...(done.length > 0 && { interventions: done.join(", ") })
+  }
+}
 
 /** Compresses a text for the address. */
 export const pack = async (text: string): Promise<string> => {

@@ -114,7 +114,7 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
       !isShown && others.length < done.length
         ? others
         : [...done, `${at} ${isShown && isBroken ? end : strike} ${target}`]
-    Session.change(Saved.withInterventions(place.flags, deeds), at * 1e6)
+    Session.change(Saved.withInterventions(place, deeds), at * 1e6)
   }
   return (
     <>
@@ -147,8 +147,8 @@ const Scene = ({ children, headline, moment = {}, player, reason, run, strip, ti
 
 /** The visitor's cuts and crashes, each with a button to undo it. */
 const Done = () => {
-  const { flags } = Session.place.value
-  const done = Saved.interventionsOf(flags)
+  const place = Session.place.value
+  const done = Saved.interventionsOf(place.flags)
   return done.length === 0 ? null : (
     <ul class="done" aria-label="What you did to the cluster">
       {done.map((text, index) => (
@@ -157,7 +157,7 @@ const Done = () => {
           <button
             class="small"
             aria-label={`Take back ${text}`}
-            onClick={() => Session.change(Saved.withInterventions(flags, done.toSpliced(index, 1)))}
+            onClick={() => Session.change(Saved.withInterventions(place, done.toSpliced(index, 1)))}
           >
             ×
           </button>

@@ -232,6 +232,26 @@ node.run()`
     })
   )
 
+  it.effect("counts lost messages as a share of those between servers", () =>
+    Effect.gen(function* () {
+      // One value is sent on one link and lost. All other messages are those of clients.
+      const operations = JSON.stringify([{ time: 0, client: 0, f: "broadcast", value: 7 }])
+      const flags = {
+        strategy: "flood",
+        "node-count": "2",
+        "time-limit": "1",
+        interventions: "lose n0 n1 1",
+        operations
+      }
+      const { data } = yield* NodeRun.run({ challenge: "3b", flags })
+      assert.deepInclude(KeyFigures.make(data), {
+        value: "1",
+        of: "of 1",
+        meaning: "messages between servers were lost"
+      })
+    })
+  )
+
   it.effect("that serves as an example shows the answer to each request", () =>
     Effect.gen(function* () {
       const program = fixture("5c-store")

@@ -155,6 +155,23 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
+  it.live("marks the final reads, shows whole commands, and explains its shading and its shortened messages", () =>
+    Effect.gen(function* () {
+      const { complaints, page } = yield* openReport("3b --strategy flood --nemesis partition --rate 30".split(" "))
+      yield* Effect.promise(() => page.setViewportSize({ width: 1280, height: 800 }))
+      assert.match(yield* textOf(page, ".strip li:has(.after)"), /^After the operations.*read/s)
+      const isWhole = page
+        .locator(".command code")
+        .first()
+        .evaluate((code) => code.scrollWidth <= code.clientWidth)
+      assert.isTrue(yield* Effect.promise(() => isWhole))
+      yield* unfold(page, "Over time")
+      assert.match(yield* textOf(page, ".shading"), /a fault was in force: partition\.$/)
+      assert.match(yield* textOf(page, "footer p"), /shortens the text of \d+ of the \d+ messages/)
+      assert.deepStrictEqual(complaints, [])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
+
   it.live("draws the transactions that depend on each other, and follows a request to its reply", () =>
     Effect.gen(function* () {
       const flags = "--strategy no-replication --consistency-models serializable --time-limit 1 --latency 10"

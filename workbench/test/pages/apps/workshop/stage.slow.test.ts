@@ -67,6 +67,21 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
       600_000
     )
 
+    it.effect("lets a node be crashed without failing a correct solution that has to answer every request", () =>
+      Effect.gen(function* () {
+        const { complaints, page } = yield* openSite("workshop.html#2&strategy=counter&time-limit=1")
+        assert.strictEqual(yield* verdict(page), "No id twice.")
+        yield* click(page, "Crash n1")
+        yield* Effect.promise(() => page.locator(".done", { hasText: "crash n1" }).waitFor())
+        assert.include(page.url(), "availability=0")
+        yield* click(page, "To the verdict")
+        assert.strictEqual(yield* verdict(page), "No id twice.")
+        yield* click(page, "Take back 0.33 crash n1")
+        assert.notInclude(page.url(), "availability")
+        assert.deepStrictEqual(complaints, [])
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("lets a link be cut at any moment, and shows the resulting loss to anyone who opens the URL", () =>
       Effect.gen(function* () {
         const { complaints, page } = yield* openSite(`workshop.html#${flood}`)
