@@ -4,40 +4,68 @@ import { Effect, FileSystem, Path, type PlatformError } from "effect"
 import { ChildProcess, ChildProcessSpawner } from "effect/process"
 import manifest from "../../../package.json" with { type: "json" }
 
-/** The statements of a file of declarations, without its imports. */
+/** The statements of a file of declarations. */
 const statements = (text: string): ReadonlyArray<string> =>
-  text.split(/^(?=\S)(?![)}\]>])/m).filter((statement) => /\S/.test(statement) && !statement.startsWith("import "))
+  text.split(/^(?=\S)(?![)}\]>])/m).filter((statement) => /\S/.test(statement))
 
 /** The name that a statement declares. For a class, without the part that holds its service. */
 const declared = (statement: string): string | undefined =>
   /^(?:export )?(?:declare )?(?:const|class|interface|type|function|namespace) (\w+?)(?:_base)?\b/.exec(statement)?.[1]
 
-/** The declarations that a file exports, or only the named declarations, followed through re-exports. */
+/** The entries of a list such as `a, type B as C`, each with its name at its source and its name here. */
+const bindings = (list: string): ReadonlyArray<{ readonly there: string; readonly here: string }> =>
+  Array.from(list.matchAll(/(?:type )?(\w+)(?: as (\w+))?/g), ([, there, here]) => ({
+    there: there!,
+    here: here ?? there!
+  }))
+
+const block = (title: string, text: string): string => `${title} {\n${text.replaceAll(/^(?=.)/gm, "  ")}\n}`
+
+/**
+ * The declarations that a file exports, or only the named declarations. They are followed through re-exports, and an
+ * interface is followed by the interfaces of other files that it extends.
+ */
 const surface: (
   file: string,
   names?: ReadonlySet<string>
 ) => Effect.Effect<string, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> = Effect.fnUntraced(
   function* (file, names) {
-    const fileSystem = yield* FileSystem.FileSystem
     const path = yield* Path.Path
+    const text = yield* (yield* FileSystem.FileSystem).readFileString(file)
+    const fileOf = (from: string) => path.join(path.dirname(file), from.replace(/\.ts$/, ".d.ts"))
+    /** The file of the package from which a name or a namespace is imported. */
+    const importOf = (name: string) => new RegExp(`^import .*\\b${name}\\b.* from "(\\..*)";`, "m").exec(text)?.[1]
     const shown: Array<string> = []
-    for (const statement of statements(yield* fileSystem.readFileString(file))) {
-      const [, all, some, from] = /^export (?:type )?(?:\* as (\w+)|\{(.*)\}|\*) from "(.*)";/.exec(statement) ?? []
-      const target = from?.startsWith(".") ? path.join(path.dirname(file), from.replace(/\.ts$/, ".d.ts")) : undefined
-      if (target === undefined) {
-        const isAsked = names === undefined ? !/^export \{ *\};/.test(statement) : names.has(declared(statement) ?? "")
-        shown.push(...(isAsked ? [statement.trimEnd()] : []))
+    for (const statement of statements(text).filter((each) => !each.startsWith("import "))) {
+      const [isReexport, all, some, from] =
+        /^export (?:type )?(?:\* as (\w+)|\{(.*)\}|\*)(?: from "(\..*)")?;/.exec(statement) ?? []
+      if (isReexport === undefined) {
+        if (names?.has(declared(statement) ?? "") ?? true) {
+          shown.push(statement.trimEnd())
+          const [bases = ""] = /(?<=^(?:export )?interface .* extends ).*/.exec(statement) ?? []
+          for (const [base, namespace, name] of bases.matchAll(/(\w+)\.(\w+)/g)) {
+            const source = importOf(namespace!)
+            shown.push(
+              source === undefined ? "" : block(`base ${base}`, yield* surface(fileOf(source), new Set([name!])))
+            )
+          }
+        }
       } else if (all !== undefined) {
-        const inside = (yield* surface(target)).replaceAll(/^(?=.)/gm, "  ")
-        shown.push(`namespace ${all} {\n${inside}\n}`)
+        shown.push(block(`namespace ${all}`, yield* surface(fileOf(from!))))
       } else if (some === undefined) {
-        shown.push(yield* surface(target, names))
+        shown.push(yield* surface(fileOf(from!), names))
       } else {
-        const wanted = some.split(",").map((name) => name.replace("type ", "").trim())
-        shown.push(yield* surface(target, new Set(wanted.filter((name) => names?.has(name) ?? true))))
+        for (const { here, there } of bindings(some).filter((each) => names?.has(each.here) ?? true)) {
+          const source = from ?? importOf(there)
+          // A name without a source is declared in this file.
+          const declaration =
+            source === undefined ? `export { ${there} };` : yield* surface(fileOf(source), new Set([there]))
+          expect(declaration, `the declaration of ${here} in ${file}`).not.toBe("")
+          shown.push(here === there ? declaration : block(`${there} as ${here}`, declaration))
+        }
       }
     }
-    return shown.filter((text) => text !== "").join("\n")
+    return shown.filter((part) => part !== "").join("\n")
   }
 )
 
