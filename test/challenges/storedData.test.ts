@@ -12,7 +12,7 @@ const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.makeTempDirectoryScoped()
   yield* fileSystem.copy(`test/challenges/journals/${stored}`, folder)
-  const challenge = challenges.find(({ id }) => id === stored.replace("-restarted", ""))!
+  const challenge = challenges.find(({ id }) => id === stored.replace(/^adcdf1da\/|-restarted$/, ""))!
   const [strategy] = Object.values(challenge.strategies)
   const storage = Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystem))
   const node = yield* TestNode.start(strategy!.layer, {
@@ -65,3 +65,22 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })(
     )
   }
 )
+
+layer(NodeFileSystem.layer, { excludeTestServices: true })("a node that starts with the files of adcdf1da", (it) => {
+  it.effect.each([
+    { id: "3b", request: { type: "read" }, reply: { messages: [1, 2, 3] } },
+    {
+      id: "5c",
+      request: { type: "poll", offsets: { k: 0 } },
+      reply: { msgs: { k: [7, 8].map((record, offset) => [offset, record]) } }
+    },
+    {
+      id: "6c",
+      request: { type: "txn", txn: [1, 2].map((key) => ["r", key, null]) },
+      reply: { txn: [1, 2].map((key) => ["r", key, key]) }
+    },
+    { id: "lin-kv", request: { type: "read", key: "k" }, reply: { value: 5 } }
+  ])("recovers all that $id has stored", ({ id, reply, request }) =>
+    Effect.map(askWith(`adcdf1da/${id}`, request), (answer) => assert.deepInclude(answer, reply))
+  )
+})

@@ -13,12 +13,14 @@ describe("the record of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("of version 2 opens whole, and is written again with all its keys", () =>
-    Effect.gen(function* () {
-      const folder = `${import.meta.dirname}/../fixtures/released/sweeps/e12a08c5`
-      const stored = JSON.parse(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/sweep.json`))
-      const now = JSON.parse(SweepRecord.encode(Option.getOrThrow(yield* SweepRecord.load(folder))))
-      assert.deepStrictEqual(now, stored)
-    }).pipe(Effect.provide(NodeServices.layer))
+  it.effect.each(["e12a08c5", "adcdf1da"])(
+    "that %s stored in version 2 opens whole, and is written again with all its keys",
+    (commit) =>
+      Effect.gen(function* () {
+        const folder = `${import.meta.dirname}/../fixtures/released/sweeps/${commit}`
+        const stored = JSON.parse(yield* (yield* FileSystem.FileSystem).readFileString(`${folder}/sweep.json`))
+        const now = JSON.parse(SweepRecord.encode(Option.getOrThrow(yield* SweepRecord.load(folder))))
+        assert.deepStrictEqual(now, stored)
+      }).pipe(Effect.provide(NodeServices.layer))
   )
 })

@@ -78,6 +78,27 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect.each([
+      { workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+      { workload: "txn-rw-register", code: 1, has: ["smallest"] },
+      { workload: "kafka", code: 0, has: [] }
+    ])("in the format run 3 opens whole, and keeps its verdict: $workload", ({ code, has, workload }) =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = `${yield* temporaryDirectory}/run`
+        yield* fs.copy(released("adcdf1da", workload), folder)
+        const stored = JSON.parse(yield* fs.readFileString(`${folder}/results.json`))
+        assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
+        const summary = yield* summaryIn(folder)
+        assert.deepStrictEqual(summary.anomalies, stored.anomalies)
+        assert.includeMembers(Object.keys(summary), has)
+
+        const checked = yield* invoke(["check", folder, "--json"])
+        assert.strictEqual(checked.code, code)
+        assert.deepStrictEqual(JSON.parse(checked.stdout).results, stored.results)
+      })
+    )
+
     it.effect.each(["638ccb9", "2b49091a", "e12a08c5"] as const)(
       "of commit %s has the counts of `causes` that it was stored with",
       (commit) =>
