@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the tests of fibers on the oldest versions that the peer ranges of package.json admit. The order of fibers
 # depends on details of Effect's runtime and of Vitest's runner. It works on a copy, so the checkout keeps its packages.
+# It also runs the test of a fault that only the oldest Effect has.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/node_modules/.bin:$PATH"
@@ -31,7 +32,7 @@ export default {
       { find: /^glomers\/(.*)$/, replacement: `${entries}/$1.ts` }
     ]
   },
-  test: { isolate: false, maxWorkers: 1, testTimeout: 600_000 }
+  test: { isolate: false, maxWorkers: 1, testTimeout: 600_000, include: ["**/*.{test,oldest}.ts"] }
 }
 END
-node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup} workbench/test/world/time/FiberRuntime
+node_modules/.bin/vitest run examples/wallet workbench/test/exports/vitest/{fibers,setup,runners.oldest} workbench/test/world/time/FiberRuntime
