@@ -1,15 +1,19 @@
 /**
  * Builds the site as a folder of static files: the landing page, the workshop and the documentation.
+ *
+ * The site in `dist/site` is part of the package. It shows the package's own pictures and report page instead of
+ * copies, and lacks the files of the manuals that the package lacks.
  */
 import { typescriptLanguage } from "@codemirror/lang-javascript"
 import { classHighlighter, highlightCode } from "@lezer/highlight"
 import { Effect, Result } from "effect"
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
-import { dirname, join, posix, relative } from "node:path"
+import { dirname, join, posix, relative, resolve } from "node:path"
 import { deflateRawSync } from "node:zlib"
 import { Marked, Renderer, type Tokens } from "marked"
 import { gfmHeadingId } from "marked-gfm-heading-id"
 import { build } from "rolldown"
+import manifest from "../../package.json" with { type: "json" }
 import { official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import * as NodeRun from "../../workbench/pages/apps/workshop/NodeRun.ts"
@@ -23,6 +27,7 @@ import * as WorkshopReference from "../../workbench/pages/files/WorkshopReferenc
 const root = join(import.meta.dirname, "../..")
 /** The output folder, which is replaced: the first argument, or `site`. */
 const out = process.argv[2] ?? join(root, "site")
+const isPackaged = resolve(out) === join(root, "dist/site")
 const source = (...path: ReadonlyArray<string>) => readFileSync(join(root, ...path), "utf8")
 
 const write = (file: string, text: string) => {
@@ -69,12 +74,29 @@ const bundle = async (input: string, format: "esm" | "iife"): Promise<string> =>
 /** The folders of the two manuals. Each has an index, `README.md`. */
 const manuals = ["docs", "workbench/docs"]
 
+const leftOut = isPackaged ? manifest.files.flatMap((entry) => (entry.startsWith("!") ? `${entry.slice(1)}/` : [])) : []
+
 const files = manuals
   .flatMap((manual) => readdirSync(join(root, manual), { recursive: true, withFileTypes: true }))
   .filter((entry) => entry.isFile())
   .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+  .filter((file) => !leftOut.some((folder) => file.startsWith(folder)))
   .toSorted()
 const isPage = (file: string) => file.endsWith(".md")
+
+/** The address in the site for a link of a page; undefined if the site lacks the file that it leads to. */
+const addressOf = (page: string, href: string): string | undefined => {
+  if (/^(https?:|#)/.test(href)) {
+    return href
+  }
+  const file = posix.join(posix.dirname(page), href.split("#")[0]!)
+  if (!files.includes(file)) {
+    return undefined
+  }
+  return isPackaged && !isPage(file)
+    ? posix.relative(posix.join("dist/site", posix.dirname(page)), file)
+    : href.replace(".md", ".html")
+}
 
 /** The chapters of both manuals with their pages, in the order of the indexes. */
 const chapters = manuals.flatMap((manual) =>
@@ -83,7 +105,7 @@ const chapters = manuals.flatMap((manual) =>
     .slice(1)
     .map((chapter) => {
       const own = Array.from(chapter.matchAll(/^- \[.+?\]\(([^)]+)\)/gm), ([, file]) => posix.join(manual, file!))
-      return [chapter.split("\n")[0]!, own] as const
+      return [chapter.split("\n")[0]!, own.filter((file) => files.includes(file))] as const
     })
 )
 
@@ -228,7 +250,13 @@ const workshop = async () =>
   )
 
 /** The report of a run that is on the workshop's stage. It has no data of its own. */
-const report = async () => write("report.html", (await reportHtml()).replace("/* run */", ""))
+const report = async () =>
+  write(
+    "report.html",
+    isPackaged
+      ? `<!doctype html><title>glomers report</title><script>location.replace("../report.html")</script>`
+      : await reportHtml()
+  )
 
 /** The playground has become a part of the workshop. Links to it lead to the same scenarios there. */
 const playground = () => {
@@ -323,11 +351,15 @@ const markdown = (page: string) => {
       codespan: ({ text }) => `<code>${unbroken(text, flag)}</code>`,
       /** Links within the manuals stay links. Links to sources become text, because the site does not contain them. */
       link({ href, tokens }) {
-        const text = this.parser.parseInline(tokens)
-        const leadsToManual = files.includes(posix.join(posix.dirname(page), href.split("#")[0]!))
-        return leadsToManual || /^(https?:|#)/.test(href)
-          ? `<a href="${leadsToManual ? href.replace(".md", ".html") : href}">${text}</a>`
-          : text
+        const [text, target] = [this.parser.parseInline(tokens), addressOf(page, href)]
+        return target === undefined ? text : `<a href="${target}">${text}</a>`
+      },
+      /** A picture that the site lacks becomes its description. */
+      image(token) {
+        const href = addressOf(page, token.href)
+        return href === undefined
+          ? WorkshopReference.escaped(token.text)
+          : Renderer.prototype.image.call(this, { ...token, href })
       }
     }
   })
@@ -362,6 +394,10 @@ const document = async (page: string, player: string) => {
 const documentation = async () => {
   const player = await bundle("pages/apps/guide/main.tsx", "esm")
   await Promise.all(files.filter(isPage).map((page) => document(page, player)))
+}
+
+const pictures = () => {
+  cpSync(join(root, "workbench/pages/apps/landing/preview.png"), join(out, "preview.png"))
   for (const file of files.filter((name) => !isPage(name))) {
     cpSync(join(root, file), join(out, file))
   }
@@ -369,7 +405,9 @@ const documentation = async () => {
 
 rmSync(out, { recursive: true, force: true })
 write("site.css", [Frame.siteStyle(root), Frame.codeFont()].join("\n"))
-cpSync(join(root, "workbench/pages/apps/landing/preview.png"), join(out, "preview.png"))
+if (!isPackaged) {
+  pictures()
+}
 await workshop()
 await report()
 playground()

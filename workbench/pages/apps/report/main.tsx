@@ -13,8 +13,9 @@ const fromOpener = (): Promise<PageData> =>
     ;(opener as Window).postMessage("ready", "*")
   })
 
+// A page without a run still has the comment that marks its place.
 const packed = document.querySelector("#run")!.textContent.trim()
-const data = await (packed === "" ? fromOpener() : unpack(packed, "gzip").then(readPage))
+const data = await (packed.startsWith("/*") ? fromOpener() : unpack(packed, "gzip").then(readPage))
 const scene = Scene.make(data)
 const { end } = scene
 // A period with few enough messages to tell them apart.
