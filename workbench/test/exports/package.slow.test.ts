@@ -1,21 +1,17 @@
 /**
- * The package as its users get it. Packing and installing are slow, so there is one installation of each kind: a
- * project with the newest peers, a project with the oldest, a project that installs from git, and a global command.
+ * The other ways to get the package: a clone, a project with the oldest peers, a project that installs from git, and a
+ * global command. `installed.slow.test.ts` has the usual installation.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import { delimiter, dirname } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
-import { challenges } from "../../../src/challenges/registry.ts"
 import { officialChallenges } from "../../plan/Challenges.ts"
-import * as Markdown from "../docs/Markdown.ts"
+import { once } from "../once.ts"
 import { ending, run, runWith } from "../Sources.ts"
 import * as Packed from "./Packed.ts"
-
-/** The versions with which the package is tested here. */
-const versioned = (...names: ReadonlyArray<keyof typeof manifest.devDependencies>): ReadonlyArray<string> =>
-  names.map((name) => `${name}@${manifest.devDependencies[name]}`)
+import { copyExamples, install, newProject, versioned } from "./Projects.ts"
 
 /** The oldest versions that the package admits. The newest shared part of the platform needs a newer Effect. */
 const oldestPeers = Object.entries({
@@ -23,57 +19,25 @@ const oldestPeers = Object.entries({
   "@effect/platform-node-shared": manifest.peerDependencies["@effect/platform-node"]
 }).map(([name, range]) => `${name}@${range.replace("^", "")}`)
 
-const install = ["install", "--no-audit", "--no-fund"]
-
-/** One challenge of each workload. */
-const ofWorkloads = [...new Map(challenges.map(({ id, workload }) => [workload, id])).values()]
-
-/**
- * The package as it would be published, and a project that has it, its peers and the examples. The project's folder
- * `written` has a node from `glomers init` for each workload. `node20` is the folder of the oldest supported Node.
- */
-class Project extends Context.Service<
-  Project,
-  { readonly tarball: string; readonly folder: string; readonly node20: string }
->()("Project") {
+/** The package as it would be published, and the folder of the oldest supported Node. */
+class Package extends Context.Service<Package, { readonly tarball: string; readonly node20: string }>()("Package") {
   static readonly layer = Layer.effect(
-    Project,
+    Package,
     Effect.gen(function* () {
-      const fileSystem = yield* FileSystem.FileSystem
-      const path = yield* Path.Path
-      const tarball = yield* Packed.tarball
-      const folder = yield* newProject
-      yield* copyExamples(folder, yield* fileSystem.readDirectory("examples"))
-      yield* fileSystem.writeFileString(
-        path.join(folder, "tsconfig.json"),
-        JSON.stringify({
-          compilerOptions: {
-            module: "nodenext",
-            target: "es2024",
-            strict: true,
-            // Types that are inferred here have to have names that others can import.
-            declaration: true,
-            emitDeclarationOnly: true,
-            outDir: "declarations",
-            allowImportingTsExtensions: true,
-            types: ["node"]
-          }
-        })
-      )
-      const peers = versioned("effect", "@effect/platform-node", "@effect/vitest", "vitest")
-      yield* run(folder, "npm", ...install, tarball, ...peers, ...versioned("typescript", "@types/node"))
-      for (const id of ofWorkloads) {
-        yield* run(folder, "node_modules/.bin/glomers", "init", id, `written/${id}`, "--lang", "ts")
-      }
-
       const node = yield* newProject
       yield* run(node, "npm", ...install, "node@20")
       const node20 = `${node}/node_modules/.bin`
       assert.match(yield* programsOn(node20, node)("node", "--version"), /^v20\./)
-      return { folder, node20, tarball }
+      return { node20, tarball: yield* Packed.tarball }
     })
   ).pipe(Layer.provideMerge(NodeServices.layer))
 }
+
+/** The folder of the tools that inspect the package, once they are installed. */
+const inspectors = Effect.as(
+  once("inspectors", () => run("tools/inspect", "npm", "ci", "--no-audit", "--no-fund")),
+  "tools/inspect"
+)
 
 /** A test that fails as long as Effect has a bug that the examples show. */
 const faultOfEffect = `
@@ -84,78 +48,29 @@ it.runners("lost message", lostMessage.layer, { runners: 2, seeds: 10, timeout: 
 `
 
 describe("the package", () => {
-  layer(Project.layer, { excludeTestServices: true, timeout: "10 minutes" })((it) => {
+  layer(Package.layer, { excludeTestServices: true, timeout: "10 minutes" })((it) => {
     it.effect("passes publint and are-the-types-wrong", () =>
       Effect.gen(function* () {
-        const { tarball } = yield* Project
-        yield* run("tools/inspect", "npm", "ci", "--no-audit", "--no-fund")
-        yield* run("tools/inspect", "node_modules/.bin/publint", tarball, "--strict")
+        const { tarball } = yield* Package
+        const tools = yield* inspectors
+        yield* run(tools, "node_modules/.bin/publint", tarball, "--strict")
         // The package has no CommonJS, and Node 10's resolution ignores `exports`.
-        yield* run("tools/inspect", "node_modules/.bin/attw", tarball, "--profile", "esm-only")
+        yield* run(tools, "node_modules/.bin/attw", tarball, "--profile", "esm-only")
       })
     )
 
     it.effect("includes API documentation", () =>
       Effect.gen(function* () {
-        const { folder } = yield* Project
+        const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+        const tools = yield* inspectors
         yield* run(
           ".",
-          "tools/inspect/node_modules/.bin/typedoc",
+          `${tools}/node_modules/.bin/typedoc`,
           "--options",
-          "tools/inspect/typedoc.json",
+          `${tools}/typedoc.json`,
           "--out",
           `${folder}/api`
         )
-      })
-    )
-
-    it.effect("includes all files that its pages link to", () =>
-      Effect.gen(function* () {
-        const fileSystem = yield* FileSystem.FileSystem
-        const path = yield* Path.Path
-        const root = path.join((yield* Project).folder, "node_modules/glomers")
-        const pages = (yield* fileSystem.readDirectory(root, { recursive: true })).filter((name) =>
-          name.endsWith(".md")
-        )
-        const isMissing = (file: string) => Effect.map(fileSystem.exists(file), (exists) => !exists)
-        assert.includeMembers(pages, ["README.md", "workbench/docs/nodes-in-typescript.md"])
-        const links = yield* Effect.forEach(pages, (page) =>
-          Effect.map(fileSystem.readFileString(path.join(root, page)), (text) =>
-            Markdown.links(text).map(({ file }) => path.join(root, path.dirname(page), file))
-          )
-        )
-        assert.deepStrictEqual(yield* Effect.filter(links.flat(), isMissing), [])
-      })
-    )
-
-    it.effect("type-checks the examples and the nodes that it writes, which import nothing else", () =>
-      Effect.flatMap(Project, ({ folder }) => run(folder, "node_modules/.bin/tsc"))
-    )
-
-    it.effect("runs the tests of the examples", () =>
-      Effect.gen(function* () {
-        const { folder } = yield* Project
-        assert.match(
-          yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
-          /Tests .*14 passed/
-        )
-      })
-    )
-
-    it.effect("has a command that writes a node in TypeScript for every workload, and a test that runs", () =>
-      Effect.gen(function* () {
-        const { folder } = yield* Project
-        const vitest = `${folder}/node_modules/.bin/vitest`
-        const passed = new RegExp(`Tests .*\\D${ofWorkloads.length} passed`)
-        assert.match(yield* run(`${folder}/written`, vitest, "run", "--no-isolate", "-t", "answers"), passed)
-      })
-    )
-
-    it.effect("has a command that tests the node as processes", () =>
-      Effect.gen(function* () {
-        const { folder } = yield* Project
-        const flags = ["--node-count", "3", "--time-limit", "2", "--bin", "./main.ts"]
-        assert.match(yield* run(folder, "npx", "--no", "glomers", "test", "3b", ...flags), /^3b .* valid /m)
       })
     )
 
@@ -174,7 +89,7 @@ describe("the package", () => {
 
     it.effect("is installed from a tarball, and tests applications on the oldest Effect", () =>
       Effect.gen(function* () {
-        const { tarball } = yield* Project
+        const { tarball } = yield* Package
         const { folder, source } = yield* installedFrom(tarball, oldestPeers)
         assert.strictEqual((yield* Path.Path).resolve(folder, "written", source.replace("file:", "")), tarball)
 
@@ -192,14 +107,19 @@ describe("the package", () => {
         Effect.gen(function* () {
           const origin = `git+file://${yield* Packed.repository}`
           const peers = versioned("effect", "@effect/platform-node", "@effect/vitest", "vitest")
-          assert.strictEqual((yield* installedFrom(origin, peers)).source, origin)
+          const { folder, source } = yield* installedFrom(origin, peers)
+          assert.strictEqual(source, origin)
+          // So all that works from the tarball works from here.
+          const packed = yield* run(folder, "tar", "tzf", (yield* Package).tarball)
+          const installed = yield* run(`${folder}/node_modules/glomers`, "find", ".", "-type", "f")
+          assert.deepStrictEqual(pathsIn(installed), pathsIn(packed))
         }),
       900_000
     )
 
     it.effect("has a global command that writes a project in TypeScript, whose tests pass and find a race", () =>
       Effect.gen(function* () {
-        const { node20, tarball } = yield* Project
+        const { node20, tarball } = yield* Package
         const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
         const [on20, on24] = [programsOn(node20, folder), programsOn(node24, folder)]
         yield* on20("npm", ...install, "--global", "--prefix", "global", tarball)
@@ -224,7 +144,7 @@ describe("the package", () => {
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
         const folder = yield* fileSystem.makeTempDirectoryScoped()
-        yield* run(folder, "tar", "xzf", (yield* Project).tarball)
+        yield* run(folder, "tar", "xzf", (yield* Package).tarball)
         // Only the last step of the script differs between packing and publishing.
         const lastStep = manifest.scripts.prepack.split(" && ").at(-1)!
         yield* runWith({ npm_command: "publish" }, `${folder}/package`, "sh", "-c", lastStep)
@@ -248,7 +168,7 @@ describe("the package", () => {
 const installedFrom = Effect.fnUntraced(function* (origin: string, peers: ReadonlyArray<string>) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* newProject
-  const [on20, on24] = [programsOn((yield* Project).node20, folder), programsOn(node24, folder)]
+  const [on20, on24] = [programsOn((yield* Package).node20, folder), programsOn(node24, folder)]
 
   yield* on20("npm", ...install, origin)
   for (const on of [on20, on24]) {
@@ -290,17 +210,8 @@ const findsRaceOfWallet = Effect.fnUntraced(function* (project: string, installa
   assert.match(output, /fails with 1\.\nA fiber yields in withdraw:\n +after +wallet\.ts:6 .*\n +before +wallet\.ts:8 /)
 })
 
-const newProject = Effect.gen(function* () {
-  const fileSystem = yield* FileSystem.FileSystem
-  const folder = yield* fileSystem.makeTempDirectoryScoped()
-  yield* fileSystem.writeFileString(`${folder}/package.json`, '{ "private": true, "type": "module" }')
-  return folder
-})
-
-const copyExamples = Effect.fnUntraced(function* (folder: string, names: ReadonlyArray<string>) {
-  const fileSystem = yield* FileSystem.FileSystem
-  yield* Effect.forEach(names, (name) => fileSystem.copyFile(`examples/${name}`, `${folder}/${name}`))
-})
+/** The paths in the lines of a listing, each without its first folder. */
+const pathsIn = (listing: string): ReadonlyArray<string> => listing.match(/(?<=^[^/]*\/).+/gm)!.toSorted()
 
 /** The folder of the Node that runs the tests. */
 const node24 = dirname(process.execPath)

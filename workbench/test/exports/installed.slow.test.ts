@@ -1,0 +1,252 @@
+/** The package as most users get it: from its tarball, with the newest peers. All tests share one installation. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Context, Effect, FileSystem, Layer, Path } from "effect"
+import { FetchHttpClient, HttpClient } from "effect/http"
+import manifest from "../../../package.json" with { type: "json" }
+import { challenges } from "../../../src/challenges/registry.ts"
+import { Bundle } from "../cli/Bundle.ts"
+import { fakes } from "../cli/commands/maelstrom/standIn.ts"
+import { temporaryDirectory } from "../cli/Printed.ts"
+import * as Process from "../cli/Process.ts"
+import * as Markdown from "../docs/Markdown.ts"
+import * as NatsServer from "../nats/NatsServer.ts"
+import { run } from "../Sources.ts"
+import * as Packed from "./Packed.ts"
+import { copyExamples, install, newProject, versioned } from "./Projects.ts"
+
+/** One challenge of each workload. */
+const ofWorkloads = [...new Map(challenges.map(({ id, workload }) => [workload, id])).values()]
+
+/**
+ * The package as it would be published, and a project that has it, its peers and the examples. The project's folder
+ * `written` has a node from `glomers init` for each workload.
+ */
+class Project extends Context.Service<Project, { readonly tarball: string; readonly folder: string }>()("Project") {
+  static readonly layer = Layer.effect(
+    Project,
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const path = yield* Path.Path
+      const tarball = yield* Packed.tarball
+      const folder = yield* newProject
+      yield* copyExamples(folder, yield* fileSystem.readDirectory("examples"))
+      yield* fileSystem.writeFileString(
+        path.join(folder, "tsconfig.json"),
+        JSON.stringify({
+          compilerOptions: {
+            module: "nodenext",
+            target: "es2024",
+            strict: true,
+            // Types that are inferred here have to have names that others can import.
+            declaration: true,
+            emitDeclarationOnly: true,
+            outDir: "declarations",
+            allowImportingTsExtensions: true,
+            types: ["node"]
+          }
+        })
+      )
+      const peers = versioned("effect", "@effect/platform-node", "@effect/vitest", "vitest")
+      yield* run(folder, "npm", ...install, tarball, ...peers, ...versioned("typescript", "@types/node"))
+      for (const id of ofWorkloads) {
+        yield* run(folder, "node_modules/.bin/glomers", "init", id, `written/${id}`, "--lang", "ts")
+      }
+      return { folder, tarball }
+    })
+  ).pipe(Layer.provideMerge(NodeServices.layer))
+}
+
+/** Makes `Process` start the installed command. */
+const installedCommand = Layer.effect(
+  Bundle,
+  Effect.map(Project, ({ folder }) => ({ executable: `${folder}/node_modules/.bin/glomers` }))
+)
+
+/** Runs the installed command, which must exit with this code, and returns its output. */
+const glomers = Effect.fnUntraced(function* (expected: number, line: string, env: Record<string, string> = {}) {
+  const { code, stderr, stdout } = yield* Process.run(line.split(" "), env)
+  assert.strictEqual(code, expected, `glomers ${line}\n${stdout}\n${stderr}`)
+  return stdout
+})
+
+/** Fetches an address, which must answer with 200, and returns the body. */
+const get = Effect.fnUntraced(function* (address: string) {
+  const response = yield* HttpClient.get(address)
+  assert.strictEqual(response.status, 200, address)
+  return yield* response.text
+}, Effect.provide(FetchHttpClient.layer))
+
+/** Without a `PATH`, there is no browser to start. */
+const withoutBrowser = { PATH: "" }
+
+const echo = "workbench/test/fixtures/nodes/echo.mjs"
+const losing = "3b --strategy flood --loss 0.3 --time-limit 1"
+
+const services = Layer.provideMerge(installedCommand, Project.layer)
+
+layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the installed package", (it) => {
+  it.effect("has a tarball of at most 4.5 MB", () =>
+    Effect.gen(function* () {
+      const { size } = yield* (yield* FileSystem.FileSystem).stat((yield* Project).tarball)
+      assert.isAtMost(Number(size), 4_500_000)
+    })
+  )
+
+  it.effect("has every entry that its manifest exports", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      const entries = Object.keys(manifest.exports).filter((entry) => !entry.endsWith(".json"))
+      const test = `import { it } from "vitest"
+${entries.map((entry) => `import "glomers${entry.slice(1)}"`).join("\n")}
+it("is loaded", () => {})`
+      // The project's own folder belongs to the examples.
+      const project = `${folder}/node_modules/.entries`
+      yield* (yield* FileSystem.FileSystem).makeDirectory(project)
+      yield* (yield* FileSystem.FileSystem).writeFileString(`${project}/entries.test.mjs`, test)
+      assert.match(yield* run(project, `${folder}/node_modules/.bin/vitest`, "run"), /Tests .*1 passed/)
+    })
+  )
+
+  it.effect("includes all files that its pages link to", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const path = yield* Path.Path
+      const root = path.join((yield* Project).folder, "node_modules/glomers")
+      const pages = (yield* fileSystem.readDirectory(root, { recursive: true })).filter((name) => name.endsWith(".md"))
+      const isMissing = (file: string) => Effect.map(fileSystem.exists(file), (exists) => !exists)
+      assert.includeMembers(pages, ["README.md", "workbench/docs/nodes-in-typescript.md"])
+      const links = yield* Effect.forEach(pages, (page) =>
+        Effect.map(fileSystem.readFileString(path.join(root, page)), (text) =>
+          Markdown.links(text).map(({ file }) => path.join(root, path.dirname(page), file))
+        )
+      )
+      // The records of runs are too large for the package.
+      const expected = links.flat().filter((file) => !/^docs\/(runs|maelstrom)(\/|$)/.test(path.relative(root, file)))
+      assert.deepStrictEqual(yield* Effect.filter(expected, isMissing), [])
+    })
+  )
+
+  it.effect("type-checks the examples and the nodes that it writes, which import nothing else", () =>
+    Effect.flatMap(Project, ({ folder }) => run(folder, "node_modules/.bin/tsc"))
+  )
+
+  it.effect("runs the tests of the examples", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      assert.match(
+        yield* run(folder, "node_modules/.bin/vitest", "run", "--no-isolate", "--exclude", "written/**"),
+        /Tests .*14 passed/
+      )
+    })
+  )
+
+  it.effect("has a command that writes a node in TypeScript for every workload, and a test that runs", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      const vitest = `${folder}/node_modules/.bin/vitest`
+      const passed = new RegExp(`Tests .*\\D${ofWorkloads.length} passed`)
+      assert.match(yield* run(`${folder}/written`, vitest, "run", "--no-isolate", "-t", "answers"), passed)
+    })
+  )
+
+  it.effect("has a command that tests the node as processes", () =>
+    Effect.gen(function* () {
+      const { folder } = yield* Project
+      const flags = ["--node-count", "3", "--time-limit", "2", "--bin", "./main.ts"]
+      assert.match(yield* run(folder, "npx", "--no", "glomers", "test", "3b", ...flags), /^3b .* valid /m)
+    })
+  )
+
+  it.effect("opens a site with `learn`, whose pages have all their pictures and links", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const path = yield* Path.Path
+      const site = path.dirname(yield* glomers(0, "learn", withoutBrowser))
+      const files = yield* fileSystem.readDirectory(site, { recursive: true })
+      assert.includeMembers(files, ["index.html", "workshop.html", "playground.html", "report.html"])
+      const targets: Array<string> = []
+      for (const page of files.filter((file) => file.endsWith(".html"))) {
+        const html = yield* fileSystem.readFileString(path.join(site, page))
+        const markup = html.replaceAll(/<script[^>]*>(?!location\.replace)[^]*?<\/script>/g, "")
+        const found = markup.matchAll(/(?: href="| src="|@import url\("|location\.replace\(")(?!\w+:)([^"#]+)/g)
+        targets.push(...Array.from(found, ([, target]) => path.join(site, path.dirname(page), target!)))
+      }
+      assert.isTrue(targets.some((target) => target.endsWith(".png")))
+      const isMissing = (file: string) => Effect.map(fileSystem.exists(file), (exists) => !exists)
+      assert.deepStrictEqual(yield* Effect.filter([...new Set(targets)], isMissing), [])
+    })
+  )
+
+  it.effect("has the commands that describe and test nodes", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      assert.include(yield* glomers(0, "list"), "flood")
+      assert.include(yield* glomers(0, "doc 3b"), "broadcast_ok")
+      assert.include(yield* glomers(0, "compare 2 --time-limit 1 --rate 10"), " valid\n")
+      assert.include(yield* glomers(0, `grade 1 ${echo} --simulated --seeds 1..2 --time-limit 1 --out ${out}`), echo)
+      assert.include(yield* glomers(1, `explore 3b --strategy flood --drops 1 --out ${out}`), "lost")
+      assert.include(yield* glomers(0, `maelstrom 1 --out ${out}`, { MAELSTROM: fakes }), " valid ")
+
+      const play = yield* Process.start(["play", "-w", "echo", "--bin", echo, "--simulated"])
+      yield* Effect.andThen(play.write("n0 echo hello\n"), play.endInput)
+      assert.include(yield* play.output, "echo_ok")
+
+      const node = yield* Process.start(["node", "1"])
+      yield* node.write(Process.init)
+      assert.strictEqual((yield* node.message).body.type, "init_ok")
+    })
+  )
+
+  it.effect("has the commands that inspect a run", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      assert.include(yield* glomers(1, `test ${losing} --no-shrink --out ${out}`), " invalid ")
+      assert.include(yield* glomers(1, `check ${out}/latest`), " invalid ")
+      assert.include(yield* glomers(1, `replay ${out}/latest --out ${out}`), " invalid ")
+      assert.include(yield* glomers(1, `shrink ${out}/latest --out ${out}`), "smallest run")
+      assert.property(JSON.parse(yield* glomers(0, `pinpoint ${out}/latest --json`)), "verdict")
+      const page = yield* glomers(0, `open ${out}/latest`, withoutBrowser)
+      assert.match(yield* (yield* FileSystem.FileSystem).readFileString(page), /<script id="run"[^>]*>\s*H4sI/)
+    })
+  )
+
+  it.effect("serves the pages, the data and the files of stored runs", () =>
+    Effect.gen(function* () {
+      const out = yield* temporaryDirectory
+      yield* glomers(1, `sweep ${losing} --seeds 1..2 --no-shrink --out ${out}`)
+      const server = yield* Process.start(["serve", out, "--port", "0"])
+      const [address] = /http:\/\/[\w.]+:\d+/.exec(yield* server.line)!
+      for (const page of ["/", "/run", "/compare", "/new", "/sweeps", "/sweep"]) {
+        assert.include(yield* get(`${address}${page}`), "<script")
+      }
+      const [stored] = JSON.parse(yield* get(`${address}/api/runs`)).runs
+      const [sweep] = JSON.parse(yield* get(`${address}/api/sweeps`))
+      const routes = [`api/run?path=${stored.path}`, `api/sweep?path=${sweep.path}`, "api/choices"]
+      for (const route of [...routes, `files/${stored.path}/report.html`, `zip/${stored.path}`]) {
+        assert.isNotEmpty(yield* get(`${address}/${route}`))
+      }
+    })
+  )
+
+  it.effect.skipIf(!NatsServer.isInstalled)("has the commands of clusters, and serves a node's API", () =>
+    Effect.gen(function* () {
+      const { url } = yield* NatsServer.NatsServer
+      const start = (line: string) => Process.start(line.replace(/( -- .*)?$/, ` --transport ${url}$&`).split(" "))
+      const own = yield* start("cluster up 1 --cluster own --nodes 1 --http 0")
+      // The signal lets the command stop its nodes, which it cannot do if it is killed.
+      yield* Effect.addFinalizer(() => Effect.andThen(own.signal("SIGTERM"), own.ending))
+      const bridge = yield* start(`bridge 1 --cluster bridged --nodes 1 --bin node -- ${echo}`)
+      yield* Effect.forEach([own, bridge], ({ errorOutput }) => errorOutput(/(n0 is up)/))
+      yield* (yield* start("services --cluster bridged")).errorOutput(/(are up)/)
+      assert.include(yield* glomers(0, `call n0 echo {"echo":"hello"} --cluster bridged --transport ${url}`), "hello")
+
+      const address = yield* own.errorOutput(/n0 answers at (http:\/\/127\.0\.0\.1:\d+)/)
+      assert.include(yield* get(address), "SwaggerUIBundle")
+      assert.property(JSON.parse(yield* get(`${address}/openapi.json`)).paths, "/echo")
+
+      yield* start("worker --cores 1")
+      yield* glomers(0, `sweep 1 --seeds 1..2 --time-limit 1 --transport ${url} --out ${yield* temporaryDirectory}`)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layer()))
+  )
+})
