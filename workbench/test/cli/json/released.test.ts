@@ -1,0 +1,38 @@
+import { assert, describe, inject, it } from "@effect/vitest"
+import { readFileSync } from "node:fs"
+import * as Fields from "./Fields.ts"
+
+const read = (file: string) => readFileSync(`${import.meta.dirname}/${file}`, "utf8")
+
+/** The fields that `record.ts` has recorded, each with the releases that printed it. */
+const released = Array.from(read("released.txt").matchAll(/^((\S+) .*)\t(.*)$/gm), ([line, field, command]) => ({
+  line,
+  field: field!,
+  command: command!
+}))
+
+/** A field without its type. */
+const placeOf = (field: string): string => field.replace(/ \w+$/, "")
+
+describe("the output of --json", () => {
+  it("has been recorded for every command that has the flag", () => {
+    const commands = read("../surface.txt").matchAll(/^glomers (\w+)\n(?: .*\n)*? {2}--json\n/gm)
+    assert.sameMembers(
+      [...new Set(released.map(({ command }) => command))],
+      Array.from(commands, ([, name]) => name)
+    )
+  })
+
+  it("has every field of every release, with the same type", () => {
+    const now = Fields.of(inject("executable"))
+    // A field that was null may have a value of any type.
+    const places = new Set(Array.from(now, placeOf))
+    const lost = released.filter(
+      ({ field }) => !(field.endsWith(" null") ? places.has(placeOf(field)) : now.has(field))
+    )
+    assert.deepStrictEqual(
+      lost.map(({ line }) => line),
+      []
+    )
+  })
+})
