@@ -184,7 +184,10 @@ it("is loaded", () => {})`
       assert.include(yield* glomers(0, "list"), "flood")
       assert.include(yield* glomers(0, "doc 3b"), "broadcast_ok")
       assert.include(yield* glomers(0, "compare 2 --time-limit 1 --rate 10"), " valid\n")
-      assert.include(yield* glomers(0, `grade 1 ${echo} --simulated --seeds 1..2 --time-limit 1 --out ${out}`), echo)
+      assert.include(
+        yield* glomers(0, `grade 1 ${echo} --simulated --seeds 1..2 --time-limit 1 --out ${out}`),
+        "2 of 2"
+      )
       assert.include(yield* glomers(1, `explore 3b --strategy flood --drops 1 --out ${out}`), "lost")
       assert.include(yield* glomers(0, `maelstrom 1 --out ${out}`, { MAELSTROM: fakes }), " valid ")
 
