@@ -16,18 +16,10 @@
  * Not guaranteed: sends and commits while the store is silent. They fail with a timeout, and may still take effect. An
  * idle owner may take two seconds to show a record that another node has appended.
  */
-import { Array, Effect, HashSet, Latch, Layer, Record, Ref, Schema } from "effect"
-import {
-  Kafka,
-  type NodeId,
-  Offset,
-  Offsets,
-  Rpc,
-  type RpcError,
-  type RpcServer,
-  Timeout
-} from "../../protocol/index.ts"
-import { idGenerator, type LinKv, Node, NodeLimits, Policy, resendIfLost, sleep, Timers } from "../../services/index.ts"
+import { Array, Effect, Layer, Record, Schema } from "effect"
+import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError, type RpcServer } from "../../protocol/index.ts"
+import { idGenerator, type LinKv, Node, NodeLimits, resendIfLost, type Timers } from "../../services/index.ts"
+import * as FallBack from "./FallBack.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "../shared/Poll.ts"
 import { Send } from "./Segment.ts"
@@ -42,11 +34,12 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
     const logOf = yield* StoredLogs
     const own = logOf(node.id)
     const nextId = yield* idGenerator
-    const askOrFallBack = yield* makeAskOrFallBack
+    const ping = (peer: NodeId) => node.call(Kafka.poll, peer, { offsets: {} })
+    const fallBack = yield* FallBack.make(ping)
 
     /** Reads the state of a node: this node's from memory, and a peer's by asking it or by replaying its log. */
     const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
-      id === node.id ? Effect.map(own.topics, read) : askOrFallBack(id, ask, Effect.map(replay(logOf(id)), read))
+      id === node.id ? Effect.map(own.topics, read) : fallBack.read(id, ask, Effect.map(replay(logOf(id)), read))
 
     yield* node.handle(Forward, ({ record }) => appendTo(own, record))
     yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
@@ -57,7 +50,7 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
         const record: Send = [key, msg, yield* nextId]
         return yield* owner === node.id
           ? appendTo(own, record)
-          : askOrFallBack(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
+          : fallBack.write(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
       }),
 
       poll: Effect.fnUntraced(function* (request) {
@@ -65,7 +58,7 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
           Record.toEntries(Array.groupBy(Object.entries(request.offsets), ([key]) => ownerOf(key))),
           ([owner, entries]) => {
             const offsets = Object.fromEntries(entries)
-            const ask = resendIfLost(node.call(Kafka.poll, owner, { offsets }), node.call(Kafka.poll, owner, probe))
+            const ask = resendIfLost(node.call(Kafka.poll, owner, { offsets }), ping(owner))
             return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) }))
           },
           { concurrency: "unbounded" }
@@ -106,9 +99,6 @@ const ListOwnCommits = Rpc.make("list_own_commits", {
   reply: { offsets: Offsets }
 })
 
-/** A poll whose reply is short. */
-const probe = { offsets: {} }
-
 const appendTo = (log: StoredLog, send: Send): Effect.Effect<{ readonly offset: number }, RpcError> =>
   Effect.map(log.append(send), (offset) => ({ offset }))
 
@@ -117,36 +107,3 @@ const replay = (log: StoredLog): Effect.Effect<Topics.Topics, RpcError> => Effec
 const listCommitted =
   (keys: ReadonlyArray<string>) =>
   (topics: Topics.Topics): { readonly offsets: Offsets } => ({ offsets: Topics.committed(topics, keys) })
-
-const unanswered = (peer: NodeId): string => `neither ${peer} nor the store has answered`
-
-/**
- * Returns a function that asks a peer, and also runs `fallback` if the peer refuses or does not answer within a second.
- * The first result counts. A peer that has failed to answer is not waited for again until it answers.
- */
-const makeAskOrFallBack = Effect.gen(function* () {
-  const timers = yield* Timers
-  const duration = yield* Policy.DurableTimeout
-  const silent = yield* Ref.make(HashSet.empty<NodeId>())
-
-  return Effect.fnUntraced(
-    function* <A>(peer: NodeId, ask: Effect.Effect<A, RpcError>, fallback: Effect.Effect<A, RpcError>) {
-      const mayFallBack = yield* Latch.make(HashSet.has(yield* Ref.get(silent), peer))
-      const allowFallBack = Effect.andThen(mayFallBack.open, Effect.never)
-      return yield* Effect.raceAllFirst([
-        Policy.idempotent(ask).pipe(
-          Effect.tap(Ref.update(silent, HashSet.remove(peer))),
-          Effect.catch(() => allowFallBack)
-        ),
-        Effect.andThen(sleep(timers, `fall back from ${peer}`, "1 second"), allowFallBack),
-        mayFallBack.await.pipe(
-          Effect.andThen(Ref.update(silent, HashSet.add(peer))),
-          Effect.andThen(fallback),
-          // A full queue is no definite failure here: the peer may have executed the request.
-          Effect.catchTag("TemporarilyUnavailable", () => Effect.fail(new Timeout({ text: unanswered(peer) })))
-        )
-      ])
-    },
-    (effect, peer) => Policy.within(duration, unanswered(peer))(effect)
-  )
-})

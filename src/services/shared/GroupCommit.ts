@@ -66,7 +66,7 @@ export const make = Effect.fnUntraced(function* <A, B, E, R>(
  *   change no state before `submit`: let the item carry the change.
  * - A submitter fails with `Timeout` after `Policy.DurableTimeout`. That error is indefinite: its item stays in the
  *   queue.
- * - With `bySize`, the items are JSON, and their length is limited too. A batch is split into parts that fit into a
+ * - With `bySize`, the items are JSON, and their length is limited too. A batch takes as many as fit into a
  *   message, and a further item is refused while too many characters wait.
  */
 export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
@@ -128,19 +128,31 @@ const start = Effect.fnUntraced(function* <A, B, E, R>(
     linger === undefined
       ? Effect.void
       : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
-  const commitAll = Effect.fnUntraced(function* (taken: ReadonlyArray<Submission<A, B, E>>) {
-    const items = taken.map(({ item }) => item)
-    let first = 0
-    for (const { length } of budget === undefined ? [items] : MessageBudget.partsOf(items, budget)) {
-      yield* Effect.exit(commit(taken.slice(first, (first += length)), run))
-    }
-  })
-  yield* Effect.andThen(others, Queue.takeBetween(waiting, 1, max)).pipe(
-    Effect.flatMap(commitAll),
+  const take = budget === undefined ? Queue.takeBetween(waiting, 1, max) : takeFitting(waiting, max, budget)
+  yield* Effect.andThen(others, take).pipe(
+    Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
     Effect.forever,
     Effect.forkScoped
   )
   return waiting
+})
+
+/** Waits for an item, and takes as many as fit into a message. The others stay, so the next batch can be full too. */
+const takeFitting = Effect.fnUntraced(function* <A, B, E>(
+  waiting: Queue.Queue<Submission<A, B, E>>,
+  max: number,
+  budget: MessageBudget.MessageBudget
+) {
+  const batch: Array<Submission<A, B, E>> = []
+  do {
+    const [left, fitting] = MessageBudget.take(budget, [(yield* Queue.peek(waiting)).item])
+    if (fitting.length === 0) {
+      break
+    }
+    budget = left
+    batch.push(yield* Queue.take(waiting))
+  } while (batch.length < max && Queue.sizeUnsafe(waiting) > 0)
+  return batch
 })
 
 /** Submits items to a queue, from which somebody takes the batches. */

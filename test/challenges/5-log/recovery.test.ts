@@ -77,6 +77,18 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect("leaves the log to its owner again after a burst that has filled the owner's queue", () =>
+    Effect.gen(function* () {
+      const settings = withLimits({ queuedRequests: 16 })
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "100 millis", settings })
+      yield* Effect.forEach(Array.range(1, 60), (msg) => Effect.forkChild(send(cluster, "n1", msg)))
+      const replies = yield* atRate(200, "30 millis", (msg) => send(cluster, "n1", msg))
+      assert.isEmpty(failures(replies.slice(130)))
+      const creates = cluster.sent.filter(({ body }) => body.type === "cas")
+      assert.deepStrictEqual(Array.dedupe(creates.slice(-10).map(({ src }) => src)), ["n0"])
+    })
+  )
+
   it.effect("is replayed from the blocks that follow a block which was too long", () =>
     Effect.gen(function* () {
       const settings = withLimits({ messageCharacters: 1_000, blockSegments: 4, readAhead: 2 })
