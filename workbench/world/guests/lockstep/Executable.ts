@@ -14,6 +14,16 @@ export type System = "glibc" | "musl" | "other"
 /** Why a program cannot run in lock step, and what to do instead. Undefined if it can. */
 export const problemOf = (bin: string, system: System = thisSystem()): string | undefined => {
   const file = locate(bin)
+  const version = `${system} ${file} ${statSync(file).ctimeMs}`
+  const problem = version === lastFitting ? undefined : inspect(bin, file, system)
+  lastFitting = problem === undefined ? version : undefined
+  return problem
+}
+
+/** Shrinking asks about one program for each of its runs, and a debug build is too large to read that often. */
+let lastFitting: string | undefined
+
+const inspect = (bin: string, file: string, system: System): string | undefined => {
   const cannot = (reason: string, ...remedies: ReadonlyArray<string | undefined>) =>
     `${bin} cannot run in simulated time, as ${reason}: ` +
     [...remedies.filter((remedy) => remedy !== undefined), "or run it without --simulated"].join(", ")

@@ -73,6 +73,7 @@ int pthread_join(pthread_t id, void **result) {
 }
 
 int sched_yield(void) {
+  preempt();
   park(NULL, now);
   return 0;
 }
