@@ -23,7 +23,7 @@ export interface Strategy {
   readonly ignoresDurability?: true
   /** The consistency models that the strategy promises, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
-  /** Whether another author designed it. A comparison does not fail if such a strategy is invalid. */
+  /** Whether it keeps the flaws of another author's design. A comparison does not fail if it is invalid. */
   readonly isPublished?: true
   /** The flags that replace this strategy, if it is one of {@link Challenge.formerStrategies}. */
   readonly replacement?: string
@@ -40,6 +40,8 @@ export interface Challenge extends Official {
   readonly id: string
   readonly title: string
   readonly strategies: { readonly [name: string]: Strategy }
+  /** Strategies for other parts of the same workload. They run here too, but are not compared, and may well fail. */
+  readonly otherStrategies?: { readonly [name: string]: Strategy }
   /** Strategies that other flags have replaced. They still run under their names, but are not listed. */
   readonly formerStrategies?: { readonly [name: string]: Strategy }
 }
@@ -47,12 +49,18 @@ export interface Challenge extends Official {
 /** The name of the default strategy. */
 export const defaultStrategy = (challenge: Challenge): string => Object.keys(challenge.strategies)[0]!
 
+/** All strategies that a user can choose, with the default first. */
+export const offered = ({ otherStrategies, strategies }: Challenge): Challenge["strategies"] => ({
+  ...strategies,
+  ...otherStrategies
+})
+
 /**
  * The strategy of this name, or the default if no name is given. `hub-450` is the listed `hub-300` with its parameter
  * set to 450. Undefined if the challenge has no such strategy.
  */
 export const findStrategy = (challenge: Challenge, name: string = defaultStrategy(challenge)): Strategy | undefined => {
-  const listed = Object.entries({ ...challenge.strategies, ...challenge.formerStrategies })
+  const listed = Object.entries({ ...offered(challenge), ...challenge.formerStrategies })
   const exact = listed.find(([other]) => other === name)
   const tuned = listed.find(([other]) => other.replace(trailingNumber, "1") === name.replace(trailingNumber, "1"))
   return exact?.[1] ?? tuned?.[1].parameter?.set(Number(trailingNumber.exec(name)?.[0]))

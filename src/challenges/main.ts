@@ -5,7 +5,7 @@
  * Node 22.18 and later run this file as it is. `glomers node` starts the same nodes from a build, also on Node 20.
  */
 import * as NodeProcess from "../services/node/NodeProcess.ts"
-import { findStrategy } from "./Challenge.ts"
+import { findStrategy, offered } from "./Challenge.ts"
 import { find, ids } from "./registry.ts"
 
 const [id = "", name] = process.argv.slice(2)
@@ -13,7 +13,7 @@ const challenge = find(id)
 const strategy = challenge && findStrategy(challenge, name)
 
 if (strategy === undefined) {
-  const [missing, known] = challenge ? ["strategy", Object.keys(challenge.strategies)] : ["challenge", ids]
+  const [missing, known] = challenge ? ["strategy", Object.keys(offered(challenge))] : ["challenge", ids]
   console.error(`usage: main.ts <challenge> [<strategy>], where the ${missing} is one of: ${known.join(", ")}`)
   process.exitCode = 2
 } else {

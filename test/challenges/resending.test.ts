@@ -3,7 +3,6 @@ import { Clock, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import * as Broadcast from "../../src/challenges/3-broadcast/simple.ts"
 import * as Counter from "../../src/challenges/4-counter/simple.ts"
-import * as ReadReplicas from "../../src/challenges/5-log/published/readReplicas.ts"
 import * as Log from "../../src/challenges/5-log/simple.ts"
 import * as Transactions from "../../src/challenges/6-transactions/simple.ts"
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
@@ -75,14 +74,6 @@ describe("the simple log", () => {
   it.effect("forwards a record to a silent leader only once, and logs nothing", () =>
     Effect.map(observe(Log.layer, { type: "send", key: "k", msg: 1 }, 10_000), (seen) =>
       assert.deepStrictEqual(seen, { times: [0], logs: [] })
-    )
-  )
-})
-
-describe("a read replica", () => {
-  it.effect("asks a silent leader every 100 ms, and logs nothing", () =>
-    Effect.map(observe(ReadReplicas.layer, { type: "poll", offsets: {} }, 5_000), (seen) =>
-      assert.deepStrictEqual(seen, { times: every(100, 100, 5_000), logs: [] })
     )
   )
 })

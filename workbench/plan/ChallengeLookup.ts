@@ -1,7 +1,7 @@
 /** Looks up challenges and strategies by name. Errors list the valid names. */
 import { Effect, Option } from "effect"
 import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
-import { defaultStrategy, findStrategy } from "../../src/challenges/Challenge.ts"
+import { defaultStrategy, findStrategy, offered } from "../../src/challenges/Challenge.ts"
 import { challenges, find, ids } from "../../src/challenges/registry.ts"
 import { officialChallenges, usesDurability } from "./Challenges.ts"
 import type { DurabilityLevel } from "../../src/services/storage/Storage.ts"
@@ -47,7 +47,7 @@ export const strategy = Effect.fnUntraced(function* (
 ): Effect.fn.Return<NamedStrategy, CannotRun> {
   const found = findStrategy(challenge, name)
   if (found === undefined) {
-    const names = Object.keys(challenge.strategies).join(", ")
+    const names = Object.keys(offered(challenge)).join(", ")
     return yield* cannotRun(`challenge ${challenge.id} has no strategy ${name}, expected one of: ${names}`)
   }
   return { ...found, name }

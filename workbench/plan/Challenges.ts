@@ -36,7 +36,9 @@ const ofLoad =
   "--node-count --nodes --nodes-file --node -n --concurrency --rate --latency --latency-dist --nemesis".split(" ")
 
 /** The listed strategies by name, each followed by the samples of its parameter. */
-export const withSamples = ({ strategies }: Challenge): ReadonlyArray<readonly [name: string, Strategy]> =>
+export const withSamples = ({
+  strategies
+}: Pick<Challenge, "strategies">): ReadonlyArray<readonly [name: string, Strategy]> =>
   Object.entries(strategies).flatMap(([name, strategy]) => {
     const { parameter } = strategy
     const samples = parameter?.samples.map((value) => [name.replace(/\d+$/, `${value}`), parameter.set(value)] as const)

@@ -1,7 +1,7 @@
 /**
  * Scenario: a challenge with flags of `glomers test`. Forms, links and command lines all describe a run in this way.
  */
-import type { Challenge } from "../../src/challenges/Challenge.ts"
+import { type Challenge, offered } from "../../src/challenges/Challenge.ts"
 import { flagArguments, withSamples } from "./Challenges.ts"
 import { quoted } from "./Text.ts"
 
@@ -76,6 +76,6 @@ export interface Entry {
 export const entryOf = (challenge: Challenge): Entry => ({
   id: challenge.id,
   title: challenge.title,
-  strategies: withSamples(challenge).map(([name, { summary }]) => ({ name, summary })),
+  strategies: withSamples({ strategies: offered(challenge) }).map(([name, { summary }]) => ({ name, summary })),
   flags: fromArguments(flagArguments(challenge.flags)).flags
 })

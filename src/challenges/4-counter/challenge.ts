@@ -11,6 +11,7 @@ import * as crdt from "./published/crdt.ts"
 import * as deltas from "./published/deltas.ts"
 import * as perNode from "./perNode.ts"
 import * as sharedCas from "./published/sharedCas.ts"
+import * as sharedTotals from "./published/sharedTotals.ts"
 import * as simple from "./simple.ts"
 
 const strategies = (kind: Kind): Challenge["strategies"] => ({
@@ -40,6 +41,11 @@ const strategies = (kind: Kind): Challenge["strategies"] => ({
     layer: sharedCas.layer(kind),
     ignoresDurability: true,
     isPublished: true
+  },
+  "shared-totals": {
+    summary: "every node keeps its total in seq-kv and sends it to the others every second; a read merges both",
+    layer: sharedTotals.layer(kind),
+    survivesCrash: true
   }
 })
 

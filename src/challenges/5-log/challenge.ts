@@ -42,7 +42,7 @@ export const challenge5b: Challenge = {
       ignoresDurability: true
     },
     "read-replicas": {
-      summary: "the first node appends all records, and every node answers polls from its copy",
+      summary: "the first node makes all changes, and every node reads from its copy, which may be stale",
       layer: readReplicas.layer,
       ignoresDurability: true
     },

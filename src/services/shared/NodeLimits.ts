@@ -116,7 +116,7 @@ const sizes = {
   readAhead: 32,
   /** The records in a segment of `cas`. The offsets in the store depend on it, and on `messageCharacters`. */
   chainRecords: 64,
-  /** The records that a node of `read-replicas` fetches at a time. */
+  /** The changes that the leader of `read-replicas` sends at a time. */
   fetchedRecords: 1_000,
   /**
    * The items of an owner in `replicated` that no peer has reported. A crash loses no more than these, so an owner

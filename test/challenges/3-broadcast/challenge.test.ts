@@ -1,20 +1,36 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { challenge3b, challenge3c, challenge3d, challenge3e } from "../../../src/challenges/3-broadcast/challenge.ts"
+import {
+  challenge3a,
+  challenge3b,
+  challenge3c,
+  challenge3d,
+  challenge3e
+} from "../../../src/challenges/3-broadcast/challenge.ts"
+import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { canonicalText } from "../../../src/protocol/Json.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { pass } from "../../services/settle.ts"
 import { read, startInLine } from "./line.ts"
 
-const { flood, ...faultTolerant } = {
+const all = {
   ...challenge3b.strategies,
   ...challenge3c.strategies,
   ...challenge3d.strategies,
   ...challenge3e.strategies
 }
 
+const { flood: _flood, "jittered-batches": _jitteredBatches, ...faultTolerant } = all
+
 describe("every strategy for broadcast", () => {
-  it.effect.each(Object.entries({ flood: flood!, ...faultTolerant }))(
+  it.each([challenge3b, challenge3c, challenge3d, challenge3e])("can be chosen in $id", (challenge) => {
+    for (const [name, strategy] of Object.entries({ ...challenge3a.strategies, ...all })) {
+      assert.strictEqual(findStrategy(challenge, name), strategy, name)
+    }
+    assert.include(findStrategy(challenge, "hub-450")?.summary, "450 ms")
+  })
+
+  it.effect.each(Object.entries(all))(
     "delivers large numbers, and tells a long integer from the object that holds it: %s",
     ([, { layer }]) =>
       Effect.gen(function* () {

@@ -8,6 +8,7 @@ import { challenges } from "../../../src/challenges/registry.ts"
 import * as NatsFlags from "../../cli/command-flags/NatsFlags.ts"
 import { invoke } from "./Invocation.ts"
 import { temporaryDirectory } from "./Printed.ts"
+import { offered } from "../../../src/challenges/Challenge.ts"
 
 /**
  * All commands and strategies with a line each, and below a command its flags, with their choices if they have some.
@@ -42,7 +43,7 @@ const linesOf = Effect.fnUntraced(function* (
 
 const strategies = challenges.map(
   (challenge) =>
-    `${challenge.id} --strategy: ${withSamples(challenge)
+    `${challenge.id} --strategy: ${withSamples({ strategies: offered(challenge) })
       .map(([name]) => name)
       .join(", ")}`
 )

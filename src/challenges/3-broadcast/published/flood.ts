@@ -12,13 +12,17 @@ import { Node } from "../../../services/index.ts"
 import * as Dissemination from "./Dissemination.ts"
 
 /** Sends every new value once to all neighbours except its sender. */
-export const layer: Layer.Layer<never, never, RpcServer | Node> = Dissemination.layer(
-  Effect.fnUntraced(function* ({ learn, neighbours }) {
-    const node = yield* Node
-    const relay = Dissemination.relayTo(neighbours, (id, values) => node.send(Dissemination.Tell, id, { values }))
-    yield* node.receive(Dissemination.Tell, ({ values }, { src }) =>
-      Effect.flatMap(learn(values), (fresh) => relay(fresh, src))
-    )
-    return (value) => relay([value])
-  })
-)
+export const layer: Layer.Layer<never, never, RpcServer | Node> = Dissemination.layer((local) => start(local))
+
+/** Floods the new values of every `Tell`, and returns the function that floods a client's value. */
+export const start = Effect.fnUntraced(function* ({
+  learn,
+  neighbours
+}: Dissemination.LocalState): Effect.fn.Return<Dissemination.Disseminate, never, Node> {
+  const node = yield* Node
+  const relay = Dissemination.relayTo(neighbours, (id, values) => node.send(Dissemination.Tell, id, { values }))
+  yield* node.receive(Dissemination.Tell, ({ values }, { src }) =>
+    Effect.flatMap(learn(values), (fresh) => relay(fresh, src))
+  )
+  return (value) => relay([value])
+})

@@ -8,7 +8,7 @@
  * With `toFew`, values go to log₂ n random nodes, and a value reaches all others in about three periods, as a rumour
  * does. The author of `primaryBackup.ts` suggested this, or √n nodes. In a cluster of 25, both are five.
  */
-import { type Duration, Effect, type Layer, Random, Schedule, type Scope } from "effect"
+import { Effect, type Layer, Random, Schedule } from "effect"
 import type { NodeId, RpcServer } from "../../../protocol/index.ts"
 import { Node, Timers } from "../../../services/index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
@@ -16,7 +16,19 @@ import * as Dissemination from "./Dissemination.ts"
 
 /** Sends all values every half a second. */
 export const layer = (receivers: Receivers): Layer.Layer<never, never, RpcServer | Node | Timers> =>
-  Dissemination.layer((local) => Effect.as(every("500 millis", receivers, local), () => Effect.void))
+  Dissemination.layer(
+    Effect.fnUntraced(function* ({ known, learn }) {
+      const node = yield* Node
+      const timers = yield* Timers
+      const tell = Dissemination.relayTo(receivers(node.peers), (id, values) =>
+        node.send(Dissemination.Tell, id, { values })
+      )
+      const sync = Effect.flatMap(known, (all) => tell(GrowOnlySet.toArray(all)))
+      yield* node.receive(Dissemination.Tell, ({ values }) => Effect.asVoid(learn(values)))
+      yield* timers.recur("broadcast: full sync", Schedule.jittered(Schedule.spaced("500 millis")), sync)
+      return () => Effect.void
+    })
+  )
 
 /** Chooses the nodes that are sent all values, anew for each period. */
 export type Receivers = (peers: ReadonlyArray<NodeId>) => Effect.Effect<ReadonlyArray<NodeId>>
@@ -27,24 +39,3 @@ export const toAll: Receivers = Effect.succeed
 /** Random nodes, as many as the logarithm of the size of the cluster. */
 export const toFew: Receivers = (peers) =>
   Effect.map(Random.shuffle(peers), (shuffled) => shuffled.slice(0, Math.ceil(Math.log2(peers.length + 1))))
-
-/** Sends all values at this interval with jitter. */
-export const every = Effect.fnUntraced(function* (
-  interval: Duration.Input,
-  receivers: Receivers,
-  { known, learn }: Dissemination.LocalState
-): Effect.fn.Return<void, never, Node | Timers | Scope.Scope> {
-  const node = yield* Node
-  const timers = yield* Timers
-  yield* node.receive(Dissemination.Tell, ({ values }) => Effect.asVoid(learn(values)))
-  yield* timers.recur(
-    "broadcast: full sync",
-    Schedule.jittered(Schedule.spaced(interval)),
-    Effect.gen(function* () {
-      const values = GrowOnlySet.toArray(yield* known)
-      for (const id of values.length === 0 ? [] : yield* receivers(node.peers)) {
-        yield* node.send(Dissemination.Tell, id, { values })
-      }
-    })
-  )
-})

@@ -1,24 +1,24 @@
 /**
- * Primary–backup: a node sends the values of its clients to all others at once, and chooses one of them at random as
- * the backup for each value. Every four seconds, a node repeats the values that it is the backup for, in one message to
- * all. A slow full sync between all nodes restores the values that are lost even then.
+ * Primary–backup: a node sends the value of a client to all others at once, and chooses one of them at random as its
+ * backup. The backup forwards the value to all nodes again. Every three seconds, a node also sends all its values to
+ * all others, which acknowledge them. That full sync restores the values that were lost even then.
  *
- * After a published solution of 3d and 3e, of which only the description is known. A value takes one hop and n − 1
- * messages. Repeats and syncs add n(n − 1) messages in each period, the syncs also without load.
+ * After a published solution of 3d and 3e, of which only the description is known. A value takes one hop and 2(n − 1)
+ * messages. The sync adds 2n(n − 1) messages in each period, with or without load.
  *
- * Its author suggested cheaper repairs. With `repeat: "missing"`, a backup asks three random nodes which of its values
- * they lack, and sends them only those. Values that other nodes lack wait for the full sync. If that sync is sent to a
- * few nodes only, a value that was lost twice on the way to a node may be missing there for more than ten seconds.
+ * Its author suggested cheaper repairs. With `repeat: "missing"`, a backup asks three random nodes whether they lack
+ * the value, and sends it only to those. Other nodes that lack it wait for the full sync, which may go to a few nodes
+ * only.
  */
-import { Chunk, Effect, type Layer, Random, Ref, Schedule, Schema } from "effect"
+import { Effect, type Layer, Random, Schedule, Schema } from "effect"
 import { Json, OneWay, Rpc, type RpcServer } from "../../../protocol/index.ts"
 import { Node, Timers } from "../../../services/index.ts"
 import * as GrowOnlySet from "../../shared/GrowOnlySet.ts"
 import * as Dissemination from "./Dissemination.ts"
-import * as periodicSync from "./periodicSync.ts"
+import type * as periodicSync from "./periodicSync.ts"
 
 export interface Options {
-  /** Whether a backup repeats all of its values, or only those that some nodes are missing. */
+  /** Whether a backup forwards a value to all nodes, or only to some that are missing it. */
   readonly repeat: "all" | "missing"
   readonly sync: periodicSync.Receivers
 }
@@ -29,9 +29,8 @@ export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcS
     Effect.fnUntraced(function* (local) {
       const node = yield* Node
       const timers = yield* Timers
+      const scope = yield* Effect.scope
       const { peers } = node
-      /** The values for which this node is the backup, since it last repeated them. */
-      const entrusted = yield* Ref.make(Chunk.empty<Schema.Json>())
 
       const toAll = (values: Dissemination.Values) =>
         Effect.forEach(peers, (id) => node.send(Dissemination.Tell, id, { values }), { discard: true })
@@ -48,19 +47,21 @@ export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcS
       yield* node.handle(Missing, ({ values }) =>
         Effect.map(local.known, (known) => ({ values: values.filter((value) => !GrowOnlySet.has(known, value)) }))
       )
+      yield* node.receive(Dissemination.Tell, ({ values }) => Effect.asVoid(local.learn(values)))
       yield* node.receive(Entrust, ({ value }) =>
-        Effect.flatMap(local.learn([value]), (fresh) =>
-          Ref.update(entrusted, Chunk.appendAll(Chunk.fromIterable(fresh)))
-        )
+        Effect.andThen(local.learn([value]), (repeat === "all" ? toAll : toSomeThatLack)([value]))
       )
+
+      // A sync that is not acknowledged needs no repetition, because the next one has its values too.
+      const syncAll = Dissemination.relayTo(sync(peers), (id, values) =>
+        node.call(Sync, id, { values }, { schedule: timeout }).pipe(Effect.ignore, Effect.forkIn(scope))
+      )
+      yield* node.handle(Sync, ({ values }) => Effect.as(local.learn(values), {}))
       yield* timers.recur(
-        "broadcast: repeat as a backup",
-        Schedule.jittered(Schedule.spaced("4 seconds")),
-        Effect.flatMap(Ref.getAndSet(entrusted, Chunk.empty()), (values) =>
-          Chunk.isEmpty(values) ? Effect.void : (repeat === "all" ? toAll : toSomeThatLack)(Chunk.toArray(values))
-        )
+        "broadcast: full sync",
+        Schedule.spaced("3 seconds"),
+        Effect.flatMap(local.known, (known) => syncAll(GrowOnlySet.toArray(known)))
       )
-      yield* periodicSync.every("6 seconds", sync, local)
 
       return Effect.fnUntraced(function* (value) {
         const backup = yield* Random.nextIntBetween(0, peers.length, { halfOpen: true })
@@ -73,11 +74,14 @@ export const layer = ({ repeat, sync }: Options): Layer.Layer<never, never, RpcS
     })
   )
 
-/** How long a backup waits for each of its three requests, so lost messages delay its next round by 3 s at most. */
+/** How long a node waits for a reply. */
 const timeout = Schedule.duration("1 second")
 
 /** Sends a value and makes the receiver its backup. */
 const Entrust = OneWay.make("entrust", { value: Json })
+
+/** Sends all values. The reply is the acknowledgement. */
+const Sync = Rpc.make("sync", { request: { values: Schema.Array(Json) } })
 
 /** Asks a node which of these values it lacks. */
 const Missing = Rpc.make("missing", {

@@ -1,94 +1,118 @@
 /**
- * One leader and read replicas: the first node appends all records, and every node answers polls from its own copy.
+ * One leader and read replicas: the first node makes all changes, and every node answers polls and lists committed
+ * offsets from its own copy. Suggested in algao1/gossip-glomers.
  *
- * The leader keeps all records in the order in which it appended them, across all logs. A replica fetches the records
- * after its last record, ten times a second. It always has a prefix of that order, so it derives the same offsets, and
- * a poll never skips a record.
+ * The leader keeps all records and commits in the order in which it applied them, across all logs. Ten times a second,
+ * it sends each replica the changes that the replica lacks. A replica always has a prefix of that order, so it derives
+ * the same offsets, and a poll never skips a record.
  *
- * Not guaranteed: anything after a crash of the leader, which has all records only in memory. While the leader is
- * unreachable, a replica answers only polls. A send that the network duplicates is appended twice.
+ * A replica is stale by one period and one hop, and for as long as the leader is unreachable. Its polls then lack the
+ * latest records, and it lists older offsets than another node has acknowledged. A consumer that resumes there reads
+ * records twice, but skips none. Only the commits that a replica has forwarded itself are listed at once.
+ *
+ * Not guaranteed: anything after a crash of the leader, which has everything only in memory. A send that the network
+ * duplicates is appended twice.
  */
-import { Effect, Layer, Ref, Schedule, Schema } from "effect"
-import { Json, Kafka, type NodeId, Offset, Rpc, type RpcServer } from "../../../protocol/index.ts"
-import { MessageBudget, Node, NodeLimits, Timers } from "../../../services/index.ts"
+import { Effect, Layer, Option, Ref, Schedule, Schema } from "effect"
+import { Kafka, type NodeId, Offset, Rpc, type RpcServer } from "../../../protocol/index.ts"
+import { MessageBudget, Node, NodeLimits, Policy, Timers } from "../../../services/index.ts"
 import * as OffsetTree from "../../shared/OffsetTree.ts"
 import * as Topics from "../../shared/Topics.ts"
 
-/** A record with its key and offset. */
-const Appended = Schema.Tuple([Schema.String, Offset, Json])
-type Appended = typeof Appended.Type
-
-/** Fetches the records that follow the first `count`. */
-const Fetch = Rpc.make("fetch", { request: { count: Offset }, reply: { records: Schema.Array(Appended) } })
-
-/** When a replica fetches: after the last reply, and again while there is no reply. */
-const schedule = Schedule.spaced("100 millis")
-
-interface Copy {
-  readonly topics: Topics.Topics
-  /** The records of all logs, numbered from 0 in the order in which the leader appended them. */
-  readonly history: OffsetTree.OffsetTree<Appended>
-}
-
-const empty: Copy = { topics: Topics.empty, history: OffsetTree.empty }
-
-const add = ({ history, topics }: Copy, appended: Appended): Copy => ({
-  topics: Topics.put(topics, ...appended),
-  history: OffsetTree.insert(history, [OffsetTree.nextOffset(history), appended])
+/** Sends the changes from the number `first` on. The replica replies how many changes it has now. */
+const Update = Rpc.make("update", {
+  request: { first: Offset, changes: Schema.Array(Topics.Change) },
+  reply: { count: Offset }
 })
 
-const after = (limits: NodeLimits, { history }: Copy, count: number): ReadonlyArray<Appended> =>
+/** The leader's state. Its `history` has the changes of all logs, numbered from 0. */
+interface Original {
+  readonly topics: Topics.Topics
+  readonly history: OffsetTree.OffsetTree<Topics.Change>
+}
+
+const record = ({ history, topics }: Original, change: Topics.Change): Original => ({
+  topics: Topics.apply(topics, change),
+  history: OffsetTree.insert(history, [OffsetTree.nextOffset(history), change])
+})
+
+const changesFrom = (limits: NodeLimits, { history }: Original, first: number): ReadonlyArray<Topics.Change> =>
   MessageBudget.firstPart(
-    OffsetTree.slice(history, count, Infinity, limits.fetchedRecords).map(([, record]) => record),
+    OffsetTree.slice(history, first, Infinity, limits.fetchedRecords).map(([, change]) => change),
     MessageBudget.of(limits, "fetchedRecords")
   )
 
-const leader: Layer.Layer<never, never, RpcServer | Node> = Kafka.toLayer(
+const leader: Layer.Layer<never, never, RpcServer | Node | Timers> = Kafka.toLayer(
   Effect.gen(function* () {
     const limits = yield* NodeLimits
     const node = yield* Node
-    const copy = yield* Ref.make(empty)
-    yield* node.handle(Fetch, ({ count }) =>
-      Effect.map(Ref.get(copy), (all) => ({ records: after(limits, all, count) }))
-    )
+    const timers = yield* Timers
+    const state = yield* Ref.make<Original>({ topics: Topics.empty, history: OffsetTree.empty })
+
+    for (const replica of node.peers) {
+      const acknowledged = yield* Ref.make(0)
+      // Also without changes, so the leader notices a replica that has restarted.
+      const update = Effect.gen(function* () {
+        const first = yield* Ref.get(acknowledged)
+        const changes = changesFrom(limits, yield* Ref.get(state), first)
+        const { count } = yield* Policy.retryForever(node.call(Update, replica, { first, changes }))
+        yield* Ref.set(acknowledged, count)
+      })
+      yield* timers.recur(`update ${replica}`, Schedule.spaced("100 millis"), update)
+    }
+
     return {
+      ...(yield* reads(state)),
       send: ({ key, msg }) =>
-        Ref.modify(copy, (all) => {
-          const offset = Topics.nextOffset(all.topics, key)
-          return [{ offset }, add(all, [key, offset, msg])]
-        }),
-      poll: ({ offsets }) =>
-        Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(limits, topics, offsets) })),
+        Ref.modify(state, (old) => [{ offset: Topics.nextOffset(old.topics, key) }, record(old, [key, msg])]),
       commit_offsets: ({ offsets }) =>
-        Ref.modify(copy, (all) => [{}, { ...all, topics: Topics.commit(all.topics, offsets) }]),
-      list_committed_offsets: ({ keys }) =>
-        Effect.map(Ref.get(copy), ({ topics }) => ({ offsets: Topics.committed(topics, keys) }))
+        Ref.modify(state, (old) => [{}, Option.toArray(Topics.uncommitted(old.topics, offsets)).reduce(record, old)])
     }
   })
 )
 
-const replicaOf = (leaderId: NodeId): Layer.Layer<never, never, RpcServer | Node | Timers> =>
+/** A replica's state, which includes the first `count` changes. */
+interface Copy {
+  readonly topics: Topics.Topics
+  readonly count: number
+}
+
+/** Applies the changes that are new, unless there is a gap before them. */
+const extend = ({ count, topics }: Copy, first: number, changes: ReadonlyArray<Topics.Change>): Copy => {
+  const fresh = first > count ? [] : changes.slice(count - first)
+  return { topics: fresh.reduce(Topics.apply, topics), count: count + fresh.length }
+}
+
+const replicaOf = (leaderId: NodeId): Layer.Layer<never, never, RpcServer | Node> =>
   Kafka.toLayer(
     Effect.gen(function* () {
-      const limits = yield* NodeLimits
       const node = yield* Node
-      const timers = yield* Timers
-      const copy = yield* Ref.make(empty)
-      const fetch = Effect.gen(function* () {
-        const count = OffsetTree.nextOffset((yield* Ref.get(copy)).history)
-        const { records } = yield* node.call(Fetch, leaderId, { count }, { schedule })
-        yield* Ref.update(copy, (all) => records.reduce(add, all))
-      })
-      yield* timers.recur("fetch records", schedule, fetch)
+      const copy = yield* Ref.make<Copy>({ topics: Topics.empty, count: 0 })
+      yield* node.handle(Update, ({ changes, first }) =>
+        Effect.map(
+          Ref.updateAndGet(copy, (old) => extend(old, first, changes)),
+          ({ count }) => ({ count })
+        )
+      )
       return {
+        ...(yield* reads(copy)),
         send: (request) => node.call(Kafka.send, leaderId, request),
-        poll: ({ offsets }) =>
-          Effect.map(Ref.get(copy), ({ topics }) => ({ msgs: Topics.poll(limits, topics, offsets) })),
-        commit_offsets: (request) => node.call(Kafka.commit_offsets, leaderId, request),
-        list_committed_offsets: (request) => node.call(Kafka.list_committed_offsets, leaderId, request)
+        commit_offsets: Effect.fnUntraced(function* ({ offsets }) {
+          yield* node.call(Kafka.commit_offsets, leaderId, { offsets })
+          return yield* Ref.modify(copy, (old) => [{}, { ...old, topics: Topics.commit(old.topics, offsets) }])
+        })
       }
     })
   )
+
+/** The handlers with which every node reads its own state. */
+const reads = <State extends { readonly topics: Topics.Topics }>(state: Ref.Ref<State>) =>
+  Effect.map(NodeLimits, (limits) => ({
+    poll: ({ offsets }: Rpc.Request<typeof Kafka.poll>) =>
+      Effect.map(Ref.get(state), ({ topics }) => ({ msgs: Topics.poll(limits, topics, offsets) })),
+    list_committed_offsets: ({ keys }: Rpc.Request<typeof Kafka.list_committed_offsets>) =>
+      Effect.map(Ref.get(state), ({ topics }) => ({ offsets: Topics.committed(topics, keys) }))
+  }))
 
 export const layer: Layer.Layer<never, never, RpcServer | Node | Timers> = Layer.unwrap(
   Effect.map(Node, ({ id, nodeIds: [first] }) => (id === first ? leader : replicaOf(first)))

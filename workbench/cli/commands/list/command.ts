@@ -9,8 +9,10 @@ export const list = Command.make("list", {}, () => Console.log([...challenges.ma
   Command.withDescription("List the challenges, their strategies and their official flags")
 )
 
-const legend =
-  "\n* Acknowledged writes survive a crash of all nodes.\n(hub-300 also runs with any other period in ms, such as hub-450.)"
+const legend = `
+* Acknowledged writes survive a crash of all nodes.
+(hub-300 also runs with any other period in ms, such as hub-450.)
+(Every strategy of challenge 3 also runs in 3b, 3c, 3d and 3e.)`
 
 /** A challenge with its strategies and flags below it, in lines that fit a terminal of 80 columns. */
 const block = ({ flags, id, strategies, title, workload }: Challenge): string => {

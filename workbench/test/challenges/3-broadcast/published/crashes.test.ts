@@ -35,8 +35,13 @@ describe("a node crash in a published design", () => {
     (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], []]))
   )
 
-  it.effect.each(["periodic-sync-few", "primary-backup-few", "primary-backup-asks", "vector-gossip-silent"])(
-    "is repaired by the next synchronization: %s",
-    (strategy) => Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], [7]]))
+  it.effect.each([
+    "flood-sync",
+    "periodic-sync-few",
+    "primary-backup-few",
+    "primary-backup-asks",
+    "vector-gossip-silent"
+  ])("is repaired by the next synchronization: %s", (strategy) =>
+    Effect.map(shown(strategy, "n1", 2), (values) => assert.deepStrictEqual(values, [[7], [7]]))
   )
 })

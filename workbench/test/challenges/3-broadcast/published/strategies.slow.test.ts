@@ -32,11 +32,11 @@ const partitioned: TestOptions.Settings = {
 }
 
 const { strategies } = challenge3b
-const flood = strategies["flood"]!
-const faultTolerant = Object.entries(strategies).filter(([name]) => !["replicated", "simple", "flood"].includes(name))
+const published = Object.entries(strategies).filter(([, { isPublished }]) => isPublished)
+const faultTolerant = published.filter(([name]) => !["flood", "jittered-batches"].includes(name))
 
 describe("a published design", () => {
-  for (const [name, strategy] of [["flood", flood], ...faultTolerant] as const) {
+  for (const [name, strategy] of published) {
     for (const seed of seeds) {
       it.effect(`delivers every value to every node: ${name}, seed ${seed}`, () =>
         Effect.gen(function* () {
@@ -61,22 +61,29 @@ describe("a published design", () => {
     }
   }
 
-  it.effect("loses values in partitions if it has no repair", () =>
-    Effect.map(run(flood, { ...partitioned, seed: seeds[0]! }), ({ anomalies, valid }) => {
+  it.effect.each(["flood", "jittered-batches"])("loses values in partitions if it has no repair: %s", (name) =>
+    Effect.map(run(strategies[name]!, { ...partitioned, seed: seeds[0]! }), ({ anomalies, valid }) => {
       assert.isFalse(valid)
       assert.isNotEmpty(anomalies)
     })
   )
 
   it.effect.each([
-    { name: "flood", strategy: flood, type: "tell", perValue: 2 * 40 - 24 },
-    { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell", perValue: 24 },
-    { name: "acked-tree", strategy: strategies["acked-tree"]!, type: "tell_ok", perValue: 24 }
-  ])("costs $perValue $type messages per value on 25 nodes: $name", ({ perValue, strategy, type }) =>
-    Effect.map(run(strategy, efficient), ({ history, journal }) => {
-      const values = history.filter(({ f, type }) => f === "broadcast" && type === "ok").length
-      const sent = journal.filter(({ event, message }) => event === "send" && message.body.type === type).length
-      assert.strictEqual(sent, values * perValue)
-    })
+    { name: "flood", topology: "grid", type: "tell", perValue: 2 * 40 - 24 },
+    { name: "acked-flood", topology: "grid", type: "tell_ok", perValue: 2 * 40 - 24 },
+    { name: "acked-flood", topology: "tree4", type: "tell", perValue: 24 },
+    { name: "acked-flood", topology: "line", type: "tell", perValue: 24 },
+    { name: "acked-tree", topology: "grid", type: "tell", perValue: 24 },
+    { name: "acked-tree", topology: "grid", type: "tell_ok", perValue: 24 },
+    // The primary tells all but its backup, and the backup tells all.
+    { name: "primary-backup", topology: "grid", type: "tell", perValue: 23 + 24 }
+  ] as const)(
+    "costs $perValue $type messages per value on a $topology of 25 nodes: $name",
+    ({ name, perValue, topology, type }) =>
+      Effect.map(run(strategies[name]!, { ...efficient, topology }), ({ history, journal }) => {
+        const values = history.filter(({ f, type }) => f === "broadcast" && type === "ok").length
+        const sent = journal.filter(({ event, message }) => event === "send" && message.body.type === type).length
+        assert.strictEqual(sent, values * perValue)
+      })
   )
 })
