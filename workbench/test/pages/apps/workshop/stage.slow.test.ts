@@ -74,7 +74,6 @@ describe.skipIf(browserPath === undefined)("the stage", () => {
         yield* click(page, "Crash n1")
         yield* Effect.promise(() => page.locator(".done", { hasText: "crash n1" }).waitFor())
         assert.include(page.url(), "availability=0")
-        yield* click(page, "To the verdict")
         assert.strictEqual(yield* verdict(page), "No id twice.")
         yield* click(page, "Take back 0.33 crash n1")
         assert.notInclude(page.url(), "availability")
