@@ -12,7 +12,7 @@ const brief = "--time-limit 2 --rate 20 --seed 1"
 const losing = "3b --strategy flood --nemesis partition --nemesis-interval 1 --time-limit 4 --rate 30"
 
 /** The command lines, in order. `store/latest` is the run of the line before. */
-export const lines: ReadonlyArray<string> = [
+const lines: ReadonlyArray<string> = [
   ...["1", "2", "3e", "4", "5b", "6c", "g-set", "lin-kv"].map((challenge) => `test ${challenge} ${brief}`),
   "test 3e --strategy hub-3000 --time-limit 5 --seed 1",
   `test 6c --strategy no-replication --consistency-models serializable ${brief}`,
