@@ -5,12 +5,12 @@
  * silent, and is not waited for until it answers a ping. The requests cannot show that it is back, because a fallback
  * that is faster ends them.
  */
-import { Clock, Effect, FiberMap, HashMap, Latch, Option, Ref, type Scope } from "effect"
+import { Clock, Effect, FiberMap, HashMap, Option, Ref, type Scope } from "effect"
 import { type NodeId, type RpcError, Timeout } from "../../protocol/index.ts"
 import { Policy, sleep, Timers } from "../../services/index.ts"
 
 export interface FallBack {
-  /** Falls back if the peer fails, or has not answered within a second. */
+  /** Falls back if the peer has given no result within a second. */
   readonly read: AskOrFallBack
   /**
    * Falls back once the peer has stored no record of this node for a second. A peer that is only busy is left alone,
@@ -52,41 +52,45 @@ export const make = Effect.fnUntraced(function* (
     }
   })
 
-  /** `isBusy` says whether a peer that refuses the request is at work. */
+  /** `ask` fails only if the request must not fall back. */
   const race = Effect.fnUntraced(
     function* <A>(
       peer: NodeId,
       ask: Effect.Effect<A, RpcError>,
-      fallback: Effect.Effect<A, RpcError>,
-      { isBusy, timeout }: { readonly isBusy: Effect.Effect<boolean>; readonly timeout: Effect.Effect<void> }
+      timeout: Effect.Effect<void>,
+      fallback: Effect.Effect<A, RpcError>
     ) {
-      const mayFallBack = yield* Latch.make(yield* FiberMap.has(silent, peer))
-      const allowFallBack = Effect.andThen(mayFallBack.open, Effect.never)
-      const onError = Effect.fnUntraced(function* ({ _tag, text }: RpcError) {
-        const isOverloaded = _tag === "TemporarilyUnavailable" && !mayFallBack.isOpen() && (yield* isBusy)
-        // No refusal is definite here: the peer may execute another copy of the request.
-        return yield* isOverloaded ? new Timeout({ text }) : allowFallBack
-      })
-      return yield* Effect.raceAllFirst([
-        Effect.catch(Policy.idempotent(ask), onError),
-        Effect.andThen(timeout, allowFallBack),
-        mayFallBack.await.pipe(
-          Effect.andThen(() => markSilent(peer)),
-          Effect.andThen(fallback),
+      const fallBack = Effect.andThen(FiberMap.hasUnsafe(silent, peer) ? Effect.void : timeout, () =>
+        Effect.andThen(markSilent(peer), fallback).pipe(
           // If the queue for the store is full, the peer may still answer.
           Effect.catchTag("TemporarilyUnavailable", () => Effect.never)
         )
-      ])
+      )
+      return yield* Effect.raceFirst(Policy.idempotent(ask), fallBack)
     },
     (effect, peer) => Policy.within(duration, `neither ${peer} nor the store has answered`)(effect)
   )
 
+  const onWriteError = Effect.fnUntraced(function* (peer: NodeId, { _tag, text }: RpcError) {
+    const isBusy = _tag === "TemporarilyUnavailable" && !FiberMap.hasUnsafe(silent, peer) && (yield* timeLeft(peer)) > 0
+    // No refusal is definite here: the peer may execute another copy of the request.
+    return yield* isBusy ? new Timeout({ text }) : Effect.never
+  })
+
   return {
-    read: (peer, ask, fallback) => race(peer, ask, fallback, { timeout: wait(peer), isBusy: Effect.succeed(false) }),
+    read: (peer, ask, fallback) =>
+      race(
+        peer,
+        Effect.catch(ask, () => Effect.never),
+        wait(peer),
+        fallback
+      ),
     write: (peer, ask, fallback) => {
-      const noteStored = Effect.flatMap(nowMillis, (now) => Ref.update(storedAt, HashMap.set(peer, now)))
-      const isBusy = Effect.map(timeLeft(peer), (left) => left > 0)
-      return race(peer, Effect.tap(ask, noteStored), fallback, { timeout: waitUntilStalled(peer), isBusy })
+      const asked = ask.pipe(
+        Effect.tap(Effect.flatMap(nowMillis, (now) => Ref.update(storedAt, HashMap.set(peer, now)))),
+        Effect.catch((error) => onWriteError(peer, error))
+      )
+      return race(peer, asked, waitUntilStalled(peer), fallback)
     }
   }
 })

@@ -41,7 +41,7 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
     const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
       id === node.id ? Effect.map(own.topics, read) : fallBack.read(id, ask, Effect.map(replay(logOf(id)), read))
 
-    yield* node.handle(Forward, ({ record }) => appendTo(own, record))
+    yield* node.handle(Forward, ({ record }) => Effect.map(own.appendForwarded(record), (offset) => ({ offset })))
     yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
 
     return {

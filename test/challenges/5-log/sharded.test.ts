@@ -218,7 +218,13 @@ describe("a log whose owner is silent", () => {
     () =>
       Effect.gen(function* () {
         const full = Effect.fail(new TemporarilyUnavailable({ text: "too many requests are already waiting" }))
-        const fullLog = { topics: Effect.succeed(Topics.empty), catchUp: full, append: () => full, commit: () => full }
+        const fullLog = {
+          topics: Effect.succeed(Topics.empty),
+          catchUp: full,
+          append: () => full,
+          appendForwarded: () => full,
+          commit: () => full
+        }
         const overloaded = Layer.provide(handlers, [
           Ownership.layer(rendezvous),
           Layer.succeed(StoredLogs, () => fullLog)
