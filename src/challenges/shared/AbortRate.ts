@@ -2,8 +2,8 @@
  * Aborts transactions at random, to test that no write of an aborted transaction is ever visible.
  *
  * A transaction runs in a pure step, which cannot draw a random number. So a node draws its {@link Ending} first, runs
- * it, and passes the result through {@link finish} before it commits anything. State is immutable, so the rollback is to
- * drop that result with its writes.
+ * it, and passes the result through {@link finish} before it commits anything. State is immutable, so the rollback is
+ * to drop that result with its writes.
  */
 import { Context, Effect, Layer, Random, Result } from "effect"
 import { TxnConflict } from "../../protocol/index.ts"

@@ -8,7 +8,8 @@
  * - A leaf of a star depends on its hub (`hub`). It asks the hub once. If there is no reply, it suspects the hub, and
  *   pushes everything that the hub has not reported to the next hub.
  *
- * A node also asks with its pushes once many of its items are unconfirmed, as a peer without items of its own is silent.
+ * A node also asks with its pushes once many of its items are unconfirmed, as a peer without items of its own is
+ * silent.
  *
  * **Repair** (anti-entropy). A node compares its counts with those of a peer on three occasions:
  *

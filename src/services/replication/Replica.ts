@@ -150,7 +150,7 @@ export interface Replica {
   /** When the timer `quiet` was last restarted. */
   quietSince: number
 
-  /** The last offer that this node has accepted: its sender, its counts, and when that sender last brought new items. */
+  /** The last offer that this node accepted: its sender, its counts, and when that sender last brought new items. */
   transfer: { readonly from: Peer; readonly upTo: ReplicaLogs.Counts; readonly progressAt: number } | undefined
   /** When a peer has last fetched items or a snapshot, and the length of the last snapshot. */
   servedAt: number

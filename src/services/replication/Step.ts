@@ -359,7 +359,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
   }
 }
 
-/** Whether this replica still needs the snapshot. On a slow link, many replies follow the snapshot that they announce. */
+/** Whether this replica still needs the snapshot. On a slow link, many replies follow the snapshot they announce. */
 const lacksDropped = ({ logs }: Replica, positions: ReadonlyArray<number>, { have, dropped = have }: Gossip): boolean =>
   positions.some((position, index) => logs.all[position]!.count < (dropped[index] ?? 0))
 

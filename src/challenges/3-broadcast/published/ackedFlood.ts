@@ -1,6 +1,6 @@
 /**
- * Acknowledged flooding: a node that receives a new value sends it to all its neighbours in Maelstrom's topology, except
- * the one that it came from, and repeats it every second until each has acknowledged it.
+ * Acknowledged flooding: a node that receives a new value sends it to all its neighbours in Maelstrom's topology,
+ * except the one that it came from, and repeats it every second until each has acknowledged it.
  *
  * After emilioziniades/gossip-gloomers, where the same code solves 3c on the grid and 3d with `--topology tree4`. A
  * value costs twice the messages of `flood.ts`, so the topology decides everything. A line or a tree of n nodes needs

@@ -1,7 +1,7 @@
 /**
  * Batches on jittered timers: a node collects the values that are new to it, from clients and from other nodes, and
- * sends them as one message to all its neighbours in Maelstrom's topology. Each node draws the period of its timer once,
- * between 250 and 750 ms, so the nodes do not all send at the same time.
+ * sends them as one message to all its neighbours in Maelstrom's topology. Each node draws the period of its timer
+ * once, between 250 and 750 ms, so the nodes do not all send at the same time.
  *
  * After kyleaedwards/gossip-glomers, 3e. An edge costs two messages in each period, however many values there are. But
  * a value waits for a timer at every hop, which is too slow for 3e on the official grid. Nothing is acknowledged or
