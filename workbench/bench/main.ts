@@ -12,7 +12,6 @@ import { linearizability } from "./linearizability.ts"
 import { node } from "./node.ts"
 import { pinpoint } from "./pinpoint.ts"
 import { planted } from "./planted.ts"
-import { runs } from "./runs.ts"
 import { search } from "./search.ts"
 import { shrink } from "./shrink.ts"
 import { soak } from "./soak.ts"
@@ -32,7 +31,6 @@ Command.make("bench").pipe(
     search,
     planted,
     pinpoint,
-    runs,
     soak,
     sweep,
     fuzz

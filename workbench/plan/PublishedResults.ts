@@ -11,6 +11,7 @@ export interface PublishedResult {
 
 /** From the READMEs and posts that docs/published-designs.md links. */
 const efficientBroadcast: ReadonlyArray<PublishedResult> = [
+  result("tree10, 50 ms", "tirasundaraa", 7.75, 333, 533),
   result("direct", "fersilva16", 11.79, 84, 105),
   result("tree5", "geekNero", 13.25, 175, 208),
   result("hub", "maszlasz", 22, 170, 220),

@@ -199,7 +199,7 @@ const resultsPrinted = (printed: string): ReadonlyArray<string> => {
     .slice(2)
     .map((row) => {
       const [challenge, strategy, _verdict, cost, median, maximum] = row.replaceAll(/ < \d+/g, "").split(/ +/)
-      const latencies = row.includes("<") ? `, ${median} ms, ${maximum} ms` : ""
-      return `${challenge} ${strategy} ${cost === "0" ? 0 : Number(cost).toFixed(2)} msgs/op${latencies}`
+      const latencies = row.includes("<") ? ` / ${median} / ${maximum}` : ""
+      return `${challenge} ${strategy} ${cost === "0" ? 0 : Number(cost).toFixed(2)}${latencies}`
     })
 }

@@ -122,7 +122,7 @@ it("is loaded", () => {})`
         )
       )
       // The records of runs are too large for the package.
-      const expected = links.flat().filter((file) => !/^docs\/(runs|maelstrom)(\/|$)/.test(path.relative(root, file)))
+      const expected = links.flat().filter((file) => !/^docs\/maelstrom(\/|$)/.test(path.relative(root, file)))
       assert.deepStrictEqual(yield* Effect.filter(expected, isMissing), [])
     })
   )

@@ -6,25 +6,32 @@ import { LabelLayout } from "echarts/features"
 import { SVGRenderer } from "echarts/renderers"
 import { isCorrect, type Measurement } from "./Measurement.ts"
 import type { PublishedResult } from "../../../plan/PublishedResults.ts"
+import type { Limits } from "../../../run/Figures.ts"
 import { maxOf, minOf } from "../../../data/Extremes.ts"
 
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, TitleComponent, LabelLayout, SVGRenderer])
 
 /**
- * Draws each strategy as a point with its name, the Pareto frontier as a line, and published results in grey. A figure
- * of 0 is drawn at the end of the logarithmic axis. Runs without figures are omitted.
+ * Draws each strategy as a point with its name, the Pareto frontier as a line, and published results in grey. The limits
+ * of each challenge are a dashed corner. A figure of 0 is drawn at the end of the logarithmic axis. Runs without figures
+ * are omitted.
  */
 export const svg = (
   title: string,
   measurements: ReadonlyArray<Measurement>,
-  published: ReadonlyArray<PublishedResult>
+  published: ReadonlyArray<PublishedResult>,
+  limits: { readonly [challenge: string]: Limits }
 ): string => {
   const ours = measurements.flatMap(pointOf)
   const theirs = published.map((result) => ({
     name: `${result.design} (${result.author})`,
     at: [result.messagesPerOperation, result.medianMillis] as const
   }))
-  const all = [...ours, ...theirs]
+  const corners = Object.entries(limits).map(([challenge, limit]) => ({
+    name: `limits of ${challenge}`,
+    at: [limit.serverMessagesPerOperation, limit.medianLatencyMillis] as const
+  }))
+  const all = [...ours, ...theirs, ...corners]
   const messages = range(all.map(({ at }) => at[0]))
   const latency = range(all.map(({ at }) => at[1]))
   const place = ({ at, name }: Point) => ({
@@ -44,6 +51,18 @@ export const svg = (
     xAxis: axis("server messages per operation", 32, messages),
     yAxis: axis("median latency (ms)", 48, latency),
     series: [
+      ...corners.map(({ at: [x, y] }) => ({
+        type: "line",
+        data: [
+          [messages.min, y],
+          [x, y],
+          [x, latency.min]
+        ],
+        symbol: "none",
+        color: colors.limits,
+        lineStyle: { width: 1, type: "dashed" }
+      })),
+      points(names.limits, colors.limits, corners.map(place), layout),
       {
         type: "line",
         name: names.frontier,
@@ -176,7 +195,13 @@ const plot: Rectangle = { x: 80, y: 80, width: 960, height: 720 }
 const symbolSize = 8
 const labelDistance = 7
 
-const names = { frontier: "Pareto frontier", valid: "valid", invalid: "not valid", published: "published" }
+const names = {
+  frontier: "Pareto frontier",
+  valid: "valid",
+  invalid: "not valid",
+  published: "published, under Maelstrom",
+  limits: "limits of messages and median"
+}
 
 // Colours that colour-blind people can tell apart: Okabe and Ito, "Color Universal Design" (2008).
-const colors = { frontier: "#0072b2", valid: "#d55e00", invalid: "#cc79a7", published: "#808080" }
+const colors = { frontier: "#0072b2", valid: "#d55e00", invalid: "#cc79a7", published: "#808080", limits: "#009e73" }

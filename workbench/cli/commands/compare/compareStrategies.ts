@@ -37,10 +37,11 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
   if (Option.isSome(input.out)) {
     const published = plan.official ? (publishedResults[plan.setting.id] ?? []) : []
     const setting = plan.setting.id === input.challenge ? "" : ` at the setting of ${plan.setting.id}`
-    const title = `Challenge ${input.challenge}${setting}, seed ${measurements[0]!.seed}`
+    const how = programs.length === 0 ? "our strategies simulated with seed" : "seed"
+    const title = `Challenge ${input.challenge}${setting}, ${how} ${measurements[0]!.seed}`
     const { svg } = yield* Effect.promise(() => import("./Plane.ts"))
     const fileSystem = yield* FileSystem.FileSystem
-    const image = svg(title, measurements, published)
+    const image = svg(title, measurements, published, plan.limits)
     yield* Effect.mapError(fileSystem.writeFileString(input.out.value, image), CannotRun.because)
   }
   const published = new Set(plan.contestants.filter(({ isPublished }) => isPublished).map(({ name }) => name))

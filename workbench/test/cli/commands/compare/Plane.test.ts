@@ -62,7 +62,8 @@ describe("Plane", () => {
         measurement("tree", 12, 390),
         { ...measurement("a <b> & c", 30, 200), verdict: "invalid" }
       ],
-      published
+      published,
+      { "3d": { serverMessagesPerOperation: 30, medianLatencyMillis: 400, maximumLatencyMillis: 600 } }
     )
     assert.match(svg, /^<svg [^>]*xmlns="http:\/\/www\.w3\.org\/2000\/svg"/)
     const texts = textsOf(svg)
@@ -73,12 +74,16 @@ describe("Plane", () => {
         design
       )
     }
-    assert.includeMembers([...texts], ["Pareto frontier", "valid", "not valid", "published"])
+    assert.includeMembers(
+      [...texts],
+      ["Pareto frontier", "valid", "not valid", "published, under Maelstrom", "limits of 3d"]
+    )
+    assert.include(svg, "stroke-dasharray")
   })
 
   it("keeps labels apart if many points coincide", () => {
     const names = Array.from({ length: 16 }, (_, index) => `node-${index}`)
-    const svg = Plane.svg("any", [measurement("far", 1, 10), ...names.map((name) => measurement(name, 10, 50))], [])
+    const svg = Plane.svg("any", [measurement("far", 1, 10), ...names.map((name) => measurement(name, 10, 50))], [], {})
     const anchors = names.map((name) => anchorOf(svg, name))
     for (const [index, one] of anchors.entries()) {
       const covered = anchors.slice(0, index).filter(({ side, y }) => side === one.side && Math.abs(y - one.y) < 11)
@@ -94,7 +99,8 @@ describe("Plane", () => {
         measurement("loud", 3, 0),
         { ...measurement("dead", 1, 1), latencyMillis: null }
       ],
-      []
+      [],
+      {}
     )
     const texts = textsOf(svg)
     assert.includeMembers([...texts], ["silent", "loud"])
