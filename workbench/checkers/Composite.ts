@@ -245,9 +245,17 @@ export const checkExceptions = (history: History, options: CheckOptions): Verdic
   return Verdict.make({ validity: true, ...(kinds.length > 0 && { exceptions: kinds }) }, { warnings })
 }
 
-/** The problem with a reply. Maelstrom's description takes many lines and is left out. */
-const problemIn = ({ error }: ClientOperation): string | undefined =>
-  Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
+/** The problem with a reply. Maelstrom describes it in many lines, the last of which has the wrong fields in EDN. */
+const problemIn = ({ error }: ClientOperation): string | undefined => {
+  if (!Predicate.isString(error)) {
+    return Array.isArray(error) && Predicate.isString(error[1]) ? error[1] : undefined
+  }
+  const [, fields] = /\{([^]*)\}\s*(?:See doc.*)?$/.exec(error.split("malformed because:").at(-1)!) ?? []
+  return fields
+    ?.replaceAll(/\s+/g, " ")
+    .replaceAll(/:(\S+) missing-required-key/g, "$1 is missing")
+    .replaceAll(/:(\S+) disallowed-key/g, "$1 is unknown")
+}
 
 /** Whether the client rejected the reply to an operation. */
 export const isMalformed = (operation: ClientOperation): boolean =>

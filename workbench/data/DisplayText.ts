@@ -4,6 +4,10 @@
 export const truncate = (text: string, width: number): string =>
   text.length > width ? `${text.slice(0, width - 1)}…` : text
 
+/** Shortens a text in the middle. The reason of an error may stand at either end. */
+export const abridge = (text: string, width: number): string =>
+  text.length > width ? `${text.slice(0, Math.floor(width / 2))}…${text.slice(1 - Math.ceil(width / 2))}` : text
+
 /**
  * Escapes control characters, so text from a node cannot move the cursor of the terminal that shows it.
  *

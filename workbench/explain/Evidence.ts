@@ -15,11 +15,12 @@ import * as Facts from "./Facts.ts"
 import * as FirstLosses from "./FirstLosses.ts"
 import * as Hints from "./Hints.ts"
 import { index, type Run, type Setting } from "./IndexedRun.ts"
-import { reach } from "./Knowledge.ts"
 import * as Proof from "./Proof.ts"
 import * as Rows from "./Rows.ts"
 import * as Spread from "./Spread.ts"
 import * as Steps from "./Steps.ts"
+import * as Suspects from "./Suspects.ts"
+import * as Trails from "./Trails.ts"
 
 export const { CountedFault } = FirstLosses
 
@@ -68,7 +69,7 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
   const losses = FirstLosses.byName(run, anomalies)
   const proofs = Array.from(Map.groupBy(anomalies, ({ name }) => name).values(), (alike): Evidence => {
     const causes = losses.get(alike[0]!.name)
-    return { ...explain(run, Causes.clearest(run, alike), true), count: alike.length, ...(causes && { causes }) }
+    return { ...explain(run, Causes.clearest(run, alike), anomalies), count: alike.length, ...(causes && { causes }) }
   })
   // An anomaly without operations, such as "nothing was tested", is usually a consequence of the others.
   const size = ({ operations }: Evidence) => operations.length || Number.MAX_SAFE_INTEGER
@@ -78,7 +79,7 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
 
 /** The steps of some operations of a valid run, in the form of a proof in which nothing is wrong. */
 export const example = (calls: ReadonlyArray<Call>, setting: Setting): Evidence =>
-  explain(index(setting), { name: "example", message: "", operations: calls.flatMap(entries) }, false)
+  explain(index(setting), { name: "example", message: "", operations: calls.flatMap(entries) }, [])
 
 /** The result of shrinking, see `SmallestRun`. */
 interface Shrunk extends Record<"nodes" | "operations" | "faults", number> {
@@ -109,13 +110,13 @@ export const ofSmallest = (evidence: Evidence, shrunk: Shrunk, options: { readon
 const without = (leftOut: number): string =>
   leftOut === 0 ? "" : `. ${leftOut === 1 ? "1 other step is" : `${leftOut} other steps are`} left out`
 
-const explain = (run: Run, found: Anomaly, isProblem: boolean): Evidence => {
+/** `all` are the anomalies of the run. */
+const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>): Evidence => {
+  const isProblem = all.length > 0
   const proof = Proof.make(run, found, isProblem)
   const reason = isProblem && found.cause === undefined ? Causes.find(run, found, proof) : undefined
   const anomaly = reason === undefined ? found : Finding.because(found, reason.cause)
-  const until = proof.answer?.position ?? proof.requests.at(-1)?.position ?? 0
-  const reaches = proof.writes.map((write) => reach(run, write, until))
-  const subject = { proof, reaches, cited: reason?.messages ?? [] }
+  const subject = subjectOf(run, found, proof, reason?.messages ?? [])
   const { leftOut, rows } = Rows.choose(run, subject)
   const [spread, ...others] = Spread.ofWrites(run, proof.changing)
   const bare: Evidence = {
@@ -161,9 +162,22 @@ const explain = (run: Run, found: Anomaly, isProblem: boolean): Evidence => {
       decisive,
       leftOut,
       facts: facts.map(({ text }) => text),
-      hints: isProblem ? Hints.find(run, anomaly, facts) : []
+      hints: isProblem ? Hints.find(run, anomaly, all, proof, facts) : []
     }
   }
+}
+
+/** Adds suspects if no cause is known. A small run shows all its additions anyway. */
+const subjectOf = (run: Run, anomaly: Anomaly, proof: Proof.Proof, cited: ReadonlyArray<Traced>): Rows.Subject => {
+  const excess = cited.length > 0 ? 0 : Suspects.excess(run, anomaly)
+  const suspects =
+    cited.length > 0 || (proof.isSmall && excess <= 0) ? [] : Suspects.addition(run, proof.answer, excess)
+  const trails = Trails.of(run, proof, proof.isSmall ? proof.writes : [...proof.writes, ...suspects.slice(0, 1)])
+  const { hasSeveralOffsets, isRepeated, kind } = Object(anomaly.finding)
+  const isTwice = kind === "duplicate" || isRepeated || hasSeveralOffsets
+  const copies = trails.flatMap(({ carriers, value }) => (value && isTwice ? [...carriers] : []))
+  const [repeated = []] = Suspects.repetitions(run, [...suspects, ...copies])
+  return { proof, trails, cited, repeated, suspects }
 }
 
 const lifeOf = ({ had, lacked, value }: Spread.Spread): typeof Life.Type => ({

@@ -1,5 +1,5 @@
 /** Formats evidence for a terminal: what the checker proved, the numbered steps, and the facts. */
-import { truncate } from "../data/DisplayText.ts"
+import { abridge, truncate } from "../data/DisplayText.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { FaultInForce } from "../record/FaultsInForce.ts"
 import type { Operation } from "../record/History.ts"
@@ -10,6 +10,8 @@ import type { Change, Explanation, Step } from "./Explanation.ts"
 /** The lines for one problem. Without steps, they list the operations that prove it and the faults in force. */
 export const lines = (evidence: Evidence): Array<string> => {
   const { explanation, faults = [], faultsLeftOut = 0, name, operations } = evidence
+  // A fault that had ended before the first operation may have nothing to do with it.
+  const during = faults.filter(({ to = Infinity }) => to > (operations[0]?.time ?? 0))
   if (explanation !== undefined) {
     const lead = `${name}: ${shortened(Finding.lead(evidence))}${more(evidence)}`
     return [`  ${lead}`, "", ...explained(explanation)]
@@ -18,9 +20,9 @@ export const lines = (evidence: Evidence): Array<string> => {
     `  ${headline(evidence)}${more(evidence)}`,
     ...operations.slice(0, operationLimit).map((operation) => `    ${operationLine(operation)}`),
     ...leftOut(operations.length - operationLimit, "operations"),
-    ...(faults.length > 0 ? [`    Faults in force ${isOver(evidence) ? "before" : "meanwhile"}:`] : []),
-    ...faults.map((fault) => `      ${faultLine(fault)}`),
-    ...leftOut(faultsLeftOut, "faults")
+    ...(during.length > 0 ? ["    Faults in force meanwhile:"] : []),
+    ...during.map((fault) => `      ${faultLine(fault)}`),
+    ...leftOut(during.length > 0 ? faultsLeftOut : 0, "faults")
   ]
 }
 
@@ -37,17 +39,6 @@ const shortened = (text: string): string =>
 
 /** The number of further anomalies of this kind, as a suffix. */
 export const more = ({ count }: Evidence): string => (count === 1 ? "" : ` (and ${count - 1} more of the kind)`)
-
-/** The first fault of each kind among the faults of the evidence, as a further sentence. */
-export const background = (evidence: Evidence): string => {
-  const { faults = [], faultsLeftOut = 0 } = evidence
-  const named = [...Map.groupBy(faults, ({ name }) => name).values()].map(([first]) => first!)
-  const more = faults.length - named.length + faultsLeftOut
-  const said = named.map((fault) => `${fault.description} (${when(fault)})`)
-  return named.length === 0
-    ? ""
-    : ` ${isOver(evidence) ? "Before that" : "Meanwhile"} ${[...said, ...(more > 0 ? [`and ${more} more ${more > 1 ? "faults" : "fault"}`] : [])].join(", ")}.`
-}
 
 /** The steps as a table, and below them the facts and the first hint. */
 const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
@@ -97,10 +88,6 @@ const routeOf = ({ message, node }: Step): string => (message ? `${message.src} 
 
 const changeText = ({ node, text }: Change): string => `${node}${text.startsWith("[") ? "" : "."}${text}`
 
-/** Whether all faults had ended before the first operation began, as they have in the final phase. */
-const isOver = ({ faults = [], operations }: Evidence): boolean =>
-  faults.every(({ to }) => to !== undefined && to <= (operations[0]?.time ?? 0))
-
 const operationLimit = 10
 
 const leftOut = (count: number, what: string): Array<string> => (count > 0 ? [`      … ${count} more ${what} …`] : [])
@@ -125,13 +112,8 @@ export const transferLine = ({
 export const faultLine = ({ description, from, to }: FaultInForce): string =>
   brief(`${seconds(from)} to ${to === undefined ? "the end".padStart(9) : seconds(to)}  ${description}`)
 
-const when = ({ from, to }: FaultInForce): string =>
-  to === undefined ? `from ${seconds(from).trim()} on` : `${seconds(from).trim()} to ${seconds(to).trim()}`
-
 const seconds = (nanos: number): string => `${(nanos / 1e9).toFixed(3).padStart(7)} s`
 
 const json = (value: unknown): string => JSON.stringify(value) ?? "null"
 
-const brief = (text: string): string => truncate(text.replaceAll("\n", "\\n"), widest)
-
-const widest = 160
+const brief = (text: string): string => abridge(text.replaceAll("\n", "\\n"), 160)

@@ -1,42 +1,46 @@
-/** The facts under the steps. Each follows from the trace alone, whatever the messages between nodes mean. */
+/** The facts under the steps. Each follows from the trace alone. */
 import { list } from "../data/list.ts"
 import { isClient } from "../record/isClient.ts"
-import type { Traced } from "../record/Trace.ts"
+import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Run } from "./IndexedRun.ts"
-import type { Reach } from "./Knowledge.ts"
-import * as Reactions from "./Reactions.ts"
 import { eventsIn, ownEvents, type Row, type Subject } from "./Rows.ts"
+import type { Trail } from "./Trails.ts"
 
-/**
- * A sentence, and the index of the row that it points to.
- *
- * - `lost`, `unsent`: no chain of messages led from a write to the wrong answer, with or without a lost message.
- * - `forgotten`: every chain leads across a restart.
- * - `reached`: the node that answered can have known of the write.
- */
+/** A sentence, and the index of the row that it points to. Most kinds are conditions of hints, see `Condition`. */
 export interface Fact {
-  readonly kind: "lost" | "unsent" | "forgotten" | "reached" | "overlap" | "unanswered"
+  readonly kind: OfWrite | "repeated" | "overlap" | "interleaved" | "unanswered"
   readonly text: string
   readonly row?: number | undefined
 }
 
-export const find = (run: Run, { proof, reaches }: Subject, rows: ReadonlyArray<Row>): ReadonlyArray<Fact> => {
+type OfWrite = "lost" | "unsent" | "unaware" | "forgotten" | "arrived" | "reached"
+
+export const find = (run: Run, { proof, repeated, trails }: Subject, rows: ReadonlyArray<Row>): ReadonlyArray<Fact> => {
   const indexes = new Map<Traced | undefined, number>()
   rows.forEach((row, at) => eventsIn(row).forEach(({ traced }) => indexes.has(traced) || indexes.set(traced, at)))
   const context = { run, rows, rowOf: (traced: Traced) => indexes.get(traced) }
-  const { answer } = proof
+  const telling = trails.filter(
+    ({ answer, remembering, value }) => proof.isSmall || value !== undefined || !remembering.has(answer.message.src)
+  )
   // Writes with the same fate share a sentence.
-  const alike = Map.groupBy(answer ? reaches : [], (reach) => knowledge(context, reach, answer!, "…")?.text)
-  const ofWrites = [...alike.values()].flatMap((some) => {
-    const writes = steps(some.map(({ request }) => context.rowOf(request)))
-    return knowledge(context, some[0]!, answer!, writes) ?? []
-  })
-  const isStrong = ({ kind }: Fact) => Number(kind !== "reached")
+  const alike = Map.groupBy(telling, (trail) => knowledge(context, trail, "…")?.text)
+  const ofWrites = [...alike.values()].flatMap(
+    (some) => knowledge(context, some[0]!, steps(some.map(({ request }) => context.rowOf(request)))) ?? []
+  )
+  const isStrong = ({ kind }: Fact) => Number(kind !== "reached" && kind !== "arrived")
   const asked = rows
     .flatMap(ownEvents)
     .flatMap(({ isArrival, traced }) => (isArrival && isClient(traced!.message.src) ? traced! : []))
+  const twice = repeated.slice(1).map((again): Fact => {
+    const text = `${again.message.dest} received the same request from ${again.message.src} twice (${steps(repeated.map(context.rowOf))}).`
+    return {
+      kind: "repeated",
+      text: `${text} The second was sent before a reply to the first had arrived.`,
+      row: context.rowOf(again)
+    }
+  })
   return [
-    ...ofWrites.toSorted((left, right) => isStrong(right) - isStrong(left)).slice(0, 2),
+    ...(twice.length > 0 ? twice : ofWrites.toSorted((left, right) => isStrong(right) - isStrong(left)).slice(0, 2)),
     ...overlaps(context, asked).slice(0, 2),
     ...unanswered(context, asked)
   ]
@@ -49,80 +53,72 @@ interface Context {
 }
 
 /** Whether the node that answered can have known of a write, which is called `what`. */
-const knowledge = (context: Context, reach: Reach, answer: Traced, what: string): Fact | undefined => {
+const knowledge = (context: Context, trail: Trail, what: string): Fact | undefined => {
   const { rowOf, rows, run } = context
-  const { informed, remembering, request } = reach
-  const [from, node, carriers] = [request.message.dest, answer.message.src, [...reach.carriers]]
+  const { answer, informed, remembering, request, value } = trail
+  const [from, node] = [request.message.dest, answer.message.src]
   if (!informed.has(node)) {
-    const others = [...informed.keys()].slice(1)
-    const stuck = carriers.filter(({ message }) => !informed.has(message.dest))
-    const fates = tally(context, stuck, answer)
-    const why =
-      others.length > 0
-        ? `Messages led from there only to ${list(others)}${fates && `. Of those that were sent further, ${fates}`}`
-        : fates === ""
-          ? `${from} had sent nothing to another node or a store since`
-          : `Of the messages that ${from} had sent since, ${fates}`
-    const lost = stuck.filter((each) => run.trace.fateOf(each).kind === "lost")
-    const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0]
-    const text = `${node} cannot have known of ${what} when it answered. ${why}.`
-    return { kind: decisive ? "lost" : "unsent", text, row: decisive && rowOf(decisive) }
+    return unreached(context, trail, what)
   }
   if (!remembering.has(node)) {
     const restarts = run.trace.restarts.filter(
-      ({ message, position }) =>
-        (informed.get(message.dest)?.receivedAt ?? Infinity) < position && position < answer.position
+      ({ message: { dest }, position }) =>
+        (value === undefined || dest === node) &&
+        (informed.get(dest)?.receivedAt ?? Infinity) < position &&
+        position < answer.position
     )
-    const at = restarts
-      .map(({ position }) => rows.findIndex(({ event }) => event.order === position))
-      .map((row) => (row < 0 ? undefined : row))
+    const at = restarts.map(({ position }) => rows.findIndex(({ event }) => event.order === position))
     const nodes = list([...new Set(restarts.map(({ message }) => message.dest))].toSorted())
-    const text = `${node} can have known of ${what} only from a disk: a restart erased the memory of ${nodes} (${steps(at)}).`
-    return { kind: "forgotten", text, row: at[0] }
+    const lead = value
+      ? `No message with ${value} reached ${node} after`
+      : `${node} can have known of ${what} only from a disk:`
+    return { kind: "forgotten", text: `${lead} a restart erased the memory of ${nodes} (${steps(at)}).`, row: at[0] }
   }
-  if (from === node) {
+  const incoming = [...trail.carriers].filter(({ message: { dest, src } }) => dest === node && (value || src === from))
+  if (from === node || incoming.length === 0) {
     return undefined
   }
-  const incoming = carriers.filter(({ message }) => message.dest === node)
-  const arrived = incoming.filter((each) => hasArrived(each, answer))
-  const [direct, through] = [
-    incoming.filter(({ message }) => message.src === from),
-    arrived.filter(({ message }) => message.src !== from)
-  ]
-  const copies = arrived
-    .filter((each) => reach.duplicated.has(each))
-    .map((each) =>
-      rows.findIndex((row) => eventsIn(row).some(({ order, traced }) => traced === each && order > each.receivedAt!))
-    )
-    .map((row) => (row < 0 ? undefined : row))
-  const { at, hasChanges } = Reactions.of(run)
-  const period = `${what} and the answer of ${node}`
-  const parts = [
-    direct.length > 0
-      ? `Of the messages that ${from} sent to ${node} between ${period}, ${tally(context, direct, answer)}.`
-      : `Between ${period}, ${from} sent nothing to ${node} itself.`,
-    copies.length > 0 &&
-      `${copies.length} ${copies.length > 1 ? "messages" : "message"} to ${node} arrived more than once (${steps(copies)}).`,
-    through.length > 0 &&
-      `News could ${through.length < arrived.length ? "also" : "only"} come through ` +
-        `${list([...new Set(through.map(({ message }) => message.src))].toSorted())} (${steps(through.map(rowOf))}).`,
-    hasChanges &&
-      arrived.length > 0 &&
-      arrived.every(
-        (each) => at.get(each.receivedAt!)?.changes.length === 0 && run.trace.requestOf(each) === undefined
-      ) &&
-      `No change was seen in the variables of ${node} when ${arrived.length > 1 ? "they" : "it"} arrived.`
-  ]
-  const text = parts.filter(Boolean).join(" ")
-  const exact = arrived.map(rowOf).find((row) => row !== undefined && !rows[row]!.isLoose)
-  const lost = incoming.find((each) => rowOf(each) !== undefined && run.trace.fateOf(each).kind === "lost")
-  return { kind: "reached", text, row: exact ?? (lost && rowOf(lost)) }
+  const sent = value
+    ? `with ${value} that were sent to ${node} before it answered`
+    : `that ${from} sent to ${node} between ${what} and the answer of ${node}`
+  const shown = incoming.filter((each) => rowOf(each) !== undefined && !rows[rowOf(each)!]!.isLoose)
+  const decisive = shown.find((each) => hasArrived(each, answer)) ?? shown[0]
+  const text = `Of the messages ${sent}, ${tally(context, incoming, answer)}.`
+  return { kind: value ? "arrived" : "reached", text, row: decisive && rowOf(decisive) }
+}
+
+/** Where the trail of a write ended. */
+const unreached = (context: Context, trail: Trail, what: string): Fact => {
+  const { answer, carriers, informed, remembering, request, value } = trail
+  const [from, node, others] = [request.message.dest, answer.message.src, [...informed.keys()].slice(1)]
+  const stuck = [...carriers].filter(({ message }) => !informed.has(message.dest))
+  const lost = stuck.filter((each) => context.run.trace.fateOf(each).kind === "lost")
+  const isOver = lost.length === stuck.length
+  const fates = tally(context, stuck, answer) + (value && isOver && stuck.length > 0 ? ", and none followed" : "")
+  const [lead, way, none, some] = value
+    ? [`No message with ${value} had reached ${node}`, "Such messages reached only", "no such message", "those"]
+    : [
+        `${node} cannot have known of ${what}`,
+        "Messages led from there only to",
+        "nothing to another node or a store",
+        "the messages"
+      ]
+  const why =
+    others.length > 0
+      ? `${way} ${list(others)}${fates && `. Of those that were sent further, ${fates}`}`
+      : fates === ""
+        ? `${from} had sent ${none} since`
+        : `Of ${some} that ${from} had sent since, ${fates}`
+  const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0]
+  // A message that is still under way, or a node that has restarted, is not a mistake in sending.
+  const kind = !isOver || remembering.size < informed.size ? "unaware" : decisive ? "lost" : "unsent"
+  return { kind, text: `${lead} when it answered. ${why}.`, row: decisive && context.rowOf(decisive) }
 }
 
 const hasArrived = ({ receivedAt = Infinity }: Traced, answer: Traced): boolean => receivedAt < answer.position
 
 /** The fates of messages at the time of the answer: `2 arrived (step 4) and 1 was lost (step 3)`. */
-const tally = ({ rowOf, run }: Context, messages: ReadonlyArray<Traced>, answer: Traced): string => {
+const tally = ({ rowOf, rows, run }: Context, messages: ReadonlyArray<Traced>, answer: Traced): string => {
   const byFate = Map.groupBy(messages, (each) =>
     hasArrived(each, answer) ? 0 : run.trace.fateOf(each).kind === "lost" ? 1 : 2
   )
@@ -133,23 +129,43 @@ const tally = ({ rowOf, run }: Context, messages: ReadonlyArray<Traced>, answer:
       ["had not arrived yet", "had not arrived yet"]
     ].flatMap(([one, many], fate) => {
       const some = byFate.get(fate as 0) ?? []
-      const shown = some.some((each) => rowOf(each) !== undefined) ? ` (${steps(some.map(rowOf))})` : ""
+      // A row is cited only if all that is folded into it is counted.
+      const cited = [...Map.groupBy(some, rowOf)].map(([row, { length }]) =>
+        row !== undefined && length === rows[row]!.repeats.length + 1 ? row : undefined
+      )
+      const shown = cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
       return some.length === 0 ? [] : `${some.length} ${some.length > 1 ? many : one}${shown}`
     })
   )
 }
 
-const overlaps = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
+/**
+ * A request can arrive early and still wait for its turn. The handlers are `interleaved` only if the second request
+ * was answered first, or if the node changed a variable or sent a message in the instant of its arrival.
+ */
+const overlaps = ({ rowOf, rows, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
   asked.flatMap((second): Fact | [] => {
     const { message, receivedAt = 0 } = second
+    const endOf = (request: Traced) => run.trace.replyTo(request)?.position ?? Number.NaN
     const first = asked.findLast(
-      (each) =>
-        each.message.dest === message.dest &&
-        each.receivedAt! < receivedAt &&
-        receivedAt < (run.trace.replyTo(each)?.position ?? -1)
+      (each) => each.message.dest === message.dest && each.receivedAt! < receivedAt && receivedAt < endOf(each)
     )
-    const text = first && `${steps([rowOf(second)])} arrives before ${steps([rowOf(first)])} is answered`
-    return text ? { kind: "overlap", text: `Two requests overlap on ${message.dest}: ${text}.` } : []
+    if (first === undefined) {
+      return []
+    }
+    const [arrived, next] = run.journal.slice(receivedAt, receivedAt + 2)
+    const isInterleaved =
+      endOf(second) < endOf(first) ||
+      Boolean(rows[rowOf(second)!]!.event.reaction?.changes.length) ||
+      (next?.message.src === message.dest &&
+        next.timeNanos === arrived!.timeNanos &&
+        isBetweenServers(next) &&
+        next.event === "send")
+    const text = `${steps([rowOf(second)])} arrives before ${steps([rowOf(first)])} is answered`
+    return {
+      kind: isInterleaved ? "interleaved" : "overlap",
+      text: `Two requests overlap on ${message.dest}: ${text}.`
+    }
   })
 
 const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): ReadonlyArray<Fact> =>
@@ -163,11 +179,10 @@ const unanswered = ({ rowOf, run }: Context, asked: ReadonlyArray<Traced>): Read
       return { kind: "unanswered", text: `${dest} never answered the ${body.type} of ${steps([row])}${so}.`, row }
     })
 
-/** Names rows by their indexes, of which `undefined` is not shown: `steps 3 and 6`. */
+/** Names rows by their indexes, of which `undefined` and -1 are not shown: `steps 3 and 6`. */
 const steps = (indexes: ReadonlyArray<number | undefined>): string => {
-  const numbers = [...new Set(indexes)]
-    .flatMap((at) => (at === undefined ? [] : at + 1))
-    .toSorted((left, right) => left - right)
-  const named = numbers.length > 5 || indexes.includes(undefined) ? [...numbers.slice(0, 3), "others"] : numbers
+  const all = [...new Set(indexes)].map((at = -1) => at + 1)
+  const numbers = all.filter((number) => number > 0).toSorted((left, right) => left - right)
+  const named = numbers.length > 5 || all.includes(0) ? [...numbers.slice(0, 3), "others"] : numbers
   return numbers.length === 0 ? "not shown" : `${numbers.length > 1 ? "steps" : "step"} ${list(named.map(String))}`
 }

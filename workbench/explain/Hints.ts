@@ -1,56 +1,85 @@
-/** Hints for the author of a node. A hint begins with a question, and is given only if it fits the run. */
+/** Chooses the hints for the author of a node. A hint is given only if the run proves its condition. */
 import * as Cause from "../checkers/findings/Cause.ts"
+import type { Condition, Questions } from "../checkers/findings/Description.ts"
 import * as Finding from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
+import type { Traced } from "../record/Trace.ts"
 import type { Fact } from "./Facts.ts"
 import type { Run } from "./IndexedRun.ts"
+import type { Proof } from "./Proof.ts"
+import * as Suspects from "./Suspects.ts"
 
-export const find = (run: Run, anomaly: Anomaly, facts: ReadonlyArray<Fact>): ReadonlyArray<string> => {
-  const { blames, isOfCluster = false, isRoot = false, questions = [] } = Finding.description(anomaly)
+/** `all` are all anomalies of the run. */
+export const find = (
+  run: Run,
+  anomaly: Anomaly,
+  all: ReadonlyArray<Anomaly>,
+  proof: Proof,
+  facts: ReadonlyArray<Fact>
+): ReadonlyArray<string> => {
+  const { cause, finding } = anomaly
+  const { questions = {} } = Finding.description(anomaly)
   const has = (kind: Fact["kind"]) => facts.some((fact) => fact.kind === kind)
-  const isAlone = run.nodes.length === 1
-  const lacks = !isRoot && blames !== "all"
-  return (
-    [
-      anomaly.cause && Cause.questions(anomaly.cause),
-      isRounded(anomaly) && rounded,
-      has("forgotten") && forgotten(run),
-      has("unanswered") && !run.periods.length && unanswered,
-      has("lost") && lacks && lost,
-      !(isAlone && isOfCluster) && questions,
-      has("overlap") && overlap,
-      has("unsent") && lacks && unsent,
-      has("reached") && lacks && reached
-    ].find((hints): hints is ReadonlyArray<string> => Array.isArray(hints) && hints.length > 0) ?? []
+  const excess = Suspects.excess(run, anomaly)
+  const hasDisk = Object.values(run.disks ?? {}).some((crashes) => crashes.length > 0)
+  const isMissing = (excess < 0 || !run.workload.added) && proof.blamed.every(({ invocation }) => invocation.final)
+  const [first, ...others] = proof.requests.map(({ message }) => message)
+  const holds: Record<Condition, boolean> = {
+    always: true,
+    lost: has("lost") && isMissing,
+    unsent: has("unsent") && isMissing,
+    unaware: has("lost") || has("unsent") || has("unaware"),
+    arrived: has("arrived"),
+    repeated: has("repeated"),
+    interleaved: has("interleaved") && others.every(({ dest }) => dest === first!.dest),
+    unanswered: has("unanswered") && run.periods.length === 0,
+    forgotten: has("forgotten") && !hasDisk,
+    unread: has("forgotten") && hasDisk,
+    apart: others.some(({ body, dest }) => dest !== first!.dest && body.type === first!.body.type),
+    cutOff: proof.requests.some((request) => wasCutOff(run, request)),
+    shortfall: excess < 0,
+    surplus: excess > 0,
+    rounded: Math.abs(Number(JSON.stringify(finding?.value))) > Number.MAX_SAFE_INTEGER,
+    rewound: proof.wrong.some((reply) => isRewound(run, reply)),
+    ordered: !all.some(({ name }) => name === "duplicate" || name === "inconsistent-offsets"),
+    misplaced: finding?.kind === "garbage-record" && wasSent(run, finding.value)
+  }
+  const { interleaved, ...ofFaults } = general
+  const fitting = [ofFaults, questions, { interleaved: interleaved! }].flatMap((some) =>
+    Object.entries(some).flatMap(([condition, hints]) => (holds[condition as Condition] ? [hints] : []))
   )
+  return [cause ? Cause.questions(cause) : [], ...fitting].find(({ length }) => length > 0) ?? []
 }
 
-const isRounded = ({ finding }: Anomaly): boolean =>
-  finding?.kind === "duplicated-id" && Math.abs(Number(JSON.stringify(finding.value))) > Number.MAX_SAFE_INTEGER
+/** The hints for any anomaly. */
+export const general: Questions = {
+  unread: [
+    "What is on the disk at the moment of the crash, and does the node read all of it back when it starts?",
+    "Answer only after the file is synced, and for a new file also its folder. Append, or write a new file and rename it: a crash can destroy a file that is being rewritten."
+  ],
+  forgotten: [
+    "Where does a node find after a restart what it knew before?",
+    "Only what another node or a store has, or what is synced to the disk and read back, survives a crash."
+  ],
+  unanswered: ["On which path does the handler of that request end without a reply, or wait for ever?"],
+  interleaved: ["Another request can run while a handler waits. Does a handler use what it read before it waited?"]
+}
 
-const rounded = [
-  "The id is above 2^53. Was it rounded on its way out, as Reply of Maelstrom's Go library rounds numbers? A string keeps every digit."
-]
+/** Whether a message from or to a node was lost while that node handled a request. */
+const wasCutOff = ({ trace }: Run, request: Traced): boolean =>
+  trace.messages.some(
+    (each) =>
+      [each.message.src, each.message.dest].includes(request.message.dest) &&
+      each.position > (request.receivedAt ?? Infinity) &&
+      each.position < (trace.replyTo(request)?.position ?? Infinity) &&
+      trace.fateOf(each).kind === "lost"
+  )
 
-const forgotten = ({ disks = {} }: Run): ReadonlyArray<string> =>
-  Object.values(disks).some((crashes) => crashes.length > 0)
-    ? [
-        "What is on the disk at the moment of the crash, and does the node read all of it back when it starts?",
-        "Answer only after the file is synced, and for a new file also its folder. Append, or write a new file and rename it: a crash can destroy a file that is being rewritten."
-      ]
-    : [
-        "Where does a node find after a restart what it knew before?",
-        "Only what another node or a store has, or what is synced to the disk and read back, survives a crash."
-      ]
+/** Whether the reply to a poll begins before the offset that was asked for. */
+const isRewound = ({ trace }: Run, reply: Traced): boolean => {
+  const [offsets, logs] = [trace.requestOf(reply)?.message.body["offsets"], reply.message.body["msgs"]].map(Object)
+  return Object.keys(offsets).some((key) => logs[key]?.[0]?.[0] < offsets[key])
+}
 
-const unanswered = ["What does the handler of that request wait for, and can it wait for ever?"]
-
-const lost = ["The network may lose any message, and also the next attempt. Until when does the sender keep trying?"]
-
-const overlap = ["Another request can run while a handler waits. Does a handler use what it read before it waited?"]
-
-const unsent = ["To which nodes does a node send what a client told it, and do those pass it on?"]
-
-const reached = [
-  "Does one of the messages that arrived contain what is missing? If so, what does its handler do with it?"
-]
+const wasSent = ({ calls, workload }: Run, value: unknown): boolean =>
+  calls.some(({ invocation }) => workload.written?.(invocation).some((each) => each.value === value))

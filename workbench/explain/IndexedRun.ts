@@ -1,6 +1,8 @@
 /** A finished test with its trace, in which the messages of each operation can be looked up. */
+import { Function } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
 import type { Proved } from "../checkers/findings/Cause.ts"
+import { same } from "../data/JsonValue.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
@@ -93,6 +95,31 @@ export const sentDuring = (call: Call, messages: ReadonlyArray<Traced>): Readonl
     firstWhere(messages, ({ sent }) => sent > endOf(call))
   )
 
+/** The same for a message and its repetitions. */
+export const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${Trace.contentOf(traced)}`
+
+/**
+ * The request of a client from which each message follows, by the id of the message. A message is taken to follow from
+ * what its sender had just received. That may be wrong, so it only chooses rows, and no sentence rests on it.
+ */
+export const originsOf = Function.memoize(({ journal, trace }: Run): ReadonlyArray<Traced | undefined> => {
+  const origins: Array<Traced | undefined> = []
+  const latest = new Map<string, (typeof journal)[number]>()
+  for (const entry of journal) {
+    const { dest, id, src } = entry.message
+    const last = latest.get(src)
+    if (entry.event === "recv") {
+      latest.set(dest, entry)
+    } else if (isClient(src) || isClient(dest)) {
+      origins[id] = isClient(src) ? trace.byId(id) : trace.requestOf(trace.byId(id)!)
+    } else {
+      origins[id] =
+        last !== undefined && entry.timeNanos - last.timeNanos <= 20e6 ? origins[last.message.id] : undefined
+    }
+  }
+  return origins
+})
+
 /** A message as a cause quotes it. */
 export const sentOf = ({ message: { body, dest, src } }: Traced) => ({ src, dest, body })
 
@@ -115,7 +142,7 @@ const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run
   }
 
   return (call) => {
-    const { f, process } = call.invocation
+    const { f, process, value } = call.invocation
     const own = byProcess.get(process) ?? [call]
     const during = sentDuring(
       call,
@@ -126,7 +153,8 @@ const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run
       firstWhere(own, (other) => endOf(other) >= (during.at(-1)?.sent ?? Infinity)),
       firstWhere(own, ({ invocation }) => invocation.time > (during[0]?.sent ?? -Infinity))
     )
-    const single = during.length === touching.length ? during[touching.indexOf(call)] : undefined
+    const quoting = during.find(({ message }) => f === "txn" && same(message.body[f], value))
+    const single = during.length === touching.length ? during[touching.indexOf(call)] : quoting
     const isNamed = ({ message }: Traced) => message.body.type === f
     return single !== undefined && (isNamed(single) || !during.some(isNamed)) ? [single] : during
   }

@@ -1,6 +1,6 @@
 /**
  * Finds the servers that a request can have influenced, by Lamport's happens-before: those to which a chain of messages
- * has led from the node that received the request. The content of the nodes' messages does not matter.
+ * has led from the node that received the request.
  */
 import { isClient } from "../record/isClient.ts"
 import type { Traced } from "../record/Trace.ts"
@@ -14,44 +14,41 @@ export interface Reach {
   readonly remembering: ReadonlySet<string>
   /** The messages that informed servers sent to other servers, whatever their fate. */
   readonly carriers: ReadonlySet<Traced>
-  /** The carriers that arrived more than once. */
-  readonly duplicated: ReadonlySet<Traced>
 }
 
-/** Follows a request that has arrived, up to a position of the journal or until it `isDone`. */
+/**
+ * Follows a request that has arrived, up to a position of the journal or until it `isDone`. With `holding`, only those
+ * messages count, and each of them restores what a restart has erased.
+ */
 export const reach = (
   { journal, trace }: Run,
   request: Traced,
   until: number,
-  isDone: (informed: Reach["informed"]) => boolean = () => false
+  { holding, isDone }: { holding?: ReadonlySet<Traced>; isDone?: (informed: Reach["informed"]) => boolean } = {}
 ): Reach => {
   const informed = new Map<string, Traced>([[request.message.dest, request]])
   const remembering = new Set<string>(informed.keys())
   const [carriers, fromMemory, restarts] = [new Set<Traced>(), new Set<Traced>(), new Set(trace.restarts)]
-  const duplicated = new Set<Traced>()
   for (let position = request.receivedAt! + 1; position < until; position++) {
     const { event, message } = journal[position]!
     const [traced, { dest, src }] = [trace.byId(message.id)!, message]
     if (event === "send" && restarts.has(traced)) {
       remembering.delete(dest)
-    } else if (event === "send" && informed.has(src) && !isClient(dest) && !isMute(traced)) {
+    } else if (event === "send" && informed.has(src) && !isClient(dest) && (holding?.has(traced) ?? !isMute(traced))) {
       carriers.add(traced)
-      if (remembering.has(src)) {
+      if (holding || remembering.has(src)) {
         fromMemory.add(traced)
       }
     } else if (event === "recv" && carriers.has(traced) && trace.crashAt(dest, position) === undefined) {
-      if (position !== traced.receivedAt) {
-        duplicated.add(traced)
-      }
       if (fromMemory.has(traced)) {
         remembering.add(dest)
       }
-      if (!informed.has(dest) && isDone(informed.set(dest, traced))) {
+      if (!informed.has(dest) && informed.set(dest, traced) && isDone?.(informed)) {
         break
       }
     }
   }
-  return { request, informed, remembering, carriers, duplicated }
+  return { request, informed, remembering, carriers }
 }
 
 /** A store acknowledges every write in the same way, so that reply tells nothing about other nodes. */

@@ -5,10 +5,18 @@ import type { Anomaly } from "../checkers/Verdict.ts"
 import { same } from "../data/JsonValue.ts"
 import type { Call } from "../record/History.ts"
 import type { Traced } from "../record/Trace.ts"
+import type { Written } from "../workloads/Workload.ts"
 import { endOf, type Run } from "./IndexedRun.ts"
 
+/** The key and the values that an anomaly is about. */
+export interface Named {
+  readonly key?: unknown
+  readonly values: ReadonlyArray<unknown>
+}
+
 export interface Proof {
-  /** The operations that the checker names, those of them that change something, and those that are wrong. */
+  readonly named: Named
+  /** The operations that the checker names or that wrote its values, those of them that change something, and those that are wrong. */
   readonly calls: ReadonlyArray<Call>
   readonly changing: ReadonlyArray<Call>
   readonly blamed: ReadonlyArray<Call>
@@ -35,9 +43,15 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
   const { blames, calls: types } = Finding.description(anomaly)
   const main = run.calls.filter(({ invocation }) => invocation.final !== true)
   const isSmall = main.length <= fewOperations && run.journal.length <= fewEntries
-  const named = [...new Set(anomaly.operations.flatMap(({ index }) => run.callAt(index) ?? []))]
-  const calls = [...new Set([...named.slice(0, maxNamed - 1), ...named.slice(-1), ...writerOf(run, anomaly)])]
-  const blamed = isProblem ? blamedOf(anomaly, calls) : []
+  const named = namedIn(anomaly)
+  const cited = [...new Set(anomaly.operations.flatMap(({ index }) => run.callAt(index) ?? []))]
+  const passing = passingPoll(run, anomaly, cited[0])
+  const own = passing ? [cited[0]!, passing] : [...cited.slice(0, maxNamed - 1), ...cited.slice(-1)]
+  const writers = run.calls.filter((call) =>
+    run.workload.written?.(call.invocation).some((each) => isNamed(named, each))
+  )
+  const calls = [...new Set([...own, ...writers.slice(-3)])]
+  const blamed = !isProblem ? [] : passing ? [passing] : blamedOf(anomaly, [...new Set(own)])
 
   /** An operation of a log's client is several requests, and the next operation may begin in the same instant. */
   const requestsOf = (call: Call): ReadonlyArray<Traced> => {
@@ -47,7 +61,9 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
     return call.completion?.type === "ok" && own.length > 0 ? own : all
   }
   /** Of several requests, the last that shows the anomaly is wrong: it failed, or it is the read. */
-  const wrong = inOrder(blamed.flatMap((call) => requestsOf(call).slice(-1)).map((each) => replyTo(each) ?? each))
+  const wrongOf = (call: Call) =>
+    requestsOf(call).findLast((each) => typeOf(each) === types?.at(-1)) ?? requestsOf(call).slice(-1)
+  const wrong = inOrder(blamed.flatMap(wrongOf).map((each) => replyTo(each) ?? each))
   const answer = wrong.findLast((each) => run.nodes.includes(each.message.src))
 
   const changing = calls.filter((call) => isWrite(run, call))
@@ -66,6 +82,7 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
   const failed = isSuspect ? run.calls.find((call) => isUnusable(run, call)) : undefined
   const unusable = failed === undefined ? [] : requestsOf(failed)
   return {
+    named,
     calls,
     changing,
     blamed,
@@ -97,17 +114,34 @@ const typeOf = ({ message }: Traced): string => message.body.type
 const inOrder = (all: ReadonlyArray<Traced>) => all.toSorted((left, right) => left.position - right.position)
 
 export const isWrite = ({ workload: { added, rewritten, written } }: Run, { invocation }: Call): boolean =>
-  (written ?? rewritten)?.(invocation)[0] !== undefined || added?.(invocation) !== undefined
+  (written ?? rewritten)?.(invocation)[0] !== undefined || Boolean(added?.(invocation))
 
-/** The operation that wrote the value which an anomaly is about. */
-const writerOf = ({ calls, workload }: Run, { about }: Anomaly): ReadonlyArray<Call> =>
-  about === undefined
-    ? []
-    : calls
-        .filter((call) =>
-          workload.written?.(call.invocation).some(({ key, value }) => key === undefined && same(value, about))
-        )
-        .slice(-1)
+const namedIn = ({ about, finding }: Anomaly): Named => {
+  const facts: Partial<Record<"key" | "value" | "from" | "to", unknown> & Lists> = { value: about, ...finding }
+  const { from, key, reads = [], to, value, values = [] } = facts
+  const all = [value, from, to, ...values.slice(0, 2), ...reads.map(({ read }) => read)]
+  return { key, values: all.filter((each) => each !== undefined) }
+}
+
+type Lists = { values: ReadonlyArray<unknown>; reads: ReadonlyArray<{ node: string; read?: unknown }> }
+
+export const isNamed = (named: Named, { key, value }: Written): boolean =>
+  same(key, named.key) && named.values.some((each) => same(each, value))
+
+/** The first poll that asked for the offset of a missing record or an earlier one, and returned a later one. */
+const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Call | undefined => {
+  if (send === undefined || (finding?.kind !== "lost-record" && finding?.kind !== "unseen")) {
+    return undefined
+  }
+  const replyOf = (request: Traced | undefined) => Object(request && run.trace.replyTo(request)?.message.body)
+  const { offset } = replyOf(run.requestsOf(send).at(-1))
+  const passes = (request: Traced) =>
+    Object(request.message.body["offsets"])[finding.key] <= offset &&
+    replyOf(request).msgs?.[finding.key]?.at?.(-1)?.[0] > offset
+  return run.calls.find(
+    (call) => call.invocation.f === "poll" && call.completion?.type === "ok" && run.requestsOf(call).some(passes)
+  )
+}
 
 const blamedOf = (anomaly: Anomaly, calls: ReadonlyArray<Call>): ReadonlyArray<Call> => {
   const { blames } = Finding.description(anomaly)

@@ -18,10 +18,8 @@ export interface Reaction {
 export interface Reactions {
   /** By the position of an arrival, of the `init` of a restart, or of the reply to a client that ended a reaction. */
   readonly at: ReadonlyMap<number, Reaction>
-  /** Reactions to timers and disks that changed a variable or logged a line. */
+  /** Changes and log lines that follow no message: those of timers and disks, and lines of a process that came late. */
   readonly own: ReadonlyArray<Reaction>
-  /** Whether any variable was seen to change during the test. */
-  readonly hasChanges: boolean
 }
 
 /** The turns that belong together. Those of a restart last until the node has answered its setup. */
@@ -81,8 +79,7 @@ export const of = Function.memoize((run: Run): Reactions => {
     at: new Map(all.flatMap(([anchor, reaction]) => (anchor === undefined ? [] : [[anchor, reaction]]))),
     own: all.flatMap(([anchor, reaction]) =>
       anchor === undefined && reaction.time >= 0 && !isQuiet(reaction) ? reaction : []
-    ),
-    hasChanges: all.some(([, { changes, time }]) => time >= 0 && changes.length > 0)
+    )
   }
 })
 

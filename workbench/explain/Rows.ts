@@ -1,19 +1,19 @@
 /**
  * Chooses the events that explain a proof, and arranges them in rows. A small run shows all its events if they fit.
  * Any other run shows those nearest to the proof.
- *
- * Bodies of messages between nodes are only compared as a whole, so the choice does not depend on their form.
  */
-import { Function } from "effect"
 import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
 import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
+import { isException } from "../world/guests/Watch.ts"
 import { type Event, upTo } from "./Events.ts"
-import type { Run } from "./IndexedRun.ts"
-import { chainTo, type Reach } from "./Knowledge.ts"
+import { keyOf, originsOf, type Run } from "./IndexedRun.ts"
+import { chainTo } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
 import * as Stores from "./Stores.ts"
+import { lastCallBefore, openCallOf } from "./Suspects.ts"
+import type { Trail } from "./Trails.ts"
 import { fieldsOf } from "./Values.ts"
 
 /** An event, the reply that shares its row, and the later rows that are folded into it. */
@@ -25,11 +25,13 @@ export interface Row {
   readonly isLoose: boolean
 }
 
-/** What the rows have to show: the proof, how far its writes reached, and the messages of its cause. */
+/** What the rows have to show: the proof, the trails of its writes, the messages of its cause, and the `Suspects`. */
 export interface Subject {
   readonly proof: Proof
-  readonly reaches: ReadonlyArray<Reach>
+  readonly trails: ReadonlyArray<Trail>
   readonly cited: ReadonlyArray<Traced>
+  readonly suspects: ReadonlyArray<Traced>
+  readonly repeated: ReadonlyArray<Traced>
 }
 
 /** The rows, and the number of messages and faults up to the last row that they leave out. */
@@ -46,7 +48,8 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   const before = messages.filter((each) => each.position <= end && !run.isSetup(each))
   const candidates = isSmall ? withoutNoise(run, before, pinned, end, answer !== undefined) : before
 
-  const rankOf = ranking(run, subject, pinned)
+  const ways = waysOf(run, subject)
+  const rankOf = ranking(run, subject, pinned, ways)
   const wanted = candidates.filter((each) => each.position >= since && rankOf({ traced: each }) < far)
   const all = upTo(run, end, new Set([...wanted, ...wanted.flatMap((each) => replyTo(each) ?? requestOf(each) ?? [])]))
   const isInForce = ({ fault }: Event) => fault?.periods.some(({ to = Infinity }) => to >= sinceTime)
@@ -64,12 +67,12 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   const fits = (some: ReadonlyArray<Row>) => withoutIdle(some).length <= room
   const isRepeatable = (row: Row) =>
     (rank(row) > 0 || (wrong.length === 0 && isBetweenServers(row.event.traced!))) && changesIn(run, row).length === 0
-  let rows = fold(run, join(run, events), true, isRepeatable)
+  let rows = fold(run, join(run, events), isRepeatable)
   if (!isSmall || !fits(rows)) {
     rows = rows.filter((row) => rank(row) < far)
     const isIdle = (row: Row) => rank(row) > near && changesIn(run, row).length === 0
     for (const mayFold of [isIdle, (row: Row) => rank(row) > near, (row: Row) => rank(row) > 0]) {
-      rows = fits(rows) ? rows : fold(run, rows, false, mayFold)
+      rows = fits(rows) ? rows : fold(run, rows, mayFold, (row) => ways.get(row.event.traced!)?.trail)
     }
     const ranked = withoutIdle(rows).toSorted((left, right) => rank(left) - rank(right))
     const kept = new Set(ranked.filter((row, at) => rank(row) === 0 || at < room))
@@ -83,35 +86,18 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
 }
 
 /** Whether a final read is wrong and the proof names no write, so that anything in the run may be the reason. */
-const isUntraceable = ({ cited, proof: { answer, calls }, reaches }: Subject): boolean =>
-  answer !== undefined && reaches.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
+const isUntraceable = ({ cited, proof: { answer, calls, writes } }: Subject): boolean =>
+  answer !== undefined && writes.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
 
-/**
- * The messages that are always shown and never folded. If a large run has no write to follow, they include the first
- * message to the answering node that was lost, and the last messages that reached it.
- */
-const pinnedOf = (run: Run, { cited, proof, reaches }: Subject): ReadonlySet<Traced> => {
-  const { trace } = run
-  const { answer, isSmall, requests } = proof
-  const isNews = (each: Traced) =>
-    each.message.dest === answer!.message.src && each.position < answer!.position && isBetweenServers(each)
-  const news = answer === undefined || isSmall || reaches.length + cited.length > 0 ? [] : trace.messages.filter(isNews)
-  const lost = news.find((each) => trace.fateOf(each).kind === "lost")
-  const arrived = news.filter(({ receivedAt = Infinity }) => receivedAt < answer!.position).slice(-3)
-  const replies = requests.flatMap((each) => trace.replyTo(each) ?? [])
-  const missed = isSmall ? [] : Stores.missedWrites(run, proof)
+/** The messages that are always shown and never folded. */
+const pinnedOf = (run: Run, { cited, proof, repeated, suspects }: Subject): ReadonlySet<Traced> => {
+  const requests = [...proof.requests, ...suspects.slice(0, 1), ...repeated.slice(0, 1)]
+  const replies = requests.flatMap((each) => run.trace.replyTo(each) ?? [])
+  const missed = proof.isSmall ? [] : Stores.missedWrites(run, proof)
   const lastCalls = proof.wrong.flatMap((each) => lastCallBefore(run, each))
-  return new Set([...requests, ...replies, ...lastCalls, ...cited, ...missed, ...arrived, ...(lost ? [lost] : [])])
-}
-
-/** The reply that a node received just before it answered a client, with its request. The node probably acted on it. */
-const lastCallBefore = ({ journal, trace }: Run, answer: Traced): ReadonlyArray<Traced> => {
-  const last = journal
-    .slice(trace.requestOf(answer)?.receivedAt ?? answer.position, answer.position)
-    .findLast(({ event, message }) => event === "recv" && message.dest === answer.message.src)
-  const reply = last && trace.byId(last.message.id)
-  const request = reply && trace.requestOf(reply)
-  return request === undefined ? [] : [request, reply!]
+  const failed = proof.blamed.filter(({ completion }) => completion?.type !== "ok").slice(0, 1)
+  const open = failed.flatMap(run.requestsOf).flatMap((request) => openCallOf(run, request))
+  return new Set([...requests, ...replies, ...lastCalls, ...open, ...cited, ...missed, ...suspects, ...repeated])
 }
 
 const shownAt = (each: Traced): number =>
@@ -129,31 +115,9 @@ export const changesIn = (run: Run, row: Row) =>
   )
 
 /** Whether a message has no field besides its type and ids. */
-export const isBare = ({ message }: Traced): boolean => fieldsOf(message.body).length === 0
+const isBare = ({ message }: Traced): boolean => fieldsOf(message.body).length === 0
 
 const isOfLinks = ({ fault }: Event): boolean => fault?.kind === "cut" || fault?.kind === "heal"
-
-/**
- * The request of a client from which each message follows, by the id of the message. A message is taken to follow from
- * what its sender had just received. That may be wrong, so it only chooses rows, and no sentence rests on it.
- */
-const originsOf = Function.memoize(({ journal, trace }: Run): ReadonlyArray<Traced | undefined> => {
-  const origins: Array<Traced | undefined> = []
-  const latest = new Map<string, (typeof journal)[number]>()
-  for (const entry of journal) {
-    const { dest, id, src } = entry.message
-    const last = latest.get(src)
-    if (entry.event === "recv") {
-      latest.set(dest, entry)
-    } else if (isClient(src) || isClient(dest)) {
-      origins[id] = isClient(src) ? trace.byId(id) : trace.requestOf(trace.byId(id)!)
-    } else {
-      origins[id] =
-        last !== undefined && entry.timeNanos - last.timeNanos <= 20e6 ? origins[last.message.id] : undefined
-    }
-  }
-  return origins
-})
 
 /** Leaves out the final reads that the proof does not name, and requests and copies that arrive too late to matter. */
 const withoutNoise = (
@@ -183,32 +147,59 @@ const withoutNoise = (
   return messages.filter((each) => pinned.has(each) || !(isOtherFinal(each) || isSpare(each)))
 }
 
-const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${contentOf(traced)}`
-
 /** The rank of the messages on the way of a write, and of those that a request of the proof causes. */
 const near = 2
 
 /** The rank of events that are too far from the proof to be shown if there is no room for all. */
 const far = 9
 
+/** The rank of a message on the trail of a write, and the index of that trail; -1 if it only follows the trail. */
+type Ways = ReadonlyMap<Traced, { readonly rank: number; readonly trail: number }>
+
+/**
+ * The first message on each link from the writer, and the fastest ways. Of a value, also all messages to the node that
+ * answered or to a node that it never reached. Without a value, also the last messages that reached the former.
+ */
+const waysOf = ({ trace }: Run, { suspects, trails }: Subject): Ways => {
+  const ways = new Map<Traced, { rank: number; trail: number }>()
+  for (const [trail, followed] of trails.slice(-3).entries()) {
+    const add = (rank: number, all: Iterable<Traced>, own = trail) =>
+      [...all].forEach((each) => ways.set(each, { rank, trail: own }))
+    const { answer, informed, request, value } = followed
+    const [reader, carriers] = [answer.message.src, [...followed.carriers]]
+    const [hasReached, incoming] = [informed.has(reader), carriers.filter(({ message }) => message.dest === reader)]
+    if (value === undefined && suspects.length < 2) {
+      add(3, incoming.filter(({ receivedAt = Infinity }) => receivedAt < answer.position).slice(-2), -1)
+    }
+    // The next message that a link delivered after a loss shows that the sender could have tried again.
+    for (const {
+      message: { src },
+      position
+    } of value && !hasReached ? incoming.slice(-1) : []) {
+      const onLink = trace.messages.filter(({ message }) => message.src === src && message.dest === reader)
+      add(3, onLink.filter((each) => each.position > position && each.received !== undefined).slice(0, 1), -1)
+    }
+    const own = carriers.filter(({ message }) => message.src === request.message.dest)
+    add(near, new Map(own.toReversed().map((each) => [each.message.dest, each])).values())
+    add(near, value && !hasReached ? informed.values() : chainTo(followed, reader))
+    const ends = carriers.filter(({ message: { dest } }) => value && (dest === reader || !informed.has(dest)))
+    add(
+      1,
+      ends.flatMap((each) => chainTo(followed, each.message.src).concat(each))
+    )
+  }
+  return ways
+}
+
 /** How near to the proof an event is, from 0 for those that are always shown. */
-const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Traced>) => {
-  const { isSmall, requests } = proof
-  const concerned = new Set<string>(requests.map(({ message }) => message.dest))
-  const reader = proof.answer?.message.src ?? requests.at(-1)?.message.dest ?? ""
+const ranking = (run: Run, { proof: { isSmall } }: Subject, pinned: ReadonlySet<Traced>, ways: Ways) => {
+  const concerned = new Set<string>([...pinned].flatMap(({ message: { dest, src } }) => (isClient(src) ? dest : [])))
   const finalTime = run.calls.find(({ invocation }) => invocation.final)?.invocation.time ?? Infinity
-  // The fastest way to the reader, and on each link from the writer the first message that arrived and that did not.
-  const ways = new Set(
-    reaches.slice(-3).flatMap((reach) => {
-      const own = [...reach.carriers].filter(({ message }) => message.src === reach.request.message.dest)
-      const firsts = Map.groupBy(own, ({ message, received }) => `${message.dest} ${received === undefined}`)
-      return chainTo(reach, reader).concat(Array.from(firsts.values(), ([first]) => first!))
-    })
-  )
   return (event: Partial<Event>): number => {
     const { fault, node = "", reaction, traced } = event
     if (traced === undefined) {
-      return fault ? 1 : isSmall || concerned.has(node) ? 3 : far
+      const isTelling = reaction?.changes.length || reaction?.logged.some(isException)
+      return fault ? 1 : isSmall || (concerned.has(node) && isTelling) ? 3 : far
     }
     const { dest, id, src } = traced.message
     const origin = originsOf(run)[id]
@@ -218,14 +209,9 @@ const ranking = (run: Run, { proof, reaches }: Subject, pinned: ReadonlySet<Trac
     if (isSmall && (event.delay !== undefined || (event.isArrival && event.order !== traced.receivedAt))) {
       return 1
     }
-    if (
-      ways.has(traced) ||
-      (origin !== undefined && pinned.has(origin) && (concerned.has(src) || concerned.has(dest)))
-    ) {
-      return near
-    }
-    const isNews = dest === reader && reaches.some(({ carriers }) => carriers.has(traced))
-    return isNews || (isSmall && !Reactions.isQuiet(reaction)) ? 3 : isSmall ? 4 : far
+    const follows = origin !== undefined && pinned.has(origin) && (concerned.has(src) || concerned.has(dest))
+    const otherwise = follows ? near : isSmall ? (Reactions.isQuiet(reaction) ? 4 : 3) : far
+    return Math.min(ways.get(traced)?.rank ?? far, otherwise)
   }
 }
 
@@ -270,13 +256,17 @@ const join = (run: Run, events: ReadonlyArray<Event>): ReadonlyArray<Row> => {
   return rows
 }
 
-/** Folds each row into the first row like it. No fold reaches across a crash of its node. */
+/**
+ * Folds each row into the first row that is the same. With `trailOf`, it is enough that the rows are alike and on the
+ * same trail, so no other value hides under the one that is missing. No fold reaches across a crash of its node.
+ */
 const fold = (
   run: Run,
   rows: ReadonlyArray<Row>,
-  isExact: boolean,
-  mayFold: (row: Row) => boolean
+  mayFold: (row: Row) => boolean,
+  trailOf?: (row: Row) => number | undefined
 ): ReadonlyArray<Row> => {
+  const isExact = trailOf === undefined
   const groups: Array<Array<Row>> = []
   const byKey = new Map<string, Array<Row>>()
   const crashes = new Map<string, number>()
@@ -287,7 +277,7 @@ const fold = (
     }
     const key =
       fault === undefined && (isExact || mayFold(row))
-        ? `${crashes.get(node)} ${signature(run, row, isExact)}`
+        ? `${crashes.get(node)} ${trailOf?.(row)} ${signature(run, row, isExact)}`
         : undefined
     const group = key !== undefined && mayFold(row) ? byKey.get(key) : undefined
     if (group === undefined) {

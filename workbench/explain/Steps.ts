@@ -1,15 +1,16 @@
 /** Puts the rows of an explanation into words. */
-import { truncate } from "../data/DisplayText.ts"
+import { abridge } from "../data/DisplayText.ts"
 import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Crash } from "../world/disk/SimulatedDisk.ts"
+import { isException } from "../world/guests/Watch.ts"
 import type { Event } from "./Events.ts"
 import type { Change, Sent, Step } from "./Explanation.ts"
 import type { Run } from "./IndexedRun.ts"
 import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
-import { changesIn, isBare, ownEvents, type Row } from "./Rows.ts"
+import { changesIn, ownEvents, type Row } from "./Rows.ts"
 import * as Stores from "./Stores.ts"
 import { bodyText, changeOf, textOf } from "./Values.ts"
 
@@ -27,8 +28,8 @@ export const make = (
     const isOdd = (reply: Traced) =>
       isClient(reply.message.dest) &&
       ((proof.wrong.includes(reply) && remark === undefined) || proof.unusable.includes(run.trace.requestOf(reply)!))
-    const message = traced && sentOf(run, traced, isOdd(traced))
-    const answer = row.answer && sentOf(run, row.answer.traced!, isOdd(row.answer.traced!), message!.type)
+    const message = traced && sentOf(run, proof, traced, isOdd(traced))
+    const answer = row.answer && sentOf(run, proof, row.answer.traced!, isOdd(row.answer.traced!), message!.type)
     const number = traced && proof.transactions.get(run.trace.requestOf(traced) ?? traced)
     const changes = changesIn(run, row)
     const shown = changes.length > maxChanges ? changes.slice(0, maxChanges - 1) : changes
@@ -38,7 +39,6 @@ export const make = (
       ),
       ...orderNotes(rows, row),
       fault?.kind === "restart" && changes.length > 0 && startNote(rows, row),
-      isIgnored(run, row) && `no change is seen in the variables of ${node}`,
       shown.length < changes.length && `and ${changes.length - shown.length} more changes`,
       ...(fault?.kind === "crash" ? fault.nodes.flatMap((name) => diskNotes(name, crashOf(run, name, time))) : []),
       row.repeats.length > 0 && repeatNote(row),
@@ -58,13 +58,14 @@ export const make = (
       node,
       text:
         fault?.text ??
-        `${number ? `T${number}: ` : ""}${message?.text ?? "wakes up"}${answer ? `  ⇒ ${answer.text}` : ""}`,
+        `${number ? `T${number}: ` : ""}${message?.text ?? (changes.length > 0 ? "wakes up" : "logs")}${answer ? `  ⇒ ${answer.text}` : ""}`,
       ...(message && { message }),
       ...(answer && { answer }),
       ...(fault && { event: { kind: fault.kind, nodes: fault.nodes, links: fault.links } }),
       changes: shown,
       logged: events
-        .flatMap(({ node, reaction }) => reaction?.logged.map((line) => ({ node, text: truncate(line, 160) })) ?? [])
+        .flatMap(({ node, reaction }) => reaction?.logged.map((line) => ({ node, text: abridge(line, 200) })) ?? [])
+        .toSorted((left, right) => Number(isException(right.text)) - Number(isException(left.text)))
         .slice(0, maxLogged),
       notes: notes.filter((note) => note !== false),
       repeats: row.repeats.length,
@@ -91,9 +92,9 @@ export const start = ({ originNanos, watch }: Run, rows: ReadonlyArray<Row>): Re
 const crashOf = ({ disks, originNanos }: Run, node: string, time: number): Crash | undefined =>
   disks?.[node]?.find(({ timeNanos }) => Math.abs(timeNanos - originNanos - time) < 1e3)
 
-const sentOf = ({ trace }: Run, traced: Traced, isNamed: boolean, asked?: string): Sent => {
+const sentOf = ({ trace }: Run, { named }: Proof, traced: Traced, hasNames: boolean, asked?: string): Sent => {
   const { body, dest, id, src } = traced.message
-  const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, asked, isNamed)
+  const text = bodyText(body, isBetweenServers(traced) ? 80 : 120, named, asked, hasNames)
   return { id, src, dest, type: String(body.type), text, fate: trace.fateOf(traced).kind }
 }
 
@@ -165,21 +166,6 @@ const startNote = (rows: ReadonlyArray<Row>, { event: { node, order, reaction } 
     ({ event }) => event.isArrival && event.node === node && order < event.order && event.order < reaction!.position
   )
   return early >= 0 && `this includes the changes of step ${early + 1}`
-}
-
-/** Whether a node handled news from another node without changing a variable. A question need not change any. */
-const isIgnored = (run: Run, { event: { isArrival, reaction, traced }, isLoose }: Row): boolean => {
-  if (
-    !isArrival ||
-    isLoose ||
-    reaction?.changes.length !== 0 ||
-    !Reactions.of(run).hasChanges ||
-    !isBetweenServers(traced!)
-  ) {
-    return false
-  }
-  const reply = run.trace.replyTo(traced!)
-  return run.trace.requestOf(traced!) === undefined && (reply === undefined || isBare(reply))
 }
 
 const diskNotes = (node: string, crash: Crash | undefined): ReadonlyArray<string> => {

@@ -1,7 +1,7 @@
 /** Finds lost updates and stale reads in the log of the key-value stores, whose messages have a known form. */
 import { Function } from "effect"
 import { canonical, label, same } from "../data/JsonValue.ts"
-import { maxOf } from "../data/Extremes.ts"
+import { maxOf, minOf } from "../data/Extremes.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import type { Call } from "../record/History.ts"
 import { arrival, reaction } from "../record/Replies.ts"
@@ -22,7 +22,9 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   if (stale !== undefined) {
     return staleRead(stale)
   }
-  const begin = calls.every(({ invocation }) => invocation.final) ? -Infinity : calls[0]!.invocation.time
+  const begin = calls.every(({ invocation }) => invocation.final)
+    ? -Infinity
+    : minOf(calls.map(({ invocation }) => invocation.time))
   const end = maxOf(calls.map(endOf))
   const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
   const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))

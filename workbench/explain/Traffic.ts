@@ -1,7 +1,7 @@
 /** Explains excess traffic by the messages that make up most of it, and slow values by their route. */
 import { arrival } from "../record/Replies.ts"
 import { contentOf, isBetweenServers, type Trace, type Traced } from "../record/Trace.ts"
-import { type Reason, type Run, sentOf } from "./IndexedRun.ts"
+import { keyOf, type Reason, type Run, sentOf } from "./IndexedRun.ts"
 import { chainTo, reach } from "./Knowledge.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
@@ -71,7 +71,7 @@ export const commonest = ({ trace }: Run): Reason | undefined => {
   const alike = largest(Map.groupBy(own, ({ message }) => message.body.type).values())
   const arrived = new Map<string, number>()
   const repeats = own.filter((each) => {
-    const key = `${each.message.src} ${each.message.dest} ${contentOf(each)}`
+    const key = keyOf(each)
     const since = arrived.get(key) ?? Infinity
     arrived.set(key, Math.min(since, arrival(each)))
     return since <= each.sent
@@ -95,7 +95,7 @@ export const slowRoute = (run: Run): Reason | undefined => {
   const isEverywhere = (informed: ReadonlyMap<string, unknown>) => nodes.every((node) => informed.has(node))
   const routes = writes.slice(writes.length / 2, writes.length / 2 + sampleSize).flatMap((write) => {
     const request = requestsOf(write).find(({ received }) => received !== undefined)
-    const reached = request && reach(run, request, journal.length, isEverywhere)
+    const reached = request && reach(run, request, journal.length, { isDone: isEverywhere })
     const hops = reached && isEverywhere(reached.informed) ? chainTo(reached, [...reached.informed.keys()].at(-1)!) : []
     const { value } = workload.written!(write.invocation)[0]!
     return hops.length === 0 ? [] : { value, request: request!, hops, took: arrival(hops.at(-1)!) - arrival(request!) }

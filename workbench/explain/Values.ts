@@ -1,34 +1,45 @@
 /** Formats variables and message bodies as short texts, and finds what has changed in a variable. */
 import { Predicate } from "effect"
 import type { Body } from "../../src/protocol/Message.ts"
-import { truncate } from "../data/DisplayText.ts"
+import { abridge, truncate } from "../data/DisplayText.ts"
 import { isExactNumber } from "../data/ExactNumber.ts"
+import { unseen } from "../world/guests/Watch.ts"
 import type { Change } from "./Explanation.ts"
+import type { Named } from "./Proof.ts"
 
-/** A value as JavaScript would write it. A list or an object shows at most `room` items, from both ends. */
-export const textOf = (value: unknown, room: number = Infinity): string => {
+/** A value as JavaScript would write it. A list or an object shows about `room` items: the `named` ones, and both ends. */
+export const textOf = (value: unknown, room: number = Infinity, named: Named = { values: [] }): string => {
   if (isList(value)) {
-    const items = some([...value], room, (item) => textOf(item, room))
+    const isNamed = (item: unknown) => {
+      const parts = isRecord(item) ? Object.values(item) : [item].flat()
+      return parts.some((part) => named.values.includes(part))
+    }
+    const items = some([...value], room, isNamed, (item) => textOf(item, room, named))
     return value instanceof Set ? `{${items}}` : `[${items}]`
   }
   if (isRecord(value)) {
-    return `{${some(Object.entries(value), room, ([name, field]) => `${name}: ${textOf(field, room)}`)}}`
+    const isNamed = ([name]: [string, unknown]) => name === String(named.key)
+    const print = (entry: [string, unknown]) =>
+      `${entry[0]}: ${textOf(entry[1], room, isNamed(entry) || !/^\d+$/.test(entry[0]) ? named : undefined)}`
+    return `{${some(Object.entries(value), room, isNamed, print)}}`
   }
-  return Predicate.isString(value) || isExactNumber(value) ? JSON.stringify(value) : String(value)
+  return (Predicate.isString(value) && value !== unseen) || isExactNumber(value) ? JSON.stringify(value) : String(value)
 }
 
 /** A body without its ids. The usual reply to a request of type `asked` needs no type, and a single field no name. */
-export const bodyText = (body: Body, length: number, asked?: string, isNamed = false): string =>
-  fitted(length, (room) => {
-    if (body.type === "error") {
-      return `error ${textOf(body["code"])} ${textOf(body["text"] ?? "")}`
-    }
-    const fields = fieldsOf(body)
+export const bodyText = (body: Body, length: number, named: Named, asked?: string, hasNames = false): string => {
+  if (body.type === "error") {
+    return `error ${textOf(body["code"])} ${abridge(textOf(body["text"] ?? ""), 400)}`
+  }
+  const fields = fieldsOf(body)
+  const print = (room: number) => {
     const texts = fields.map(
-      ([name, field]) => `${isNamed || fields.length > 1 ? `${name}=` : ""}${textOf(field, room)}`
+      ([name, field]) => `${hasNames || fields.length > 1 ? `${name}=` : ""}${textOf(field, room, named)}`
     )
     return body.type === `${asked}_ok` ? texts.join(" ") || "ok" : [body.type, ...texts].join(" ")
-  })
+  }
+  return fitted(length, print, named.values.length > 0 ? 2 * length : length)
+}
 
 /** The fields of a body, without its type and ids. */
 export const fieldsOf = ({ in_reply_to: _answered, msg_id: _id, type: _type, ...rest }: Body) => Object.entries(rest)
@@ -78,17 +89,25 @@ export const entryOf = (name: string, key: string): string =>
     : `${name}[${/^-?\d+$|^".*"$/.test(key) ? key : JSON.stringify(key)}]`
 
 /** Prints with ever fewer items of lists and objects, until the text has at most this length. */
-const fitted = (length: number, print: (room: number) => string): string =>
+const fitted = (length: number, print: (room: number) => string, limit = length): string =>
   truncate(
     [8, 4, 2].reduce((text, room) => (text.length <= length ? text : print(room)), print(Infinity)),
-    length
+    limit
   )
 
-const some = <A>(all: ReadonlyArray<A>, room: number, print: (item: A) => string): string =>
-  (all.length <= room + 1
-    ? all.map(print)
-    : [...all.slice(0, room / 2).map(print), `…${all.length - room} more`, ...all.slice(-room / 2).map(print)]
-  ).join(", ")
+const some = <A>(all: ReadonlyArray<A>, room: number, isNamed: (item: A) => boolean, print: (item: A) => string) => {
+  const places = [...all.keys()]
+  const ends = all.length <= room + 1 ? places : [...places.slice(0, room / 2), ...places.slice(-room / 2)]
+  const kept = [...new Set([...ends, ...places.filter((at) => isNamed(all[at]!)).slice(0, 3)])].toSorted(
+    (a, b) => a - b
+  )
+  return kept
+    .map((at, index) => {
+      const gap = at - (kept[index - 1] ?? -1) - 1
+      return `${gap > 0 ? `…${gap} more, ` : ""}${print(all[at]!)}`
+    })
+    .join(", ")
+}
 
 const without = (all: Iterable<unknown>, others: Iterable<unknown>): ReadonlyArray<unknown> => {
   const left = Map.groupBy(others, (item) => textOf(item))

@@ -3,6 +3,7 @@ import * as Evidence from "../explain/Evidence.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import { isClientOperation, nodeName } from "../record/History.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
+import { isException } from "../world/guests/Watch.ts"
 import type { TestOptions } from "./TestOptions.ts"
 import type { TestRecord } from "./TestProgram.ts"
 import { judgeBy, type Options, type TestResult } from "./TestResult.ts"
@@ -35,7 +36,8 @@ export const withEvidence = (
       .find(({ error }) => /timeout/.test(JSON.stringify(error ?? "")))
     const node = timedOut && nodeName(timedOut, options)
     const lines = lastError(logs.get(node ?? "") ?? [])
-    if (lines.length === 0 || evidence.finding === undefined || evidence.faults !== undefined) {
+    // During a fault, a correct node may log errors too.
+    if (!lines[0] || evidence.finding === undefined || (evidence.faults !== undefined && !isException(lines[0]))) {
       return evidence
     }
     logs.delete(node!)
@@ -55,9 +57,15 @@ export const withEvidence = (
   }
 }
 
-/** The lines around the last error of a log. Many libraries also log every message, and these lines are left out. */
+/**
+ * The last error of a log, and then the nearest frames of its stack trace, which Python prints before the error. Many
+ * libraries also log every message, and these lines are left out.
+ */
 const lastError = (log: ReadonlyArray<string>): ReadonlyArray<string> => {
   const lines = log.filter((line) => !line.includes('"type":'))
-  const at = lines.findLastIndex((line) => /error|exception|panic|fail/i.test(line) && !/^\s/.test(line))
-  return at === -1 ? [] : lines.slice(0, at + 4).slice(-10)
+  const named = lines.findLastIndex(isException)
+  const at = named >= 0 ? named : lines.findLastIndex((line) => /^(?!\s).*(error|exception|panic|fail)/i.test(line))
+  const before = lines.slice(lines.slice(0, at).findLastIndex((line) => line.startsWith("Traceback")) + 1, at)
+  const frames = before.filter((line) => line.startsWith('  File "')).slice(-8)
+  return at === -1 ? [] : [lines[at]!, ...(frames.length > 0 ? frames : lines.slice(at + 1, at + 4))]
 }

@@ -224,6 +224,6 @@ const inWords = (outcome: RunOutcome): string => {
     ...outcome.limits.flatMap(({ id, limit, measured, ok }) =>
       ok ? [] : [`${id} is ${measured}, expected below ${limit}`]
     ),
-    ...problemsOf(outcome).map((problem) => `${EvidenceText.headline(problem)}${EvidenceText.background(problem)}`)
+    ...problemsOf(outcome).map(EvidenceText.headline)
   ].join("\n")
 }

@@ -3,7 +3,7 @@
  * kind. Times are nanoseconds of the history's time, and values of stores are JSON text.
  */
 import type { Body } from "../../../src/protocol/Message.ts"
-import { truncate } from "../../data/DisplayText.ts"
+import { abridge, truncate } from "../../data/DisplayText.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import { list } from "../../data/list.ts"
 import { seconds } from "./Description.ts"
@@ -49,17 +49,19 @@ const causes = {
     `${node} refused ${f} ${JSON.stringify(value)} after its client had given up` +
     `${others > 0 ? `, as nodes did with ${others} other operations` : ""}. A refused operation must never take place`,
   "failed-handler": ({ body, dest, error, src }: Sent & { error: string }) =>
-    `${dest} answered ${quote(body)} from ${src} with an error: ${brief(error)}`,
+    `${dest} answered ${quote(body)} from ${src} with an error: ${abridge(error, 400)}`,
   "silent-node": (facts: Silence) =>
     `${facts.dest} has answered nothing since ${facts.since === null ? "the test began" : seconds(facts.since)}` +
     { always: "", later: ", when no fault was in force", none: ", with no fault in force" }[facts.faults] +
     `. The first of ${facts.open} requests that it left open is ${quote(facts.body)} from ${facts.src}` +
     (facts.next ? `. It had sent nothing since it received ${quote(facts.next.body)} from ${facts.next.src}` : ""),
-  "repeated-message": ({ asked, body, dest, isOneLink, of, returned, senders, share, src }: Repetition) =>
+  "repeated-message": ({ asked, body, dest, isOneLink, of, returned, senders, share, src }: Repetition) => [
     `${share} % of the last ${of} messages between servers were the same: ` +
-    `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
-    (asked ? `, one of them in reply to ${quote(asked)}` : "") +
-    (returned ? `. ${returned.src} ${response(returned.body, body)}, and ${returned.dest} sent it again` : ""),
+      `${isOneLink ? `${src} sent ${dest === src ? "itself" : dest}` : `${list(senders)} sent`} ${quote(body)}` +
+      (asked ? `, one of them in reply to ${quote(asked)}` : "") +
+      (returned ? `. ${returned.src} ${response(returned.body, body)}, and ${returned.dest} sent it again` : ""),
+    "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
+  ],
   "repeated-in-vain": ({ body, count, dest, fault, src }: Sent & { count: number; fault: string }) => [
     `${src} sent ${dest} ${quote(body)} at least ${count} times, and none of these arrived: ${fault}`,
     "How long does a node wait before it repeats a message to a node that it cannot reach?",
@@ -68,7 +70,7 @@ const causes = {
   "distinct-messages": ({ body, dest, src }: Sent) =>
     `Hardly any of them repeat; the last that arrived was ${quote(body)} from ${src} to ${dest}`,
   "common-messages": (facts: Sent & Record<"share" | "replies" | "repeated", number>) => [
-    `${facts.share} % are of the type ${facts.body.type}, such as ${quote(facts.body)} from ${facts.src} to ${facts.dest}` +
+    `Of the messages between servers, ${facts.share} % are of the type ${facts.body.type}, such as ${quote(facts.body)} from ${facts.src} to ${facts.dest}` +
       (facts.replies > 0 ? `. ${facts.replies} % are replies` : "") +
       (facts.repeated > 0 ? `. ${facts.repeated} % repeat a message that had already arrived` : ""),
     facts.repeated >= 25

@@ -1,14 +1,12 @@
 /** Anomalies of counters. */
 import type { IntegerRanges } from "../../data/IntegerRanges.ts"
 import { canonical } from "../../data/JsonValue.ts"
-import type { Descriptions } from "./Description.ts"
+import { type Descriptions, spreading } from "./Description.ts"
 
 type Total = { node: string; returned: unknown }
 
 const ranges = ({ expected }: { expected: IntegerRanges }): string =>
   expected.map(([lower, upper]) => (lower === upper ? `${lower}` : `${lower} to ${upper}`)).join(" or ")
-
-const questions = ["Where do the additions come together? Can one be left out there, replace another, or count twice?"]
 
 export const counter = {
   "final-read-unacceptable": {
@@ -17,7 +15,11 @@ export const counter = {
     sentence: (facts: Total & { expected: IntegerRanges }) =>
       `The final read of ${facts.node} returned ${canonical(facts.returned)}, expected ${ranges(facts)}`,
     remark: (facts: { expected: IntegerRanges }) => `Expected ${ranges(facts)}.`,
-    questions
+    questions: {
+      ...spreading,
+      shortfall: ["Where on its way to the node that answered can an addition be dropped or overwritten?"],
+      surplus: ["Which message or retry can make an addition count twice?"]
+    }
   },
   "impossible-read": {
     headline: "No additions make that total.",
@@ -29,8 +31,7 @@ export const counter = {
     headline: "The total went back.",
     meaning: "A node returned less than before, though the counter only grows and the node did not restart.",
     sentence: ({ before, node, returned }: Total & { before: number }) =>
-      `${node} returned ${returned} after it had returned ${before}, though nothing was subtracted`,
-    questions: ["Can a node answer from an older total than the one that it has returned before?"]
+      `${node} returned ${returned} after it had returned ${before}, though nothing was subtracted`
   },
   "totals-disagree": {
     name: "final-reads-disagree",
@@ -38,7 +39,6 @@ export const counter = {
     meaning: "Final reads returned different totals, each of which was still read after the other.",
     sentence: ({ reads }: { reads: ReadonlyArray<Total> }) =>
       `The final reads disagree: ${reads.map(({ node, returned }) => `${node} says ${canonical(returned)}`).join(", ")}`,
-    questions,
     blames: "all"
   }
 } satisfies Descriptions

@@ -1,6 +1,6 @@
 /** Anomalies of append-only logs. Offsets are decimal strings, because they may exceed 2^53. */
 import { canonical, kind } from "../../data/JsonValue.ts"
-import { type Citations, type Descriptions } from "./Description.ts"
+import { type Citations, type Descriptions, spreading } from "./Description.ts"
 import { list } from "../../data/list.ts"
 
 type Log = { key: string }
@@ -26,13 +26,19 @@ const some = ({ values }: Records): string =>
 const polled = (facts: OneRecord & Client, { by }: Citations): string =>
   `A poll${by(facts.process)} returned ${canonical(facts.value)} from ${log(facts)}`
 
+const repeated = ["What does a node do when a message with a record is repeated? Does it append the record again?"]
+
+const rewound = ["A client polls from offset 5. Which offset does the first record of the reply have?"]
+
 const skip = {
   headline: "A record was passed over.",
   remark: ({ offsets }: Skip) => `It skips offset ${list(offsets)}.`,
-  questions: [
-    "Did the node leave the skipped record out, or did it get that record only after a later one?",
-    "Clients continue after the last offset that they got. So a poll may return a record only if the node has all records before it."
-  ]
+  questions: {
+    ordered: [
+      "Did the node leave the skipped record out, or did it get that record only after a later one?",
+      "Clients continue after the last offset that they got. So a poll may return a record only if the node has all records before it."
+    ]
+  }
 }
 
 /** Maelstrom also reports a skip if a record has several offsets, though the client may have missed nothing. */
@@ -42,7 +48,7 @@ const skipWithin = (f: string) => ({
   headline: (facts: SkipWithin) => (facts.hasSeveralOffsets ? "One record, several offsets." : skip.headline),
   remark: (facts: SkipWithin) =>
     facts.hasSeveralOffsets ? `${canonical(facts.to)} has several offsets.` : skip.remark(facts),
-  questions: skip.questions,
+  questions: { repeated, ...skip.questions },
   meaning: `The records of one ${f} leave out a record of the log.`,
   sentence: (facts: SkipWithin, { by }: Citations) =>
     `One ${f}${by(facts.process)} went from record ${canonical(facts.from)} straight to record ${canonical(facts.to)} of ` +
@@ -55,7 +61,7 @@ const backWithin = (f: string) => ({
   headline: ({ isRepeated }: { isRepeated: boolean }) =>
     isRepeated ? "A record appears twice." : "The order has changed.",
   meaning: `The records of one ${f} are not in the order of the log.`,
-  questions: ["Does every record get into a log once, and at the offset that its send returned?"],
+  questions: { repeated },
   sentence: (facts: Step & { isRepeated: boolean }, { by }: Citations) =>
     `One ${f}${by(facts.process)} ` +
     (facts.isRepeated
@@ -68,10 +74,12 @@ const ofCommits = ["commit_offsets", "list_committed_offsets"]
 const lostCommit = {
   headline: "A commit is forgotten.",
   remark: ({ committed }: Commit) => `Offset ${committed} was committed.`,
-  questions: [
-    "Does the node that is asked later know the offset that a client committed, even if a lower one was committed since?",
-    "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
-  ],
+  questions: {
+    always: [
+      "Does the node that is asked later know the offset that a client committed, even if a lower one was committed since?",
+      "Keep the greatest offset of each log in one place that every read asks, such as one node or lin-kv."
+    ]
+  },
   calls: ofCommits
 }
 
@@ -81,11 +89,13 @@ export const logs = {
     meaning: "One offset of a log holds different records.",
     sentence: (facts: Records & { offset: string }) =>
       `Offset ${facts.offset} of ${log(facts)} was given to several records: ${some(facts)}`,
-    questions: [
-      "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
-      "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
-    ],
-    isOfCluster: true,
+    questions: {
+      rewound,
+      apart: [
+        "Which node assigns the offsets of a log? Could two nodes, or two requests at one node, assign the same one?",
+        "Let one node assign all offsets of a log, or take each from a store with compare-and-set."
+      ]
+    },
     // Once two sends have got the same offset, no poll of that log can be right.
     leads: (proof) => proof.every(({ f }) => f === "send"),
     blames: "all"
@@ -96,7 +106,7 @@ export const logs = {
     sentence: (facts: OneRecord & { offsets: ReadonlyArray<string>; sent?: string | undefined }) =>
       `Record ${canonical(facts.value)} of ${log(facts)} has the offsets ${facts.offsets.join(", ")}` +
       (facts.sent === undefined ? "" : `: its send returned ${facts.sent}`),
-    questions: ["A client polls from offset 5. Which offset does the first record of the reply have?"],
+    questions: { repeated, rewound },
     blames: "all"
   },
   "int-poll-skip": skipWithin("poll"),
@@ -124,7 +134,8 @@ export const logs = {
     headline: "A log was read twice.",
     meaning: "A poll returns records that the client's previous poll had returned.",
     sentence: (facts: Step, { by }) =>
-      `After a poll of ${log(facts)} up to ${canonical(facts.from)} the next${by(facts.process)} began with ${canonical(facts.to)}`
+      `After a poll of ${log(facts)} up to ${canonical(facts.from)} the next${by(facts.process)} began with ${canonical(facts.to)}`,
+    questions: { rewound }
   },
   "rewound-poll": {
     name: "nonmonotonic-poll",
@@ -156,14 +167,16 @@ export const logs = {
       (facts.alike === undefined
         ? ""
         : `; ${canonical(facts.alike)} was sent: ${kind(facts.value)} for ${kind(facts.alike)}`),
-    questions: ["A client polls one log. Does the reply contain records of another log?"]
+    questions: { misplaced: ["A client polls one log. Does the reply contain records of another log?"] }
   },
   "aborted-record": {
     name: "G1a",
     headline: "That was never written.",
     meaning: "A poll returned a record whose send had failed.",
     sentence: (facts: OneRecord & Client, cite) => `${polled(facts, cite)}, whose send failed`,
-    questions: ["A client was told that its send failed. Can the node append a record and still answer with an error?"]
+    questions: {
+      always: ["A client was told that its send failed. Can the node append a record and still answer with an error?"]
+    }
   },
   "future-record": {
     name: "G1c-realtime",
@@ -183,7 +196,7 @@ export const logs = {
     meaning: "A record was acknowledged and never polled, though later records of its log were.",
     sentence: (facts: OneRecord) =>
       `Record ${canonical(facts.value)} was sent to ${log(facts)} and never polled, though later records of that log were`,
-    questions: ["Can an offset be assigned again after it was acknowledged?"]
+    questions: { ordered: skip.questions.ordered }
   },
   unseen: {
     headline: "A record was never seen.",
@@ -191,7 +204,6 @@ export const logs = {
       "A record was acknowledged, and no successful poll returned it. A poll fails if the commit after it fails.",
     sentence: (facts: OneRecord) =>
       `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no successful poll contains it`,
-    questions: ["A client polls from an offset. Does the reply contain all records from that offset on?"],
     blames: "none"
   },
   "hidden-records": {
@@ -200,7 +212,10 @@ export const logs = {
     sentence: (facts: Records & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
       `the beginning until it got nothing${at(facts.entry)}`,
-    questions: ["Where does a node look for the records of a log, and do all records get there?"]
+    questions: {
+      lost: spreading.lost!,
+      unaware: ["Where does a node look for the records of a log, and do all records get there?"]
+    }
   },
   "phantom-commit": {
     headline: "No client committed that.",

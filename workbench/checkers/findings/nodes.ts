@@ -49,18 +49,19 @@ export const nodes = {
       `${facts.count} of ${facts.of} operations did not succeed, where ` +
       (facts.goal === "total" ? "all should" : `a fraction of ${facts.goal} should`) +
       (facts.hasCrashes ? ". Requests fail while their node is down: --availability 0 accepts that" : ""),
-    questions: [
-      "What does a node wait for before it answers, and could it answer without that?",
-      "A node that needs a majority, or a store, fails while it cannot reach them. Where the task allows it, answer first and replicate later."
-    ],
-    isOfCluster: true
+    questions: {
+      cutOff: [
+        "What does a node wait for before it answers, and could it answer without that?",
+        "A node that needs a majority, or a store, fails while it cannot reach them. Where the task allows it, answer first and replicate later."
+      ]
+    }
   },
   "malformed-reply": {
     headline: "The client cannot read the answer.",
     meaning: "A reply lacks a field, or a field has the wrong type. Maelstrom counts the outcome as unknown.",
     sentence: ({ f, node, problem }: { node: string; f: string; problem?: string | undefined }) =>
       `A reply of ${node} to ${f} is malformed${colon(problem)}`,
-    questions: ["How does the answer differ from the example of that request?"],
+    questions: { always: ["How does the answer differ from the example of that request?"] },
     isRoot: true
   },
   refused: {
@@ -98,9 +99,6 @@ export const nodes = {
     meaning: "The nodes sent far more messages within a second than any correct design needs. The test is stopped.",
     sentence: ({ count }: { count: number }) =>
       `The nodes sent ${count} messages within a second, and the test was stopped`,
-    questions: [
-      "What does a node do with the answer, or with a message that it has had before? It must not send the same again at once."
-    ],
     blames: "none"
   },
   "circulating-message": {
@@ -127,9 +125,11 @@ export const nodes = {
     meaning: "A node ended or broke the protocol after the test had crashed and restarted it. The test is stopped.",
     sentence: ({ node, problem }: { node: string; problem: string }) =>
       `${node} ${problem}. The test had crashed and restarted it`,
-    questions: [
-      "What does the node find on its disk after a crash? The last write may be missing, or have only its beginning."
-    ]
+    questions: {
+      always: [
+        "What does the node find on its disk after a crash? The last write may be missing, or have only its beginning."
+      ]
+    }
   },
   "wrong-echo": {
     headline: "That was another word.",
@@ -141,13 +141,12 @@ export const nodes = {
         : "echo" in facts.reply
           ? canonical(facts.reply.echo)
           : "no echo"),
-    questions: ["The request has a field “echo”. Where does the answer take its text from?"]
+    questions: { always: ["The request has a field “echo”. Where does the answer take its text from?"] }
   },
   unanswered: {
     headline: "A request was never answered.",
     meaning: "An echo had no reply.",
-    sentence: (facts: EchoRequest) => `${echoRequest(facts)} was never answered`,
-    questions: ["Is there a case in which the handler waits for ever?"]
+    sentence: (facts: EchoRequest) => `${echoRequest(facts)} was never answered`
   },
   "error-reply": {
     headline: "A request failed.",
@@ -161,11 +160,15 @@ export const nodes = {
     meaning: "The cluster returned the same id more than once.",
     sentence: ({ count, nodes, value }: { value: unknown; count: number; nodes: ReadonlyArray<string> }) =>
       `The id ${canonical(value)} was given out ${count} times; it came from ${nodes.join(", ")}`,
-    questions: [
-      "What makes an id different from those of the other nodes, and from those that the same node gave out before?",
-      "Put the name of the node in front of a number that it never uses twice, and remember after a restart where it was."
-    ],
-    isOfCluster: true,
+    questions: {
+      rounded: [
+        "The id is above 2^53. Was it rounded on its way out, as Reply of Maelstrom's Go library rounds numbers? A string keeps every digit."
+      ],
+      always: [
+        "What makes an id different from those of the other nodes, and from those that the same node gave out before?",
+        "Put the name of the node in front of a number that it never uses twice, and remember after a restart where it was."
+      ]
+    },
     blames: "all"
   },
   "null-id": {

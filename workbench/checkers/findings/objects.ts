@@ -56,11 +56,12 @@ const nonlinearizable = {
   name: "nonlinearizable",
   headline: "One answer fits nowhere.",
   meaning: "No order of the operations agrees with real time and explains every result.",
-  questions: [
-    "Could the answer be older than a write that was acknowledged before the request?",
-    "Let one node answer all requests for a key, or let a majority confirm each answer."
-  ],
-  isOfCluster: true
+  questions: {
+    unaware: [
+      "Could the answer be older than a write that was acknowledged before the request?",
+      "Let one node answer all requests for a key, or let a majority confirm each answer."
+    ]
+  }
 }
 
 const undecided = {

@@ -1,6 +1,6 @@
 /** Anomalies of growing sets. */
 import { canonical, kind } from "../../data/JsonValue.ts"
-import type { Descriptions } from "./Description.ts"
+import { type Descriptions, spreading } from "./Description.ts"
 
 type Read = { node: string; value: unknown }
 
@@ -10,6 +10,11 @@ type Read = { node: string; value: unknown }
  * - `alike`: an element of that read which differs from the value only in its JSON type.
  */
 type Lost = Read & { known: number; wasAcknowledged: boolean; began: number; alike: unknown }
+
+const questions = {
+  ...spreading,
+  arrived: ["What does the handler do with the value when it arrives, and can anything remove it later?"]
+}
 
 export const sets = {
   lost: {
@@ -21,7 +26,8 @@ export const sets = {
       (alike === undefined
         ? "does not contain it"
         : `has ${canonical(alike)} for it: ${kind(alike)} for ${kind(value)}`),
-    remark: ({ value }: Lost) => `${canonical(value)} is missing.`
+    remark: ({ value }: Lost) => `${canonical(value)} is missing.`,
+    questions
   },
   "never-read": {
     headline: "Nothing was tested.",
@@ -33,13 +39,13 @@ export const sets = {
     headline: "One number, twice.",
     meaning: "One read contains a value twice.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)} more than once`,
-    questions: ["Does the node add a value that it has already?"]
+    questions: { always: ["Does the node add a value that it has already?"] }
   },
   phantom: {
     headline: "No client sent that.",
     meaning: "A read contains a value that no client had sent by then.",
     sentence: ({ node, value }: Read) => `A read of ${node} holds ${canonical(value)}, which no client had sent`,
-    questions: ["What does the node add to the list besides the values of clients?"],
+    questions: { always: ["What does the node add to the list besides the values of clients?"] },
     isRoot: true
   },
   "wrong-type": {
@@ -47,7 +53,7 @@ export const sets = {
     meaning: "A read contains a value in another JSON type than it was sent in, such as a string for a number.",
     sentence: ({ node, sent, value }: Read & { sent: unknown }) =>
       `A read of ${node} holds ${canonical(value)}, which was sent as ${canonical(sent)}: ${kind(value)} for ${kind(sent)}`,
-    questions: ["Where does a number become a text? The keys of an object are always texts."],
+    questions: { always: ["Where does a number become a text? The keys of an object are always texts."] },
     isRoot: true
   },
   forgotten: {
@@ -63,6 +69,7 @@ export const sets = {
     meaning: "The final read of one node lacks a value that was known before, and that another node's final read has.",
     sentence: ({ holder, node, value }: Read & { holder: string; entry: number }) =>
       `The final read of ${node} lacks ${canonical(value)}, which the final read of ${holder} holds`,
-    remark: ({ value }: Read) => `${canonical(value)} is missing.`
+    remark: ({ value }: Read) => `${canonical(value)} is missing.`,
+    questions
   }
 } satisfies Descriptions

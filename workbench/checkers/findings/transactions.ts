@@ -1,6 +1,6 @@
 /** Anomalies of transactions over registers or lists. In their facts, transaction 1 is shown as T1. */
 import { canonical, label } from "../../data/JsonValue.ts"
-import type { Citations, Common, Descriptions } from "./Description.ts"
+import { type Citations, type Common, type Descriptions, spreading } from "./Description.ts"
 
 /** A value of a register, or the last element of a list. It is null before the first write. */
 export type Version = { over: "registers" | "lists"; key: unknown; value: unknown }
@@ -77,8 +77,7 @@ const convergence = [
 
 const contradiction = {
   headline: "Both cannot be right.",
-  questions: oneOrder,
-  isOfCluster: true,
+  questions: { apart: oneOrder },
   blames: "all"
 } as const
 
@@ -89,7 +88,7 @@ const cycle = (meaning: string) => ({
     `${cast}${steps.map(dependency).join("; ")}; so ${steps.length === 1 ? "it" : "each of them"} would have to come before itself`
 })
 
-const dirtyWrite = { headline: "Two writes, out of order.", questions: atomicWrites }
+const dirtyWrite = { headline: "Two writes, out of order.", questions: { always: atomicWrites } }
 
 const changed = (meaning: string) => ({
   headline: "The reply changes the request.",
@@ -99,14 +98,18 @@ const changed = (meaning: string) => ({
     `${T(1)} was asked for as ${canonical(asked)} and came back as ${canonical(answered)}`
 })
 
-const lostWrite = { name: "lost-write", headline: "A write is gone.", questions: convergence, isOfCluster: true }
+const lostWrite = {
+  name: "lost-write",
+  headline: "A write is gone.",
+  questions: { ...spreading, arrived: convergence }
+}
 
 export const transactions = {
   G0: { ...cycle("Dirty write: two transactions write the same two keys, and each wins one."), ...dirtyWrite },
   G1c: {
     ...cycle("Circular information flow: each of two transactions read what the other wrote."),
     headline: "Each came before the other.",
-    questions: atomicWrites
+    questions: { always: atomicWrites }
   },
   "G-single-item": cycle("Read skew: a transaction saw one write of another, and missed a second one."),
   "G-nonadjacent-item": cycle("Long fork: two readers saw two writes in opposite order."),
@@ -150,10 +153,12 @@ export const transactions = {
     meaning: "Aborted read: a transaction read a write of one that was aborted.",
     sentence: (facts: Version, { T }) =>
       `${T(1)} ${wrote(facts)} and was aborted, but ${T(2)} read this ${facts.over === "lists" ? "element" : "value"}`,
-    questions: [
-      "A client was told that the write failed, and another one read it. Does a node apply a write before it is sure that it will succeed?",
-      "Collect the writes of a transaction, and apply them once it can no longer fail."
-    ]
+    questions: {
+      always: [
+        "A client was told that the write failed, and another one read it. Does a node apply a write before it is sure that it will succeed?",
+        "Collect the writes of a transaction, and apply them once it can no longer fail."
+      ]
+    }
   },
   G1b: {
     headline: "Read before it was done.",
@@ -164,10 +169,12 @@ export const transactions = {
         ? `${T(1)} was asked to write ${state(facts)} and then to change it, and its answer does not have both writes`
         : `${T(1)} ${wrote(facts)} and then ${replaced(facts)} ${label(facts.last)}`) +
       `, but ${facts.isOwn ? "it" : T(2)} read ${facts.over === "lists" ? "an intermediate state of the list" : "the intermediate value"}`,
-    questions: [
-      "A transaction wrote a key twice, and a client read the first value. How could only the last one ever appear?",
-      "Collect the writes of a transaction, and apply them in one step at its end, on other nodes as well."
-    ]
+    questions: {
+      always: [
+        "A transaction wrote a key twice, and a client read the first value. How could only the last one ever appear?",
+        "Collect the writes of a transaction, and apply them in one step at its end, on other nodes as well."
+      ]
+    }
   },
   internal: {
     headline: "A transaction contradicts itself.",
@@ -176,7 +183,7 @@ export const transactions = {
     sentence: (facts: Read & { before: unknown }, { T }) =>
       `${T(1)} ${facts.before === undefined ? wrote(facts) : `read key ${label(facts.key)} = ${content({ ...facts, read: facts.before })}`}` +
       `, but then read ${content(facts)} there`,
-    questions: ["Where does a read find the value that was written just before it?"]
+    questions: { always: ["Where does a read find the value that was written just before it?"] }
   },
   "lost-update": {
     ...contradiction,
@@ -246,7 +253,7 @@ export const transactions = {
             `but read ${state(miss)} and not its ${label(miss.written)}`
         )
         .join("; ")}`,
-    questions: atomicWrites
+    questions: { always: atomicWrites }
   },
   "broken-session": {
     ...contradiction,
@@ -277,8 +284,7 @@ export const transactions = {
     ) =>
       `The final reads disagree on ${facts.count} of ${facts.of} keys: of key ${label(facts.key)}, ` +
       facts.reads.map(({ node, read }) => `${node} says ${content({ ...facts, read })}`).join(", "),
-    questions: convergence,
-    isOfCluster: true,
+    questions: { ...spreading, arrived: convergence },
     blames: "all"
   },
   "unheard-writes": {
@@ -286,7 +292,8 @@ export const transactions = {
     meaning: "A node that disagrees in the end has never returned a write that another node acknowledged.",
     sentence: (facts: Read & { node: string; origin: string }, { T }) =>
       `No read at ${facts.node} ever showed what another node wrote: ${T(1)} wrote ${state(facts)} at ${facts.origin}, ` +
-      `and in the end ${T(2)} read ${content(facts)} at ${facts.node}`
+      `and in the end ${T(2)} read ${content(facts)} at ${facts.node}`,
+    questions: spreading
   },
   "unread-write": {
     ...lostWrite,
@@ -328,6 +335,6 @@ export const transactions = {
     isUntested: true,
     meaning: "No transaction read or replaced a write of another. The verdict is unknown.",
     sentence: () => "No transaction that succeeded depends on any other, so nothing was tested",
-    questions: ["Did enough transactions succeed? If so, would a longer test or fewer keys let them meet?"]
+    questions: { always: ["Did enough transactions succeed? If so, would a longer test or fewer keys let them meet?"] }
   }
 } satisfies Descriptions

@@ -165,7 +165,7 @@ const describe = (outcome: RunOutcome, command: string): string => {
     line,
     ...problemsOf(outcome).map((problem) => {
       const times = problem.count > 1 ? ` (${problem.count} times)` : ""
-      return `  ${problem.name}${times}: ${EvidenceText.sentence(problem)}${EvidenceText.background(problem)}`
+      return `  ${problem.name}${times}: ${EvidenceText.sentence(problem)}`
     }),
     ...(outcome.stored === undefined ? [] : [`  all of it: ${outcome.stored}`]),
     again

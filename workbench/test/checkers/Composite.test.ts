@@ -266,6 +266,14 @@ describe("Exceptions", () => {
   it.each([
     ["indeterminate: Malformed RPC response. The node sent…", "A reply of n1 to add is malformed."],
     [
+      "indeterminate: Malformed RPC response. Maelstrom sent node n1 the following request:\n\n{:delta 1}\n\nThis is malformed because:\n\n{:value missing-required-key,\n :sum disallowed-key}\n\nSee doc/protocol.md for more guidance.",
+      "A reply of n1 to add is malformed: value is missing, sum is unknown."
+    ],
+    [
+      "indeterminate: Malformed RPC response. (…) {:echo missing-required-key}",
+      "A reply of n1 to add is malformed: echo is missing."
+    ],
+    [
       ["malformed-rpc-response", "add_ok of n1: x is unknown, got 1"],
       "A reply of n1 to add is malformed: add_ok of n1: x is unknown, got 1."
     ]

@@ -56,12 +56,30 @@ describe("the facts about a write", () => {
     {
       what: "told a node that then sent anything to the reader",
       between: ({ send }) => [send("n0", "n2", { type: "hello" }), send("n2", "n1", { type: "hello" })],
-      fact: "Between step 1 and the answer of n1, n0 sent nothing to n1 itself. News could only come through n2 (step 4)."
+      fact: undefined
     },
     {
-      what: "sent a message that arrived twice",
+      what: "sent the value in a message that arrived twice",
       between: ({ send }) => send("n0", "n1", news)(),
-      fact: "Of the messages that n0 sent to n1 between step 1 and the answer of n1, 1 arrived (step 3). 1 message to n1 arrived more than once (step 4)."
+      fact: "Of the messages with the value 7 that were sent to n1 before it answered, 1 arrived (step 3)."
+    },
+    {
+      what: "sent a message that may hold the value in another form",
+      between: ({ send }) => send("n0", "n1", { type: "news", value: "seven" }),
+      fact: "Of the messages that n0 sent to n1 between step 1 and the answer of n1, 1 arrived (step 3)."
+    },
+    {
+      what: "lost the value, and then sent other messages",
+      between: ({ fault, send }) => [
+        fault("partition", cut, () => send("n0", "n1", news, false)),
+        send("n0", "n1", { type: "hello" })
+      ],
+      fact: "No message with the value 7 had reached n1 when it answered. Of those that n0 had sent since, 1 was lost (step 4), and none followed."
+    },
+    {
+      what: "sent the value to a node that passed on something else",
+      between: ({ send }) => [send("n0", "n2", news), send("n2", "n1", { type: "hello" })],
+      fact: "No message with the value 7 had reached n1 when it answered. Such messages reached only n2."
     },
     {
       what: "wrote to a store to which the reader only wrote",
@@ -77,9 +95,10 @@ describe("the facts about a write", () => {
       },
       fact: "n1 can have known of step 1 only from a disk: a restart erased the memory of n1 (step 5)."
     }
-  ] satisfies ReadonlyArray<{ what: string; between: Parameters<typeof lose>[0]; fact: string }>)(
+  ] satisfies ReadonlyArray<{ what: string; between: Parameters<typeof lose>[0]; fact: string | undefined }>)(
     "say what the reader could know if the writer $what",
-    ({ between, fact }) => assert.deepStrictEqual(lose(between, three).explanation!.facts, [fact])
+    ({ between, fact }) =>
+      assert.deepStrictEqual(lose(between, three).explanation!.facts, fact === undefined ? [] : [fact])
   )
 })
 
@@ -168,7 +187,6 @@ describe("the steps of a large run", () => {
       steps.flatMap(({ event, text }) => (event ? text : [])),
       ["n0 is cut off from n1", "the network heals"]
     )
-    assert.match(EvidenceText.background(evidence), /^ Meanwhile n0 was cut off from n1 \(\S+ s to \S+ s\)\.$/)
   })
 })
 
@@ -263,6 +281,13 @@ describe("the evidence of anomalies", () => {
     ])
   })
 
+  it("names no fault that had ended before the operations of a history without messages", () => {
+    const [evidence] = Evidence.select([lost], setting)
+    const fault = { name: "partition", description: "n0 was deaf to n2", from: -2 }
+    const linesWith = (to: number) => EvidenceText.lines({ ...evidence!, faults: [{ ...fault, to }] }).length
+    assert.deepStrictEqual([linesWith(-1), linesWith(1)], [3, 5])
+  })
+
   it("is a sentence of readable length, whatever values it quotes", () => {
     const [evidence] = Evidence.select([{ ...lost, message: `The value ${"x".repeat(1e6)} is lost.` }], setting)
     assert.isBelow(EvidenceText.lines(evidence!)[0]!.length, 1020)
@@ -303,7 +328,7 @@ describe("the cause of a missed limit", () => {
     Array.from({ length: 50 }, () => ask("n0", "n1", news, { type: "news_ok" }))
     assert.strictEqual(
       Finding.explanation(explain({ kind: "too-many-messages", measured: 100, limit: 30 })),
-      '50 % are of the type news, such as {"type":"news","value":7} from n0 to n1. 50 % are replies. 49 % repeat a message that had already arrived.'
+      'Of the messages between servers, 50 % are of the type news, such as {"type":"news","value":7} from n0 to n1. 50 % are replies. 49 % repeat a message that had already arrived.'
     )
   })
 })

@@ -29,18 +29,15 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
     {
       what: "totals that arrive and change nothing, and no loss in a run without faults",
       command: "4 counter-max --strict --time-limit 2",
-      shows: [
-        /n\d → n0 total \d+ no change is seen in the variables of n0\n ↻ the same \d\d more times/,
-        /It needs no fault/
-      ],
+      shows: [/n\d → n0 total \d+ ↻ the same \d\d more times/, /It needs no fault/],
       omits: /lost|did not arrive|acknowledg/i
     },
     {
       what: "gossip that is ignored in one step",
       command: "3b ignores-gossip --time-limit 3",
       shows: [
-        /n0 → n1 all \[0\] no change .*\n ↻ the same 17 more times/,
-        /that n0 sent to n1 between step 1 and the answer of n1, 18 arrived \(step 2\)/
+        /n0 → n1 all \[0\] ↻ the same 17 more times/,
+        /with the value 0 that were sent to n1 before it answered, 18 arrived \(step 2\)/
       ],
       omits: /Every node had/
     },
@@ -191,6 +188,14 @@ layer(NodeServices.layer, { excludeTestServices: true })("the terminal", (it) =>
       const output = yield* test(command)
       shows.forEach((pattern) => assert.match(output, pattern))
       assert.notMatch(output, omits)
+    })
+  )
+
+  it.effect("names no fault in the summary of several seeds, because the failure may not need it", () =>
+    Effect.gen(function* () {
+      const output = yield* test("4 mistakes --time-limit 1 --no-shrink --seeds 1..2 -- sends-delta-once")
+      assert.match(output, /final-read-unacceptable.* expected \d+\.\n/)
+      assert.notMatch(output, /deaf|cut off/)
     })
   )
 

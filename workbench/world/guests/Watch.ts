@@ -4,7 +4,7 @@
  * Runs repeat to the byte, so only a run that is shown has to be watched, by running it again. A watcher calls no
  * getter of a guest and never reads its clock, either of which could change the run.
  */
-import { truncate } from "../../data/DisplayText.ts"
+import { abridge } from "../../data/DisplayText.ts"
 import type { Journal } from "../../record/Journal.ts"
 import { withoutColours } from "../hosts/NodeHost.ts"
 import { type Program, splitLines, type Watcher } from "./Guest.ts"
@@ -106,7 +106,10 @@ export const noteLog = (
     (entry) => entry.timeNanos < timeNanos - handlingNanos || (entry.event === "recv" && entry.message.dest === node)
   )
   const isHandling = latest >= 0 && journal[latest]!.timeNanos >= timeNanos - handlingNanos
-  const logged = lines.slice(-maxLoggedLines).map((line) => truncate(line, 200))
+  // The frames of a stack trace would take the room of the line that names the exception.
+  const own = lines.filter((line) => !/^\s|^Traceback /.test(line))
+  const kept = new Set([own.find(isException) ?? [], own.slice(-maxLoggedLines)].flat())
+  const logged = [...kept].map((line) => abridge(withoutColours(line), 200))
   watch.turns.push({
     node,
     position: isHandling ? latest + 1 : journal.length,
@@ -116,6 +119,9 @@ export const noteLog = (
     variables: {}
   })
 }
+
+/** Whether a log line names an exception, as `TypeError: …` and `panic: …` do. */
+export const isException = (line: string): boolean => /\w(Error|Exception)\b(:|\)|$)|^Error: |\bpanic(:|ked)/.test(line)
 
 /** The time within which a line is read after its cause, even on a busy machine. */
 const handlingNanos = 50e6
@@ -132,7 +138,7 @@ const isLibrary = /node_modules|\bmaelstrom\.\w+$|\.json$/
 const namesIn = (source: string): ReadonlyArray<string> =>
   Array.from(source.matchAll(declaration), ([, line]) => {
     // Without its strings, comments and brackets, a declaration has commas only between its variables.
-    let flat = line!.replaceAll(/(["'`])(?:\\.|(?!\1).)*\1|\/\/.*/g, "")
+    let flat = line!.replace(/^[[{]([\w$\s,]*)[\]}]/, "$1").replaceAll(/(["'`])(?:\\.|(?!\1).)*\1|\/\/.*/g, "")
     for (let before = ""; before !== flat;) {
       ;[before, flat] = [flat, flat.replaceAll(/\([^()]*\)|\[[^[\]]*\]|\{[^{}]*\}|<[^<>=]*>/g, "")]
     }
@@ -141,7 +147,7 @@ const namesIn = (source: string): ReadonlyArray<string> =>
     return Array.from(lists.join().matchAll(/(?:^|,)\s*([a-z_$][\w$]*)\s*(?=[=,:]|$)/gi), ([, name]) => name!)
   }).flat()
 
-const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)(?!.*(?:new Node\b|require\())([\w$].*)/gm
+const declaration = /^(?:export\s+)?(?:const|let|var)\s+(?!enum\b)(?!.*(?:new Node\b|require\())([\w$[{].*)/gm
 
 /** The innermost line of the program on the stack, outside its own function for sending if it has one. */
 const callerIn = (sources: Watch["sources"]) => {
@@ -159,13 +165,16 @@ const callerIn = (sources: Watch["sources"]) => {
 /** A Map tells `8` from `"8"`, so a string that looks like a number keeps its quotes. */
 const keyOf = (key: unknown): unknown => (typeof key === "string" && /^-?\d+$/.test(key) ? `"${key}"` : key)
 
-/** Copies the data in a value of any realm. Functions and effects become undefined. */
+/** Stands for a part of a variable that is not data, such as a function, or that is nested too deeply. */
+export const unseen = "…"
+
+/** Copies the data in a value of any realm. A variable that is a function or an effect becomes undefined. */
 const copy = (value: unknown, depth = 0): unknown => {
-  if (typeof value !== "object" || value === null) {
-    return typeof value === "function" ? undefined : value
+  if (typeof value === "function" || (typeof value === "object" && value !== null && (depth > 4 || "pipe" in value))) {
+    return depth === 0 ? undefined : unseen
   }
-  if (depth > 4 || "pipe" in value) {
-    return undefined
+  if (typeof value !== "object" || value === null) {
+    return value
   }
   const kind = Object.prototype.toString.call(value)
   if (Array.isArray(value) || kind === "[object Set]") {
@@ -176,6 +185,7 @@ const copy = (value: unknown, depth = 0): unknown => {
     kind === "[object Map]"
       ? Array.from(value as Map<unknown, unknown>, ([key, field]) => [keyOf(key), field])
       : Object.entries(Object.getOwnPropertyDescriptors(value)).map(([name, field]) => [name, field.value])
-  const data = entries.map(([name, field]) => [name, copy(field, depth + 1)]).filter(([, field]) => field !== undefined)
-  return data.length === 0 && entries.length > 0 ? undefined : Object.fromEntries(data)
+  return Object.fromEntries(
+    entries.flatMap(([name, field]) => (field === undefined ? [] : [[name, copy(field, depth + 1)]]))
+  )
 }

@@ -5,10 +5,8 @@ const proof = (finding: Finding.Finding) => ({ ...Finding.found(finding), count:
 
 describe("the hints for an anomaly", () => {
   it.each([
-    { name: "int-poll-skip", hint: /leave the skipped record out/ },
     { name: "G1b", hint: /a client read the first value/ },
-    { name: "G1c", hint: /applied together/ },
-    { name: "G-single-item-realtime", hint: /^Which node knew of all/ }
+    { name: "G1c", hint: /applied together/ }
   ])("are about what $name means", ({ hint, name }) => {
     const evidence = { name, message: "", count: 1, operations: [], messages: [], messagesLeftOut: 0 }
     assert.match(Finding.questions(evidence)[0]!, hint)
@@ -22,9 +20,9 @@ describe("the hints for an anomaly", () => {
     assert.match(Finding.questions(ofRegister)[0]!, /told that the write failed/)
   })
 
-  it("do not claim that a value never arrived if only the final reads are known", () => {
+  it("are absent without steps, if they depend on what the nodes sent", () => {
     const evidence = proof({ kind: "copies-disagree", over: "registers", key: 7, count: 1, of: 1, reads: [] })
-    assert.match(Finding.questions(evidence)[0]!, /Can two updates have the same version/)
+    assert.isEmpty(Finding.questions(evidence))
   })
 })
 

@@ -60,7 +60,7 @@ describe("the strip of the smallest run", () => {
     Effect.gen(function* () {
       const flags = { nemesis: "", "time-limit": "1", operations: script([0, "add", 3], [1, "add", 3]) }
       const { advice, conclusion, lines, strip } = yield* smallest("4", fixture("4-counter-max"), flags)
-      assert.match(lines.join("\n"), /^n1 → n0 total 3; no change .*; ↻ the same \d\d more times/m)
+      assert.match(lines.join("\n"), /^n1 → n0 total 3; ↻ the same \d\d more times/m)
       assert.notMatch([conclusion.lead, advice, ...lines, ...strip.facts].join(), /lost|lose|did not arrive/i)
     })
   )
@@ -85,16 +85,16 @@ describe("the strip of the smallest run", () => {
     })
   )
 
-  it.effect("of a single node names the overlap of its requests, and asks nothing about the network", () =>
-    Effect.gen(function* () {
-      const operations = script([0, "txn", [["w", 8, 14]]], [1, "txn", [["r", 9, null]]])
-      const code = fixture("6a-one-node-snapshot")
-      const { data, strip } = yield* smallest("6a", code, { "time-limit": "0.1", operations })
-      assert.match(strip.facts.join(), /overlap on n0/)
-      const hints = Finding.questions(Finding.first(data.summary)!).join()
-      assert.include(hints, "?")
-      assert.notMatch(hints, /network|every node|acknowledged|send/i)
-    })
+  it.effect(
+    "of a single node names the overlap of its requests, and gives no hint, since the handlers may have taken turns",
+    () =>
+      Effect.gen(function* () {
+        const operations = script([0, "txn", [["w", 8, 14]]], [1, "txn", [["r", 9, null]]])
+        const code = fixture("6a-one-node-snapshot")
+        const { data, strip } = yield* smallest("6a", code, { "time-limit": "0.1", operations })
+        assert.match(strip.facts.join(), /overlap on n0/)
+        assert.isEmpty(Finding.questions(Finding.first(data.summary)!))
+      })
   )
 
   it.effect("shows a crash, asks about it, and lights a node only while a variable has the value", () =>
@@ -197,7 +197,9 @@ describe("the strip of the smallest run", () => {
   it.effect("marks the sender and the handler of a message that changed nothing, and names key and variable", () =>
     Effect.gen(function* () {
       const { lines, strip } = yield* smallest("6b", fixture("6b-newest-wins"), { "time-limit": "1" })
-      const row = strip.rows.findLast((each) => /^n\d → n\d copy .*no change/.test(lineOf(each)))!
+      const row = strip.rows.findLast(
+        (each) => each.message?.type === "copy" && each.message.fate === "arrived" && each.changes.length === 0
+      )!
       assert.deepStrictEqual(
         row.marks.map(({ kind, line }) => [kind, line]),
         [

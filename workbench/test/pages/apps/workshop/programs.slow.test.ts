@@ -11,7 +11,6 @@ const folder = join(import.meta.dirname, "../../../fixtures/workshop")
 const library = join(import.meta.dirname, "../../../../cli/commands/init/templates/js/maelstrom.mjs")
 
 const lost = /Until when does the sender keep trying\?$/
-const reached = /^Does one of the messages that arrived contain what is missing\?/
 
 /** Programs as beginners write them, whose names begin with their challenge, and the page's verdict on each. */
 const programs: { readonly [name: string]: RegExp | "valid" } = {
@@ -20,9 +19,9 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "2-time": /those that the same node gave out before\?$/,
   "3a-array": "valid",
   "3b-everyone": "valid",
-  "3b-neighbours": reached,
+  "3b-neighbours": /and do those pass it on\?$/,
   "3c-1b": lost,
-  "3c-twice": reached,
+  "3c-twice": lost,
   "3c-until-answered": "valid",
   "3d-rows": "valid",
   "3d-star": "valid",
@@ -30,7 +29,7 @@ const programs: { readonly [name: string]: RegExp | "valid" } = {
   "4-1": /^Requests fail with “current value \d+ is not \d+”/,
   "4-3": "valid",
   "4-own-key": /^What makes sure that the store answers with its latest value\?/,
-  "4-plus": /Can one be left out there/,
+  "4-plus": /can an addition be dropped or overwritten\?$/,
   "4-plus-again": /count twice\?$/,
   "5a-highest": "valid",
   "5b-1": /^Where does a node look for the records of a log/,

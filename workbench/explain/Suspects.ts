@@ -1,0 +1,82 @@
+/**
+ * Chooses the messages to show if an effect is missing or doubled, and the checker cannot name its operation. The choice
+ * is a guess, so it only selects rows. The facts about these rows are proved separately.
+ */
+import type { Anomaly } from "../checkers/Verdict.ts"
+import { arrival } from "../record/Replies.ts"
+import { isBetweenServers, isRequest, type Traced } from "../record/Trace.ts"
+import { keyOf, originsOf, type Run } from "./IndexedRun.ts"
+import { reach } from "./Knowledge.ts"
+import type { Proof } from "./Proof.ts"
+
+/** Whether the total of a counter that only grows is below (-1) or above (1) every total that is expected; else 0. */
+export const excess = ({ calls, workload }: Run, { finding }: Anomaly): number => {
+  if (finding?.kind !== "final-read-unacceptable" || calls.some((call) => workload.added!(call.invocation)! < 0)) {
+    return 0
+  }
+  const [total, bounds] = [Number(finding.returned), finding.expected.flat()]
+  return Number(bounds.every((bound) => total > bound)) - Number(bounds.every((bound) => total < bound))
+}
+
+/**
+ * An addition to a counter, followed by the messages that make it suspect. If the total is too high, a request for it
+ * was repeated. If it is too low, it cannot have reached the answering node, or it met an error, or a message was lost.
+ */
+export const addition = (run: Run, answer: Proof["answer"], sign: number): ReadonlyArray<Traced> => {
+  const { fateOf, messages, replyTo } = run.trace
+  const all = run.calls
+    .filter(({ completion, invocation }) => completion?.type === "ok" && run.workload.added?.(invocation))
+    .flatMap(run.requestsOf)
+    .filter((request) => (replyTo(request)?.position ?? Infinity) < (answer?.position ?? 0))
+  if (answer === undefined || all.length === 0) {
+    return []
+  }
+  const [reader, additions] = [answer.message.src, new Set(all)]
+  const remote = all.filter(({ message }) => message.dest !== reader)
+  /** Puts in front of some messages the addition on whose arrival the first was sent, if there is one. */
+  const withAddition = (some: ReadonlyArray<Traced>) => {
+    const origin = originsOf(run)[some[0]!.message.id]!
+    return additions.has(origin) && some[0]!.sent - origin.received! < 5e6 ? [[origin, ...some]] : []
+  }
+  const unknown = () =>
+    [...new Map(remote.map((each) => [each.message.dest, each])).values()]
+      .filter((last) => !reach(run, last, answer.position).informed.has(reader))
+      .map((last) => [last])[0]
+  const failed = () =>
+    all
+      .map((each) => [each, ...lastCallBefore(run, replyTo(each)!)])
+      .find(([, , reply]) => reply?.message.body.type === "error")
+  const lost = () => messages.filter((each) => each.message.dest === reader && fateOf(each).kind === "lost")
+  const found =
+    sign > 0
+      ? repetitions(run, messages).flatMap(withAddition)[0]
+      : sign < 0 && (unknown() ?? failed() ?? lost().flatMap((each) => withAddition([each]))[0])
+  return found || [remote.at(-1) ?? all.at(-1)!]
+}
+
+/** The reply that a node received just before it answered a client, with its request. The node probably acted on it. */
+export const lastCallBefore = ({ journal, trace }: Run, answer: Traced): ReadonlyArray<Traced> => {
+  const last = journal
+    .slice(trace.requestOf(answer)?.receivedAt ?? answer.position, answer.position)
+    .findLast(({ event, message }) => event === "recv" && message.dest === answer.message.src)
+  const reply = last && trace.byId(last.message.id)
+  const request = reply && trace.requestOf(reply)
+  return request === undefined ? [] : [request, reply!]
+}
+
+/** The first call that a node made for a client's request and that got no reply, with the reply if that was lost. */
+export const openCallOf = (run: Run, request: Traced): ReadonlyArray<Traced> => {
+  const { messages, replyTo } = run.trace
+  const isOpen = (each: Traced) => isBetweenServers(each) && isRequest(each) && replyTo(each)?.received === undefined
+  const call = messages.find((each) => originsOf(run)[each.message.id] === request && isOpen(each))
+  return call === undefined ? [] : [call, replyTo(call) ?? call]
+}
+
+/** Pairs of equal requests that a node received, of which the second was sent while the first was unanswered. */
+export const repetitions = ({ nodes, trace }: Run, messages: ReadonlyArray<Traced>) => {
+  const toNodes = messages.filter((each) => isBetweenServers(each) && nodes.includes(each.message.dest))
+  const arrived = toNodes.filter((each) => each.received !== undefined && isRequest(each))
+  return [...Map.groupBy(arrived, keyOf).values()]
+    .flatMap((alike) => alike.slice(1).map((again, at) => [alike[at]!, again] as const))
+    .filter(([first, again]) => trace.repliesTo(first).every((reply) => arrival(reply) > again.sent))
+}

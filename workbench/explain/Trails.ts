@@ -1,0 +1,43 @@
+/** Follows each write of a proof through the messages between servers, up to the answer that should show it. */
+import { canonical, label } from "../data/JsonValue.ts"
+import { isBetweenServers, type Traced } from "../record/Trace.ts"
+import type { Written } from "../workloads/Workload.ts"
+import type { Run } from "./IndexedRun.ts"
+import { type Reach, reach } from "./Knowledge.ts"
+import { isNamed, type Proof } from "./Proof.ts"
+import * as ValuesInMessages from "./ValuesInMessages.ts"
+
+/** With a `value`, such as `the value 7`, the trail has only the messages that contain it. Otherwise any message counts. */
+export interface Trail extends Reach {
+  readonly answer: Traced
+  readonly value?: string
+}
+
+export const of = (run: Run, proof: Proof, writes: ReadonlyArray<Traced>): ReadonlyArray<Trail> =>
+  writes.map((request) => {
+    const isElsewhere = ({ message, position }: Traced) =>
+      run.nodes.includes(message.src) && message.src !== request.message.dest && position > request.receivedAt!
+    const answer = proof.wrong.findLast(isElsewhere) ?? proof.answer ?? proof.requests.at(-1)!
+    const any = { ...reach(run, request, answer.position), answer }
+    const node = answer.message.src
+    // In a large run, a chain of other messages leads almost everywhere, and says nothing about this write.
+    const isClear = !any.remembering.has(node) && (proof.isSmall || any.informed.has(node) || any.carriers.size === 0)
+    const call = proof.calls.find((each) => run.requestsOf(each).includes(request))
+    const written = call && run.workload.written?.(call.invocation).findLast((each) => isNamed(proof.named, each))
+    return (written && proof.isProblem && !isClear ? ofValue(run, any, written) : undefined) ?? any
+  })
+
+/**
+ * The trail of a value, if the nodes send values as they are. There is none if a server sends the value without having
+ * received it, because the number then means something else, or has also travelled in another form.
+ */
+const ofValue = (run: Run, { answer, request }: Trail, written: Written): Trail | undefined => {
+  const others = run.calls.flatMap(({ invocation }) => run.workload.written!(invocation)).slice(-3)
+  const valuesIn = ValuesInMessages.finder([written, ...others], run.trace)
+  const later = run.trace.messages.filter((each) => isBetweenServers(each) && each.position > request.receivedAt!)
+  const holding = new Set(later.filter((each) => each.position < answer.position && valuesIn(each).has(written)))
+  const followed = reach(run, request, answer.position, { holding })
+  const isPlain = holding.size > 0 || later.some((each) => valuesIn(each).size > 0)
+  const value = `the value ${canonical(written.value)}${written.key === undefined ? "" : ` of key ${label(written.key)}`}`
+  return isPlain && followed.carriers.size === holding.size ? { ...followed, answer, value } : undefined
+}

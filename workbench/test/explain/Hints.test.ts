@@ -1,0 +1,101 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import type { Description } from "../../checkers/findings/Description.ts"
+import { kinds } from "../../checkers/findings/kinds.ts"
+import * as Hints from "../../explain/Hints.ts"
+import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { conditionOf, explain, offered, type Settings } from "./mistakes.ts"
+import { script } from "./script.ts"
+
+const cuts: Settings = { nemesis: ["partition"] }
+const crashes: Settings = { nemesis: ["crash"], nodeCount: 1 }
+const alone: Settings = { nodeCount: 1, rate: 200, latency: "5 millis" }
+const slow: Settings = { nodeCount: 2, latency: "60 millis" }
+const total: Settings = { availability: "total" }
+
+/** A mistake, the anomaly that it causes, the condition of its hint, and the hints that would point away from it. */
+const cases: ReadonlyArray<
+  readonly [string, WorkloadName, Settings, string, string | undefined, ReadonlyArray<string>]
+> = [
+  ["sends-once", "broadcast", { ...cuts, nodeCount: 2 }, "lost", "lost", ["arrived", "unsent", "forgotten"]],
+  ["tells-neighbours", "broadcast", { nodeCount: 5, concurrency: 5 }, "lost", "unsent", ["arrived", "lost"]],
+  ["ignores-news", "broadcast", {}, "lost", "arrived", ["lost", "unsent", "unanswered"]],
+  ["keeps-values", "broadcast", crashes, "lost", "forgotten", ["unread", "unsent"]],
+  ["never-reads", "broadcast", {}, "never-succeeded", "unanswered", []],
+  ["adds-alone", "g-counter", {}, "final-read-unacceptable", "unsent", ["surplus"]],
+  [
+    "takes-greatest-total",
+    "g-counter",
+    { latency: "200 millis" },
+    "final-read-unacceptable",
+    "shortfall",
+    ["surplus", "lost"]
+  ],
+  ["repeats-delta", "g-counter", slow, "final-read-unacceptable", "surplus", ["shortfall", "unsent"]],
+  ["overwrites-total", "g-counter", slow, "final-read-unacceptable", "blind-write", ["shortfall"]],
+  ["ignores-failed-cas", "g-counter", slow, "final-read-unacceptable", "shortfall", []],
+  ["repeats-send", "kafka", slow, "duplicate", "repeated", ["rewound"]],
+  ["repeats-send", "kafka", slow, "int-poll-skip", "repeated", ["ordered"]],
+  ["renumbers-polls", "kafka", { ...alone, timeLimit: "3 seconds" }, "duplicate", "rewound", ["repeated"]],
+  ["skips-first-record", "kafka", alone, "lost-write", "ordered", []],
+  ["appends-alone", "kafka", {}, "inconsistent-offsets", "apart", ["rewound"]],
+  ["takes-offset-early-in-store", "kafka", alone, "inconsistent-offsets", "interleaved", ["apart"]],
+  ["answers-zero-in-turn", "kafka", alone, "inconsistent-offsets", undefined, ["interleaved", "apart"]],
+  ["mixes-logs", "kafka", alone, "garbage-read", "misplaced", []],
+  ["asks-n0-for-ids", "unique-ids", { ...cuts, ...total }, "unavailable", "cutOff", []],
+  ["refuses-odd-ids", "unique-ids", { ...cuts, ...total }, "unavailable", undefined, ["cutOff"]],
+  ["counts-alone", "unique-ids", {}, "duplicated", "always", ["rounded"]],
+  ["copies-without-versions", "txn-rw-register", { ...slow, rate: 200 }, "final-reads-disagree", "arrived", ["lost"]],
+  ["answers-from-copy", "lin-kv", { ...cuts, rate: 100, seed: "0" }, "nonlinearizable", "unaware", []]
+]
+
+const scripted = ["misplaced", "unaware"]
+
+describe("the hint for a run that was not shrunk", () => {
+  it.effect.each(
+    cases.map(([mistake, workload, settings, name, given, absent]) => ({
+      mistake,
+      workload,
+      settings,
+      name,
+      given,
+      absent
+    }))
+  )("is $given for $name of a node that $mistake", ({ absent, given, mistake, name, settings, workload }) =>
+    Effect.gen(function* () {
+      const { all } = yield* explain(mistake, workload, settings)
+      const evidence = all.find((each) => each.name === name)
+      assert.isDefined(evidence, all.map((each) => each.name).join())
+      assert.includeMembers(Object.keys(offered(evidence!)), [...absent])
+      assert.strictEqual(conditionOf(evidence!), given)
+    })
+  )
+
+  it("is not about another log for a record that no log was sent", () => {
+    const { call, explain } = script("kafka")
+    const poll = call(0, { type: "poll", offsets: { a: 0 } }, [["poll"]], { msgs: { a: [[0, 9]] } })
+    const finding = {
+      kind: "garbage-record",
+      key: "a",
+      value: 9,
+      process: 0,
+      entry: poll.index,
+      alike: undefined
+    } as const
+    assert.isUndefined(conditionOf(explain(finding, [poll])))
+  })
+
+  it("is not about an old answer if the node that answered had got the write", () => {
+    const { call, explain } = script("lin-kv")
+    const write = call(0, { type: "write", key: 0, value: 1 }, [0, 1], {})
+    const read = call(0, { type: "read", key: 0 }, [0, null], { value: 2 }, [0, 2])
+    const facts = { key: 0, f: "read", value: 2, isRefused: false, held: [[1]], before: 1, isShort: false }
+    assert.isUndefined(conditionOf(explain({ kind: "nonlinearizable", entry: read.index, ...facts }, [write, read])))
+  })
+
+  it("has, for each condition, a case in which it is absent", () => {
+    const all = [Hints.general, ...Object.values<Description>(kinds).map(({ questions = {} }) => questions)]
+    const absent = ["always", ...scripted, ...cases.flatMap((each) => each[5])]
+    assert.sameMembers([...new Set(absent)], [...new Set(all.flatMap(Object.keys))])
+  })
+})
