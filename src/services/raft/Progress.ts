@@ -10,11 +10,11 @@ export interface Progress {
   /** The messages with entries that the peer has not answered, in order, and their total size. */
   inFlight: Array<{ readonly last: number; readonly characters: number }>
   inFlightCharacters: number
-  /** Whether the peer has accepted a part of a snapshot since the leader took its last one. */
-  isRestoring: boolean
   /** The last round that was sent to the peer, and the last round that the peer has answered. */
   sentRound: number
   answeredRound: number
+  /** When the peer's last response arrived. */
+  answeredAt: number
   /** The commit index that was last sent to the peer, and the last committed entry that is a command of the peer. */
   sentCommit: number
   awaitedCommit: number
@@ -36,9 +36,9 @@ export const make = (next: number): Progress => ({
   flow: { _tag: "Probe", isSent: false },
   inFlight: [],
   inFlightCharacters: 0,
-  isRestoring: false,
   sentRound: 0,
   answeredRound: 0,
+  answeredAt: Number.NEGATIVE_INFINITY,
   sentCommit: 0,
   awaitedCommit: 0
 })

@@ -23,6 +23,7 @@ export const onResponse = (
   const progress = server.role._tag === "Leader" && term === server.term ? server.role.progress.get(from) : undefined
   if (progress !== undefined) {
     progress.answeredRound = Math.max(progress.answeredRound, round)
+    progress.answeredAt = server.now
   }
   return progress
 }
@@ -47,15 +48,16 @@ export const confirm = (server: Server, leader: Leader): void => {
  */
 export const onHeartbeatTimer = (server: Server, leader: Leader): void => {
   const [oldest = server.now] = leader.roundsAt.values()
-  if (server.now - Math.max(oldest, leader.answeredAt) <= maxUnconfirmedTimeouts * server.settings.electionMillis) {
+  if (isRecent(server, Math.max(oldest, leader.answeredAt))) {
     return begin(server, leader)
   }
   emit(server, { _tag: "Log", level: "Info", text: `steps down in term ${server.term}: no answers from a majority` })
   becomeFollower(server, server.term)
 }
 
-/** After this many election timeouts without answers from a majority, a leader steps down. */
-const maxUnconfirmedTimeouts = 4
+/** Whether a leader still counts on the peers that last answered at this time: for four election timeouts. */
+export const isRecent = ({ now, settings }: Server, answeredAt: number): boolean =>
+  now - answeredAt <= 4 * settings.electionMillis
 
 /** Saves a heartbeat after all peers have been sent something else, unless the last confirmed round is too old. */
 export const postponeHeartbeat = (server: Server, leader: Leader): void => {

@@ -15,8 +15,8 @@ import * as Sessions from "./Sessions.ts"
 
 /**
  * Requests a snapshot once enough entries or characters have been applied. A larger state waits longer, so the cost is
- * amortised. While a peer catches up from the last snapshot, it needs the entries after that snapshot. So the leader
- * lets its log grow to twice the size limit, and does not count entries.
+ * amortised. A peer that is catching up would lose the entries that it needs, and might never get past snapshots. So
+ * for such a peer, the leader lets its log grow to twice the size limit, and does not count entries.
  */
 export const takeIfDue = (server: Server): void => {
   const { applied, appliedCharacters, settings, snapshot, snapshotCharacters } = server
@@ -32,16 +32,17 @@ export const takeIfDue = (server: Server): void => {
   }
 }
 
-const isPeerCatchingUp = ({ applied, role }: Server): boolean =>
-  role._tag === "Leader" && [...role.progress.values()].some(({ isRestoring, next }) => isRestoring && next <= applied)
+/** Whether a peer that still answers has not been sent all applied entries. */
+const isPeerCatchingUp = (server: Server): boolean =>
+  server.role._tag === "Leader" &&
+  [...server.role.progress.values()].some(
+    ({ answeredAt, next }) => next <= server.applied && Rounds.isRecent(server, answeredAt)
+  )
 
 export const onSnapshotTaken = (server: Server, elements: ReadonlyArray<Schema.Json>): void => {
-  const { applied, log, role, sessions } = server
+  const { applied, log, sessions } = server
   adopt(server, { lastIncluded: RaftLog.positionAt(log, applied), sessions: Sessions.take(sessions), elements })
   RaftLog.compact(log, lastToDrop(server))
-  if (role._tag === "Leader") {
-    role.progress.forEach((progress) => void (progress.isRestoring = false))
-  }
   checkpoint(server)
 }
 
@@ -100,7 +101,6 @@ export const onSnapshotReceived = (
   if (progress?.flow._tag !== "Snapshot" || progress.flow.of.lastIncluded.index !== index) {
     return
   }
-  progress.isRestoring = true
   if (received === progress.flow.of.elements.length) {
     Progress.replicateAfter(progress, index)
   } else if (received !== progress.flow.received) {

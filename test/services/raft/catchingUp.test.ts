@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { Array, Effect, Layer } from "effect"
 import * as log from "../../../src/challenges/5-log/further/raft.ts"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
+import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import { pass, withTime } from "../settle.ts"
 import * as TestCluster from "../TestCluster.ts"
@@ -25,6 +26,32 @@ describe("a follower that needs a snapshot", () => {
       yield* withTime(Effect.sleep("4 seconds"))
       const reply = yield* withTime(cluster.node("n2").ask({ type: "read", key: 0 }), "1 second")
       assert.strictEqual(reply.type, "read_ok")
+    })
+  )
+})
+
+describe("a follower that answers more slowly than the others", () => {
+  it.effect("gets the entries of a burst instead of a snapshot, so its clients learn their results", () =>
+    Effect.gen(function* () {
+      const layer = linKv.layer({ hasLeases: false })
+      const late = Effect.map(Node, (node) =>
+        Node.of({
+          ...node,
+          send: (oneWay, to, payload) =>
+            Effect.delay(node.send(oneWay, to, payload), oneWay.type.endsWith("Appended") ? 20 : 0)
+        })
+      )
+      const cluster = yield* TestCluster.start(
+        (id) => (id === "n2" ? Layer.provide(layer, Layer.effect(Node, late)) : layer),
+        {
+          nodes: 3,
+          settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
+        }
+      )
+      const write = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
+      yield* withTime(write(0))
+      const replies = yield* withTime(Effect.forEach(Array.range(1, 40), write, { concurrency: "unbounded" }))
+      assert.deepStrictEqual(Array.dedupe(replies.map(({ type }) => type)), ["write_ok"])
     })
   )
 })

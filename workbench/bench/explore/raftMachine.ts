@@ -218,7 +218,7 @@ export const make = ({
         settings: undefined,
         timers: [...timers].toSorted(),
         sessions: Sessions.take(sessions),
-        // A search is too short to fill a window, or to use up the copies of a command.
+        // A search is too short to fill a window, to use up the copies of a command, or to give up on a peer.
         outgoing: [...server.outgoing.queued],
         pending: Array.from(pending.values(), ({ command, isSent, request }) => [request, command, isSent]),
         preVotes: [...server.preVotes].toSorted(),
@@ -231,7 +231,12 @@ export const make = ({
             confirmedAt: hasLeases ? left(role.confirmedAt + settings.electionMillis) : 0,
             roundsAt: Array.from(role.roundsAt, ([round, at]) => [round, at - now]),
             answeredAt: Math.max(role.answeredAt, role.roundsAt.values().next().value ?? now) - now,
-            progress: Array.from(role.progress.values(), (one) => ({ ...one, inFlight: 0, inFlightCharacters: 0 }))
+            progress: Array.from(role.progress.values(), (one) => ({
+              ...one,
+              inFlight: 0,
+              inFlightCharacters: 0,
+              answeredAt: 0
+            }))
           }
         })
       }
