@@ -59,7 +59,7 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
   if (flow._tag === "Replicate") {
     Progress.onSent(progress, entries)
   } else if (flow._tag === "Probe") {
-    progress.flow = { _tag: "Probe", isSent: true }
+    progress.flow = { _tag: "Probe", isSent: true, last: flow.last ?? previous.index + entries.length }
   }
   progress.sentRound = leader.round
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(commit, previous.index + entries.length))
@@ -73,16 +73,24 @@ const isFarAhead = ({ settings }: Server, { inFlightCharacters, match, next }: P
 
 export const onAppended = (server: Server, from: NodeId, response: RaftMessage.Of<"Appended">): void => {
   const { index, isRefused, previous, round } = response
+  const isNewRound = server.role._tag === "Leader" && round > (server.role.progress.get(from)?.answeredRound ?? 0)
   const progress = Rounds.onResponse(server, from, response)
   // Round 0 refuses a message of an earlier term. The response to a heartbeat says nothing about a snapshot.
   if (progress === undefined || round === 0 || progress.flow._tag === "Snapshot") {
     return
   }
-  if (!isRefused) {
+  // If messages overtake each other, many are refused for one gap. Only a current response may cause a repetition.
+  const { flow, match, next } = progress
+  if (isRefused) {
+    // An entry that the peer had is refused in a new round only if the peer has lost its log.
+    const isCurrent = flow._tag === "Probe" ? previous === next - 1 : previous > match || isNewRound
+    return isCurrent ? Progress.probeFrom(progress, Math.min(index, previous - 1) + 1) : undefined
+  }
+  const answersHeartbeat = index === previous && previous === next - 1
+  if (flow._tag === "Replicate" || answersHeartbeat || index >= (flow.last ?? 0)) {
     Progress.replicateAfter(progress, index)
-  } else if (progress.flow._tag === "Replicate" || previous === progress.next - 1) {
-    // Other messages in flight are refused for the same reason, so only the refusal of the last probe counts.
-    Progress.probeFrom(progress, Math.min(index, previous - 1) + 1)
+  } else {
+    progress.match = Math.max(match, index)
   }
 }
 

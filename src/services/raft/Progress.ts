@@ -22,8 +22,8 @@ export interface Progress {
 
 /** How a leader sends its log to a peer. */
 type Flow =
-  /** Searches for the point where the logs diverge. Entries are sent once, and heartbeats repeat the question. */
-  | { readonly _tag: "Probe"; readonly isSent: boolean }
+  /** Searches for the point where the logs diverge. Entries up to `last` are sent once, then heartbeats ask again. */
+  | { readonly _tag: "Probe"; readonly isSent: boolean; readonly last?: number }
   /** Sends entries without waiting for responses. */
   | { readonly _tag: "Replicate" }
   /** Sends one part at a time. The peer has `received` elements, and the next part was sent in round `sentIn`. */

@@ -263,6 +263,30 @@ describe("a leader", () => {
     )
   })
 
+  it("sends entries again only once if its messages overtake each other", () => {
+    const server = leader()
+    acknowledge(server, 1)
+    Array.range(1, 9).forEach((number) => submit(server, number))
+    /** The commands that the leader sends in reaction to a response. */
+    const respond = (previous: number, index: number, isRefused: boolean) =>
+      sent(receive(server, n1, { _tag: "Appended", term: 1, round: 1, previous, index, isRefused })).flatMap(
+        (message) => (message._tag === "AppendEntries" ? message.entries.map(({ command }) => command) : [])
+      )
+    assert.deepStrictEqual(respond(2, 1, true), [1, 2, 3])
+    // The overtaken message has arrived after all, and the later messages are refused too.
+    assert.isEmpty([...respond(1, 2, false), ...respond(4, 2, true), ...respond(5, 2, true)])
+    assert.deepStrictEqual(respond(1, 4, false), [4, 5, 6, 7, 8, 9])
+    assert.isEmpty(respond(3, 2, true))
+  })
+
+  it("sends its log again to a follower that has lost it", () => {
+    const server = leader()
+    acknowledge(server, 1)
+    fire(server, "heartbeat")
+    const refusal = { _tag: "Appended", term: 1, round: 2, previous: 1, index: 0, isRefused: true } as const
+    assert.deepInclude(sent(receive(server, n1, refusal))[0], { previous: RaftLog.origin, entries: server.log.entries })
+  })
+
   it("repeats a sync that the disk has not answered", () => {
     assert.deepStrictEqual(only("Sync", fire(leader(), "heartbeat")), [{ _tag: "Sync", term: 1, index: 1 }])
   })
