@@ -50,11 +50,16 @@ const experimental = { viteModuleRunner: false, nodeLoader: false }
 const longProjects = [
   { name: "docs", include: [docs], globalSetup },
   { name: "exports", include: exported, globalSetup },
-  // The tests of the services again, with random orders of fibers. The excluded ones start processes or no fibers.
+  // The tests of the services again, with random orders of fibers. The excluded ones start processes or no fibers,
+  // or count the traffic on links that keep their order.
   {
     name: "fibers",
     include: ["test/services/**/*.test.ts"],
-    exclude: ["test/services/storage/**", "test/services/{raft/invariants,replication/Step}.test.ts", slow],
+    exclude: [
+      "test/services/storage/**",
+      "test/services/{raft/invariants,replication/Step,replication/slowLinks}.test.ts",
+      slow
+    ],
     setupFiles: ["workbench/exports/fibers.ts"],
     repeats: Number(process.env["SEEDS"] ?? 3),
     experimental
