@@ -69,7 +69,7 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
   let cut: Row["cut"] = []
   let down: Row["down"] = []
   let position = 0
-  const rows = steps.map((step): Row => {
+  const rows = steps.map((step, index): Row => {
     const { event, message, node } = step
     // A step may be complete only after the next has begun, and variables must not seem to go back.
     position = Math.max(position, step.position)
@@ -95,7 +95,7 @@ export const make = (evidence: Evidence, { finalReads = [], nodes, pinpoint, wat
       holders: lanes.filter((name) => ending && variablesOf(name).some(([, data]) => contains(data, value))),
       cut,
       down,
-      marks: watch === undefined ? [] : marksOf(step, nodes, watch)
+      marks: watch === undefined ? [] : [...writerOf(steps, index, nodes, watch), ...marksOf(step, nodes, watch)]
     }
   })
   const isPinpointed = (index: number) =>
@@ -126,6 +126,26 @@ const contains = (data: unknown, value: unknown): boolean =>
   Array.isArray(data) || data instanceof Set
     ? Array.from<unknown>(data).some((item) => item === value || contains(item, value))
     : Predicate.isObject(data) && Object.values(data).some((field) => contains(field, value))
+
+/** The handler of the last other request before a wrong read. The read may only return what that handler left. */
+const writerOf = (
+  steps: ReadonlyArray<Step>,
+  index: number,
+  nodes: ReadonlyArray<string>,
+  watch: Watch
+): ReadonlyArray<Mark> => {
+  const { isWrong, message: read } = steps[index]!
+  const at = steps.findLastIndex(
+    ({ message }, place) => place < index && isClient((message?.src ?? "") as NodeId) && message!.type !== "read"
+  )
+  const write = steps[at]?.message
+  const handler =
+    isWrong &&
+    read?.type === "read" &&
+    write &&
+    marksOf(steps[at]!, nodes, watch).find(({ kind }) => kind === "handled")
+  return handler ? [{ ...handler, note: `${write.dest} handled the ${write.type} of step ${at + 1} here` }] : []
+}
 
 const marksOf = ({ message }: Step, nodes: ReadonlyArray<string>, watch: Watch): ReadonlyArray<Mark> => {
   if (message === undefined) {

@@ -249,7 +249,7 @@ const Ending = ({ had, lacked, lanes, value }: Pick<Strip, "lanes"> & NonNullabl
 
 /** Quotes a line of the program. The style hides it while an editor beside the strip marks that line. */
 const quote = ({ file, kind, line, note, source }: Mark) => (
-  <p key={kind}>
+  <p key={`${kind} ${note}`}>
     {kind === "sent" ? "Sent" : note} ({file}, line {line}): <code>{source}</code>
   </p>
 )

@@ -172,6 +172,28 @@ describe("the strip of the smallest run", () => {
     })
   )
 
+  it.effect("quotes the handler of the additions at a wrong read, since the read itself may be right", () =>
+    Effect.gen(function* () {
+      const code = [
+        'import { Node } from "./maelstrom.mjs"',
+        "const node = new Node()",
+        "let total = 0",
+        'node.on("add", (src, { delta }) => { total = delta })',
+        'node.on("read", () => ({ value: total }))',
+        "node.run()"
+      ].join("\n")
+      const { strip } = yield* smallest("4", code, { "node-count": "1", "time-limit": "1" })
+      const { isWrong, marks } = decisiveOf(strip)
+      assert.isTrue(isWrong)
+      const handlers = marks.filter(({ kind }) => kind === "handled")
+      assert.deepStrictEqual(
+        handlers.map(({ source }) => /"(\w+)"/.exec(source)![1]),
+        ["add", "read"]
+      )
+      assert.match(handlers[0]!.note, /^n0 handled the add of step \d here$/)
+    })
+  )
+
   it.effect("marks a change in a store only at the step that made it", () =>
     Effect.gen(function* () {
       const flags = { seed: "2", nemesis: "", "time-limit": "0.1", operations: atOnce([0, "add", 2], [1, "add", 3]) }
