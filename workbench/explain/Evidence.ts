@@ -8,6 +8,7 @@ import { FaultInForce, inWords } from "../record/FaultsInForce.ts"
 import { type Call, entries } from "../record/History.ts"
 import type { Traced } from "../record/Trace.ts"
 import { type Role, Transfer, transferOf } from "../record/Transfers.ts"
+import type { Written } from "../workloads/Workload.ts"
 import type { Faults } from "../world/network/Fate.ts"
 import * as Causes from "./Causes.ts"
 import { Explanation } from "./Explanation.ts"
@@ -77,9 +78,11 @@ export const select = (anomalies: ReadonlyArray<Anomaly>, setting: Setting): Rea
   return proofs.toSorted((left, right) => place(left) - place(right))
 }
 
-/** The steps of some operations of a valid run, in the form of a proof in which nothing is wrong. */
-export const example = (calls: ReadonlyArray<Call>, setting: Setting): Evidence =>
-  explain(index(setting), { name: "example", message: "", operations: calls.flatMap(entries) }, [])
+/** The steps of some operations of a valid run, as a proof in which nothing is wrong. They follow `written`. */
+export const example = (calls: ReadonlyArray<Call>, setting: Setting, written?: Written): Evidence => {
+  const named = written && { key: written.key, values: [written.value] }
+  return explain(index(setting), { name: "example", message: "", operations: calls.flatMap(entries) }, [], named)
+}
 
 /** The result of shrinking, see `SmallestRun`. */
 interface Shrunk extends Record<"nodes" | "operations" | "faults", number> {
@@ -111,9 +114,9 @@ const without = (leftOut: number): string =>
   leftOut === 0 ? "" : `. ${leftOut === 1 ? "1 other step is" : `${leftOut} other steps are`} left out`
 
 /** `all` are the anomalies of the run. */
-const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>): Evidence => {
+const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>, named?: Proof.Named): Evidence => {
   const isProblem = all.length > 0
-  const proof = Proof.make(run, found, isProblem)
+  const proof = Proof.make(run, found, isProblem, named)
   const reason = isProblem && found.cause === undefined ? Causes.find(run, found, proof) : undefined
   const anomaly = reason === undefined ? found : Finding.because(found, reason.cause)
   const subject = subjectOf(run, found, proof, reason?.messages ?? [])

@@ -38,12 +38,11 @@ export interface Proof {
   readonly isSmall: boolean
 }
 
-export const make = (run: Run, anomaly: Anomaly, isProblem: boolean): Proof => {
+export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Named = namedIn(anomaly)): Proof => {
   const { replyTo } = run.trace
   const { blames, calls: types } = Finding.description(anomaly)
   const main = run.calls.filter(({ invocation }) => invocation.final !== true)
   const isSmall = main.length <= fewOperations && run.journal.length <= fewEntries
-  const named = namedIn(anomaly)
   const cited = [...new Set(anomaly.operations.flatMap(({ index }) => run.callAt(index) ?? []))]
   const passing = passingPoll(run, anomaly, cited[0])
   const own = passing ? [cited[0]!, passing] : [...cited.slice(0, maxNamed - 1), ...cited.slice(-1)]

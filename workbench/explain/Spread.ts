@@ -17,10 +17,10 @@ export interface Spread {
   readonly lacked: ReadonlyArray<string>
 }
 
-/** The spread of the first `atMost` values that have no key. */
-export const of = (setting: Setting, atMost: number = Infinity): ReadonlyArray<Spread> => {
+/** The spread of all values that have no key. */
+export const of = (setting: Setting): ReadonlyArray<Spread> => {
   const run = index(setting)
-  return ofWrites(run, run.calls.filter((call) => valueOf(run, call) !== undefined).slice(0, atMost))
+  return ofWrites(run, run.calls)
 }
 
 export const ofWrites = (run: Run, calls: ReadonlyArray<Call>): ReadonlyArray<Spread> => {

@@ -24,7 +24,7 @@ export const of = (run: Run, proof: Proof, writes: ReadonlyArray<Traced>): Reado
     const isClear = !any.remembering.has(node) && (proof.isSmall || any.informed.has(node) || any.carriers.size === 0)
     const call = proof.calls.find((each) => run.requestsOf(each).includes(request))
     const written = call && run.workload.written?.(call.invocation).findLast((each) => isNamed(proof.named, each))
-    return (written && proof.isProblem && !isClear ? ofValue(run, any, written) : undefined) ?? any
+    return (written && !(proof.isProblem && isClear) ? ofValue(run, any, written) : undefined) ?? any
   })
 
 /**
