@@ -212,7 +212,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         const nodes = ["--nodes", "alpha,beta"]
         const { code, stderr } = yield* run(["test", "2", ...nodes, "--bin", bin, "--simulated", "--out", out])
         assert.strictEqual(code, 2)
-        assert.match(stderr, /^glomers: challenge 2, seed 3: beta has computed for 10s without .*\n$/)
+        assert.match(stderr, /^glomers: challenge 2, seed 5: beta has computed for 10s without .*\n$/)
       })
     )
 
@@ -227,7 +227,7 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
         assert.strictEqual(code, 2)
         assert.match(
           stderr,
-          /^glomers: challenge 2, seed 0: n1 was computing when all nodes .* 2048 MiB of memory, .*\n$/
+          /^glomers: challenge 2, seed 5: n1 was computing when all nodes .* 2048 MiB of memory, .*\n$/
         )
       })
     )
