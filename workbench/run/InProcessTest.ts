@@ -1,8 +1,9 @@
 /** Tests nodes in this process, in simulated time. */
 import { Effect } from "effect"
 import type { AnyWorkload } from "../workloads/Workload.ts"
+import { loadNodes } from "./loadNodes.ts"
 import * as SimulatedTest from "./SimulatedTest.ts"
-import * as Simulation from "./Simulation.ts"
+import type * as Simulation from "./Simulation.ts"
 import type { TestOptions } from "./TestOptions.ts"
 
 export interface Setting extends Omit<SimulatedTest.Controls, "guard"> {}
@@ -14,5 +15,5 @@ export const run = Effect.fn("InProcessTest.run")(function* (
   options: TestOptions,
   setting?: Setting
 ) {
-  return yield* SimulatedTest.run(yield* Simulation.load(nodes), workload, options, setting)
+  return yield* SimulatedTest.run(yield* loadNodes(nodes, options), workload, options, setting)
 })

@@ -5,6 +5,7 @@ import { cannotRun } from "../../plan/CannotRun.ts"
 import { Programs } from "../../plan/execute.ts"
 import type { TestPlan } from "../../plan/TestPlan.ts"
 import { Nats } from "../../nats/Nats.ts"
+import { loadNodes } from "../../run/loadNodes.ts"
 import * as ProcessTest from "../../run/ProcessTest.ts"
 import * as SimulatedTest from "../../run/SimulatedTest.ts"
 import { workloads } from "../../workloads/Workloads.ts"
@@ -16,14 +17,7 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   const { nodes, options } = plan
   const workload = workloads[plan.workload]
   if (nodes.kind === "guest") {
-    const { runsInLockStep, start } = yield* Effect.promise(() => import("../../world/guests/ProgramFile.ts"))
-    if (breaksDisks(options) && runsInLockStep(nodes.bin)) {
-      return yield* cannotRun(
-        `${nodes.bin} uses the real disk even in simulated time, so its disk cannot fail: ` +
-          "leave out the faults of disks, or build it as WebAssembly"
-      )
-    }
-    const program = yield* start({ program: nodes.bin, args: nodes.args })
+    const program = yield* loadNodes({ program: nodes.bin, args: nodes.args }, options)
     return yield* SimulatedTest.run(program, workload, options, setting)
   }
   if (nodes.kind === "process") {
@@ -37,9 +31,6 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   const ClusterTest = yield* Effect.promise(() => import("../../nats/ClusterTest.ts"))
   return yield* ClusterTest.run(plan, nodes, setting).pipe(Effect.provideService(Nats, nats.value))
 })
-
-const breaksDisks = ({ interventions = [], nemesis }: TestPlan["options"]): boolean =>
-  nemesis.includes("disk") || interventions.some(({ what }) => what === "fail-disk" || what === "hang-disk")
 
 /** Provides `Programs` to an effect that executes plans. */
 export const withPrograms: {

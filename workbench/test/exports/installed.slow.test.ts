@@ -12,6 +12,7 @@ import * as Process from "../cli/Process.ts"
 import * as Markdown from "../docs/Markdown.ts"
 import * as NatsServer from "../nats/NatsServer.ts"
 import { run } from "../Sources.ts"
+import { hasLockStep } from "../world/guests/lockstep/probes.ts"
 import * as Packed from "./Packed.ts"
 import { copyExamples, install, newProject, versioned } from "./Projects.ts"
 
@@ -90,6 +91,15 @@ layer(services, { excludeTestServices: true, timeout: "10 minutes" })("the insta
     Effect.gen(function* () {
       const { size } = yield* (yield* FileSystem.FileSystem).stat((yield* Project).tarball)
       assert.isAtMost(Number(size), 4_500_000)
+    })
+  )
+
+  it.effect.runIf(hasLockStep)("compiles its library, and runs a node in Python in simulated time", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryDirectory
+      yield* glomers(0, `init 1 ${folder}/node --lang python`)
+      const test = `test 1 --bin ${folder}/node/node.py --simulated --out ${folder}/store`
+      assert.match(yield* glomers(0, test, { XDG_CACHE_HOME: `${folder}/cache` }), /^1 +\S+ +valid /m)
     })
   )
 

@@ -12,9 +12,9 @@ import { maxOf, minOf } from "../../../data/Extremes.ts"
 ECharts.use([LineChart, ScatterChart, GridComponent, LegendComponent, TitleComponent, LabelLayout, SVGRenderer])
 
 /**
- * Draws each strategy as a point with its name, the Pareto frontier as a line, and published results in grey. The limits
- * of each challenge are a dashed corner. A figure of 0 is drawn at the end of the logarithmic axis. Runs without figures
- * are omitted.
+ * Draws each strategy as a point with its name, the Pareto frontier as a line, and published results in grey. The
+ * limits of each challenge are a dashed corner. A figure of 0 is drawn at the end of the logarithmic axis. Runs without
+ * figures are omitted.
  */
 export const svg = (
   title: string,

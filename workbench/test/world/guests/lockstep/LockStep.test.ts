@@ -15,6 +15,13 @@ describe.skipIf(!hasLockStep)("processes in lock step", () => {
     })
   )
 
+  it.effect("refuse faults of disks, since their files are real", () =>
+    Effect.gen(function* () {
+      const { message } = yield* Effect.flip(test(python("plain"), { nemesis: ["disk"] }))
+      assert.include(message, "uses the real disk even in simulated time")
+    })
+  )
+
   it.effect.each([
     { feature: "raise", problem: /^n\d exited with code 1, expected it to run until the test is over$/ },
     { feature: "timer", problem: /^n\d called setitimer, whose timer would run in real time; .* without --simulated$/ },
