@@ -97,7 +97,12 @@ describe("the steps of a run that was not shrunk", () => {
 
   it.effect("blame the poll that passed over a lost record", () =>
     Effect.gen(function* () {
-      const { all } = yield* explain("skips-first-record", "kafka", { nodeCount: 1, rate: 200 })
+      const { all } = yield* explain("skips-first-record", "kafka", {
+        nodeCount: 1,
+        rate: 100,
+        concurrency: 2,
+        seed: "0"
+      })
       const { decisive, finding } = shown(all, "lost-write")
       assert.isTrue(decisive.isWrong)
       assert.isBelow(decisive.body.offsets[finding.key], finding.value)

@@ -42,7 +42,7 @@ describe("a wrong node", () => {
       Effect.gen(function* () {
         let explained = 0
         // The low rate makes small runs, which show every step, and the high rate makes runs that leave steps out.
-        for (const [seed, rate] of [4, 4, 20, 20].entries()) {
+        for (const [seed, rate] of [4, 4, 20, 20, 4, 4].entries()) {
           const times = { timeLimit: "2 seconds", recovery: "1 second", nemesisInterval: "300 millis" } as const
           const options = TestOptions.make({
             nodeCount: 3,
