@@ -19,9 +19,10 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
 })
 
 /**
- * When the request of an {@link idempotent} call is sent again if there is no reply. Longer than a round trip with 100
- * ms per hop, the slowest network of the challenges, so repetitions cost messages only if some were lost. Short enough
- * for three calls in a row to succeed within 10 s if 30 % of the messages are lost.
+ * When the request of an {@link idempotent} call is sent again if there is no reply. The delay is longer than a round
+ * trip with 100 ms per hop, the slowest network of the challenges, so repetitions cost messages only if some were lost.
+ * It is still short: even if 30 % of the messages are lost, a node completes three calls in a row within the 10 s that
+ * Maelstrom waits before its final reads.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   defaultValue: () => Schedule.jittered(Schedule.spaced("300 millis"))

@@ -33,7 +33,8 @@ describe("the manuals", () => {
     const text = [read("README.md"), ...pages].join("\n")
     assert.deepStrictEqual(
       strategies.filter((strategy) => !text.includes(`\`${strategy}\``)),
-      []
+      [],
+      "add a row for each of these strategies to the table of its challenge in docs"
     )
   })
 
