@@ -57,7 +57,7 @@ const longProjects = [
     include: ["test/services/**/*.test.ts"],
     exclude: [
       "test/services/storage/**",
-      "test/services/{raft/invariants,replication/Step,replication/slowLinks}.test.ts",
+      "test/services/{raft/invariants,raft/slowLinks,replication/Step,replication/slowLinks}.test.ts",
       slow
     ],
     setupFiles: ["workbench/exports/fibers.ts"],

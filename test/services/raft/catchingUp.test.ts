@@ -31,28 +31,32 @@ describe("a follower that needs a snapshot", () => {
 })
 
 describe("a follower that answers more slowly than the others", () => {
-  it.effect("gets the entries of a burst instead of a snapshot, so its clients learn their results", () =>
-    Effect.gen(function* () {
-      const layer = linKv.layer({ hasLeases: false })
-      const late = Effect.map(Node, (node) =>
-        Node.of({
-          ...node,
-          send: (oneWay, to, payload) =>
-            Effect.delay(node.send(oneWay, to, payload), oneWay.type.endsWith("Appended") ? 20 : 0)
-        })
-      )
-      const cluster = yield* TestCluster.start(
-        (id) => (id === "n2" ? Layer.provide(layer, Layer.effect(Node, late)) : layer),
-        {
-          nodes: 3,
-          settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
-        }
-      )
-      const write = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
-      yield* withTime(write(0))
-      const replies = yield* withTime(Effect.forEach(Array.range(1, 40), write, { concurrency: "unbounded" }))
-      assert.deepStrictEqual(Array.dedupe(replies.map(({ type }) => type)), ["write_ok"])
-    })
+  it.effect(
+    "gets the entries of a burst instead of a snapshot, so its clients learn their results",
+    () =>
+      Effect.gen(function* () {
+        const layer = linKv.layer({ hasLeases: false })
+        const late = Effect.map(Node, (node) =>
+          Node.of({
+            ...node,
+            send: (oneWay, to, payload) =>
+              Effect.delay(node.send(oneWay, to, payload), oneWay.type.endsWith("Appended") ? 20 : 0)
+          })
+        )
+        const cluster = yield* TestCluster.start(
+          (id) => (id === "n2" ? Layer.provide(layer, Layer.effect(Node, late)) : layer),
+          {
+            nodes: 3,
+            settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
+          }
+        )
+        const write = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
+        yield* withTime(write(0))
+        const replies = yield* withTime(Effect.forEach(Array.range(1, 40), write, { concurrency: "unbounded" }))
+        assert.deepStrictEqual(Array.dedupe(replies.map(({ type }) => type)), ["write_ok"])
+      }),
+    // Needs links that keep their order: entries that were sent may be compacted, and then cannot be repeated.
+    { repeats: 0 }
   )
 })
 
