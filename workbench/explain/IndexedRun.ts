@@ -153,7 +153,7 @@ const requestFinder = (setting: Setting, { messages }: Trace.Trace, isSetup: Run
       firstWhere(own, (other) => endOf(other) >= (during.at(-1)?.sent ?? Infinity)),
       firstWhere(own, ({ invocation }) => invocation.time > (during[0]?.sent ?? -Infinity))
     )
-    const quoting = during.find(({ message }) => f === "txn" && same(message.body[f], value))
+    const quoting = during.find(({ message }) => f in message.body && same(message.body[f], value))
     const single = during.length === touching.length ? during[touching.indexOf(call)] : quoting
     const isNamed = ({ message }: Traced) => message.body.type === f
     return single !== undefined && (isNamed(single) || !during.some(isNamed)) ? [single] : during

@@ -16,7 +16,7 @@ export interface Named {
 
 export interface Proof {
   readonly named: Named
-  /** The operations that the checker names or that wrote its values, those of them that change something, and those that are wrong. */
+  /** The operations that the checker names or that wrote its values; of these, the writes and the wrong ones. */
   readonly calls: ReadonlyArray<Call>
   readonly changing: ReadonlyArray<Call>
   readonly blamed: ReadonlyArray<Call>
@@ -137,9 +137,8 @@ const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Ca
   const passes = (request: Traced) =>
     Object(request.message.body["offsets"])[finding.key] <= offset &&
     replyOf(request).msgs?.[finding.key]?.at?.(-1)?.[0] > offset
-  return run.calls.find(
-    (call) => call.invocation.f === "poll" && call.completion?.type === "ok" && run.requestsOf(call).some(passes)
-  )
+  const ownRequests = (call: Call) => run.requestsOf(call).filter((each) => typeOf(each) === call.invocation.f)
+  return run.calls.find((call) => call.completion?.type === "ok" && ownRequests(call).some(passes))
 }
 
 const blamedOf = (anomaly: Anomaly, calls: ReadonlyArray<Call>): ReadonlyArray<Call> => {

@@ -1,6 +1,6 @@
 /**
- * Chooses the messages to show if an effect is missing or doubled, and the checker cannot name its operation. The choice
- * is a guess, so it only selects rows. The facts about these rows are proved separately.
+ * Chooses the messages to show if an effect is missing or doubled, and the checker cannot name its operation. The
+ * choice is a guess, so it only selects rows. The facts about these rows are proved separately.
  */
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { arrival } from "../record/Replies.ts"

@@ -7,7 +7,7 @@ import { type Reach, reach } from "./Knowledge.ts"
 import { isNamed, type Proof } from "./Proof.ts"
 import * as ValuesInMessages from "./ValuesInMessages.ts"
 
-/** With a `value`, such as `the value 7`, the trail has only the messages that contain it. Otherwise any message counts. */
+/** With a `value`, such as `the value 7`, only the messages that contain it count. Otherwise any message counts. */
 export interface Trail extends Reach {
   readonly answer: Traced
   readonly value?: string

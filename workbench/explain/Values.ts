@@ -7,7 +7,7 @@ import { unseen } from "../world/guests/Watch.ts"
 import type { Change } from "./Explanation.ts"
 import type { Named } from "./Proof.ts"
 
-/** A value as JavaScript would write it. A list or an object shows about `room` items: the `named` ones, and both ends. */
+/** A value as JavaScript would write it. A list or an object shows its ends, of `room` items, and the `named` ones. */
 export const textOf = (value: unknown, room: number = Infinity, named: Named = { values: [] }): string => {
   if (isList(value)) {
     const isNamed = (item: unknown) => {
