@@ -1,4 +1,7 @@
-/** The message by which replicas report their counts and send items. `Step` has examples. */
+/**
+ * The message by which replicas report their counts and send items. `test/services/replication/transcripts` has
+ * examples.
+ */
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import * as OneWay from "../../protocol/OneWay.ts"

@@ -3,55 +3,9 @@
  * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own: `ReplicaShell`
  * provides them.
  *
- * Every node appends its items to a log of its own, and pushes new items along the topology once. Every message also
- * reports how many items of each log its sender has. These counts reveal which items were lost, which have arrived,
- * and which can be dropped.
- *
- * In this example n0 appends "a" and "b". `have` has a count for each log. A run is the index of a log, the number of
- * the first item, and the items. The transcripts in `test/services/replication/transcripts` continue this example.
- *
- *     n0 → n1  have [2, 0, 0], runs [[0, 0, ["a", "b"]]]
- *     n0 → n2  have [2, 0, 0], runs [[0, 0, ["a", "b"]]]                   lost
- *
- * **Repair** (`Delivery`). Any later message shows n2 that it lacks items. If they do not arrive soon, n2 requests them
- * from the sender of that message. After a while without new items, nodes also compare their counts with random peers
- * (anti-entropy, Demers et al., 1987). Many items are sent only when they are known to be lost (`Offers`).
- *
- * **Truncation.** An item is stable once all nodes have reported it (Wuu and Bernstein, 1984). Nodes drop stable items,
- * as no node will request them. A node that cannot be reached does not report new items, so the others keep those
- * items, up to a limit for each log. Any node can find out which items are stable, but most receive few reports.
- * So all nodes report to the first node, and messages pass the stable counts on.
- *
- * **Restarts.** Now n2 is cut off, and n1 restarts with empty memory. It is a new incarnation, and opens a new log,
- * n1′. Its earlier log is closed: nothing is appended to it again, but other nodes still pass on its items. n1 asks a
- * peer for everything that it may have had. If there is no reply within a second, it asks another peer. Here n0 has
- * dropped the items, so n1 fetches a snapshot of the application's state instead (`StateTransfer`), and then has the
- * same counts:
- *
- *     n1 → n0  logs [n1′], have [0], ask "difference"
- *     n0 → n1  logs [n0, n1, n2, n1′], have [2, 1, 0, 0], answer "snapshot"
- *
- * From now on n0 ignores delayed messages of n1's earlier incarnation. New items are not stable, as n2 has not reported
- * them, so n0 and n1 keep them.
- *
- * **Views** (`ReplicaLogs`). The names of all logs, and the counts of the closed logs, are a view. A node sends its
- * view to each peer once. Later messages only have the id of the view, and `have` counts only the present log of each
- * node. This keeps messages short, however often nodes restart. n0 has sent its new view while n2 was cut off. So when
- * n2 can be reached again, it receives an id that it does not know, and asks:
- *
- *     n0 → n2  logs 4711, have [3, 0, 0], runs [[0, 2, ["d"]]]
- *     n2 → n0  logs [n2, n0, n1], have [0, 2, 1], ask "difference"
- *     n0 → n2  logs [n0, n1, n2, n1′], have [3, 1, 0, 0], runs [[0, 2, ["d"]]], answer "items"
- *
- * **Settling.** Once all nodes have reported the same view, they have the same items of the closed logs, and all ignore
- * messages of earlier incarnations. So no further item of a closed log can arrive anywhere. The application learns
- * that, and can drop its state for these logs.
- *
- * **A hub that fails** (`Delivery`). In a star, the leaves send their items to a hub, which passes them on. If the hub
- * does not report an item within a second, the leaf asks it to, and a second later sends the item to the next node
- * instead. That node still is a leaf, so it passes the item on to the old hub. It finds out in the same way that the
- * old hub is down, and becomes the hub. If the old hub had reported items without passing them on, the nodes repair
- * that loss like any other. Once the old hub sends messages again, it is the hub again.
+ * `docs/replication.md` explains the protocol and its terms. This file routes each event, and handles restarts,
+ * snapshots, truncation and settling. `Delivery` pushes items and repairs losses, `Offers` repeats long items, `Report`
+ * writes and reads messages, and `ReplicaLogs` keeps the logs and their views.
  */
 import * as Incarnation from "../shared/Incarnation.ts"
 import * as Delivery from "./Delivery.ts"

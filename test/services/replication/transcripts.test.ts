@@ -20,7 +20,7 @@ const nameOf = ([node, incarnation]: LogName): string => `${nodeIds[node]}${"′
 
 const json = (value: unknown): string => JSON.stringify(value).replaceAll(",", ", ")
 
-/** A message in the notation of `Step.ts`. Most messages name their sender's view only by its id. */
+/** A message in one line. A run is the index of a log, the number of its first item, and the items. */
 const written = ({ answer, ask, have, logs, runs }: Gossip): string =>
   [
     ...(typeof logs === "number" ? [] : [`logs [${logs.map(nameOf).join(", ")}]`]),
