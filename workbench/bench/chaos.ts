@@ -28,7 +28,7 @@ import * as NatsNode from "../nats/NatsNode.ts"
 import { sendSignal } from "../world/hosts/process/Process.ts"
 import * as Text from "../plan/Text.ts"
 import * as NatsServer from "../test/nats/NatsServer.ts"
-import { untilUp } from "./chaos/untilUp.ts"
+import { untilUp } from "./untilUp.ts"
 import { longValues, workloads, type Written } from "./chaos/workloads.ts"
 
 const nodes = ["n0", "n1", "n2"].map((name) => NodeId.make(name))

@@ -3,7 +3,7 @@ import { Array, Console, Duration, Effect, Fiber, FileSystem, Result, Schedule, 
 import { clientOperations, type History, nodeIndex } from "../record/History.ts"
 import * as HistoryFile from "../stored-runs/HistoryFile.ts"
 import * as NatsServer from "../test/nats/NatsServer.ts"
-import { untilUp } from "./cluster/untilUp.ts"
+import { untilUp } from "./untilUp.ts"
 import * as Hosts from "./hosts/Hosts.ts"
 
 /** The clusters, and the expected verdicts. `flood` sends each value once, and does not resend lost messages. */
