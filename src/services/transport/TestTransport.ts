@@ -1,5 +1,5 @@
 /** The transport of a node in a test, which plays its clients, the other nodes and the services. */
-import { type Cause, Context, Deferred, Effect, Queue, Ref, type Scope, Stream } from "effect"
+import { type Cause, Context, Deferred, Effect, Queue, Ref, Scope, Stream } from "effect"
 import { parseJson } from "../../protocol/Json.ts"
 import * as Line from "../../protocol/Line.ts"
 import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
@@ -72,8 +72,22 @@ export const make = Effect.fnUntraced(function* (
       Queue.offer(incoming, throughJson({ src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }))
     )
 
+  /** Peers run in the background, so the test fails when it ends. An error reply ends the node's call meanwhile. */
+  const failTest = Effect.fnUntraced(function* ({ body, dest, src }: Message, text: string) {
+    yield* Effect.logError(text)
+    yield* Scope.addFinalizer(scope, Effect.die(new TypeError(text)))
+    if (body.msg_id !== undefined) {
+      yield* deliver(dest, src, { type: "error", in_reply_to: body.msg_id, code: 13, text })
+    }
+  })
+
   const answer = Effect.fnUntraced(function* (peer: TestPeer, message: Message) {
-    const body = yield* peer(message)
+    const reply = peer(message)
+    // Vitest does not check types, and the node would take such a peer for a silent one.
+    if (reply !== undefined && !Effect.isEffect(reply)) {
+      return yield* failTest(message, `The peer ${message.dest} must return an Effect: use Effect.succeed(reply)`)
+    }
+    const body = yield* reply
     if (body !== undefined) {
       yield* deliver(message.dest, message.src, { in_reply_to: message.body.msg_id, ...body })
     }
