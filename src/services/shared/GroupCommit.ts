@@ -91,7 +91,9 @@ export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
       Effect.suspend(() => options.run(batch)),
       Effect.sync(() => batch.forEach((item) => count(-1, item)))
     )
-  const waiting = yield* start({ ...options, run }, bySize ? MessageBudget.of(limits) : undefined)
+  // Nearly always all waiting items fit into a message, and need not be measured again.
+  const budgetIfLong = () => (characters.current > limits.messageCharacters ? MessageBudget.of(limits) : undefined)
+  const waiting = yield* start({ ...options, run }, bySize ? budgetIfLong : undefined)
   const unbounded = submitTo(waiting)
   const inTime = within(duration, `not committed within ${Duration.format(duration)}`)
 
@@ -118,17 +120,24 @@ export interface Submission<A, B, E> {
   readonly answer: Deferred.Deferred<B, E>
 }
 
-/** Starts the fiber that commits batches, and returns its queue. With a budget, each batch fits into a message. */
+/** Starts the fiber that commits batches, and returns its queue. With a budget, a batch fits into a message. */
 const start = Effect.fnUntraced(function* <A, B, E, R>(
   { linger, max = Number.POSITIVE_INFINITY, run }: Options<A, B, E, R>,
-  budget?: MessageBudget.MessageBudget
+  nextBudget?: () => MessageBudget.MessageBudget | undefined
 ): Effect.fn.Return<Queue.Queue<Submission<A, B, E>>, never, R | Scope.Scope> {
   const waiting = yield* Queue.unbounded<Submission<A, B, E>>()
   const others =
     linger === undefined
       ? Effect.void
       : Effect.flatMap(Queue.peek(waiting), ({ item }) => logged("a batch's wait")(linger(item)))
-  const take = budget === undefined ? Queue.takeBetween(waiting, 1, max) : takeFitting(waiting, max, budget)
+  const takeAll = Queue.takeBetween(waiting, 1, max)
+  const take =
+    nextBudget === undefined
+      ? takeAll
+      : Effect.flatMap(Queue.peek(waiting), () => {
+          const budget = nextBudget()
+          return budget === undefined ? takeAll : takeFitting(waiting, max, budget)
+        })
   yield* Effect.andThen(others, take).pipe(
     Effect.flatMap((batch) => Effect.exit(commit(batch, run))),
     Effect.forever,
