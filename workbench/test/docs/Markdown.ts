@@ -84,7 +84,7 @@ export const nameIn = (cell = ""): string | undefined => /`([\w-]+)`/.exec(cell)
 /** The figures of strategies in tables, as the lines that `glomers compare` prints. Whole numbers are not measured. */
 export const figures = (page: string): ReadonlyArray<string> =>
   rows(page, "Messages per operation")
-    .filter((row) => row["Messages per operation"]!.includes("."))
+    .filter((row) => "Strategy" in row && row["Messages per operation"]!.includes("."))
     .map((row) => {
       const numbers = ["Messages per operation", "Median ms", "Maximum ms"].flatMap((column) => row[column] ?? [])
       return `${nameIn(row["Strategy"])} ${numbers.join(" … ")} …`
