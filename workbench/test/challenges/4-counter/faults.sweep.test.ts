@@ -10,45 +10,32 @@ const seeds = sweep(40)
 /** Clients wait five seconds for a crashed node. With this many clients, some always reach a node that is up. */
 const options = { nodeCount: 3, concurrency: 120, rate: 60, timeLimit: "10 seconds" } as const
 
-const unreliable = { loss: 0, duplicate: 0.3, reorder: 0.3 }
-
-const crashing = { nemesis: ["crash"], nemesisInterval: "1 second" } as const
-
-const cases: { readonly [what: string]: Settings } = {
-  "of one node or all, while requests come twice and late": {
-    ...crashing,
-    nemesisTargets: ["one", "all"],
-    faults: unreliable,
-    kv: "stale"
-  },
-  "where a hop takes a second on average": {
-    ...crashing,
-    latency: "1 second",
-    latencyDist: "exponential",
-    timeLimit: "30 seconds",
-    recovery: "20 seconds"
-  }
+const slow: Settings = {
+  nemesis: ["crash"],
+  nemesisInterval: "1 second",
+  latency: "1 second",
+  latencyDist: "exponential",
+  timeLimit: "30 seconds",
+  recovery: "20 seconds"
 }
 
 describe("counters in the store after crashes", () => {
-  for (const [what, settings] of Object.entries(cases)) {
-    for (const { id, strategies, workload } of [challenge4, pnCounter]) {
-      for (const strategy of ["per-node", "cas"] as const) {
-        it.effect.each(seeds)(`${what}: ${id}, ${strategy}, seed %s`, (seed) =>
-          Effect.gen(function* () {
-            const { problems } = yield* run(strategies[strategy]!.layer, workload as "g-counter", {
-              ...options,
-              ...settings,
-              seed
-            })
-            // A read of `cas` needs the store twice in a row, and that may not answer in time.
-            assert.deepStrictEqual(
-              problems.filter((problem) => strategy === "per-node" || !problem.startsWith("unanswered-final-read")),
-              []
-            )
+  for (const { id, strategies, workload } of [challenge4, pnCounter]) {
+    for (const strategy of ["per-node", "cas"] as const) {
+      it.effect.each(seeds)(`where a hop takes a second on average: ${id}, ${strategy}, seed %s`, (seed) =>
+        Effect.gen(function* () {
+          const { problems } = yield* run(strategies[strategy]!.layer, workload as "g-counter", {
+            ...options,
+            ...slow,
+            seed
           })
-        )
-      }
+          // A read of `cas` needs the store twice in a row, and that may not answer in time.
+          assert.deepStrictEqual(
+            problems.filter((problem) => strategy === "per-node" || !problem.startsWith("unanswered-final-read")),
+            []
+          )
+        })
+      )
     }
   }
 

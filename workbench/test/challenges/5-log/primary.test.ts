@@ -38,4 +38,19 @@ describe("logs that only the first node writes", () => {
   it.effect("show stale commits on the other nodes if only the first node writes them to seq-kv", () =>
     Effect.map(test(SeqKv, {}), ({ names }) => assert.deepStrictEqual(names, ["lost-commit"]))
   )
+
+  it.effect("show a stale commit with the usual seq-kv too, in a random order of fibers", () =>
+    Effect.map(
+      test(SeqKv, {
+        concurrency: 8,
+        rate: 30,
+        timeLimit: "2 seconds",
+        kv: "maelstrom",
+        finalReads: false,
+        fibers: "random",
+        seed: "21"
+      }),
+      ({ names }) => assert.deepStrictEqual(names, ["lost-commit"])
+    )
+  )
 })

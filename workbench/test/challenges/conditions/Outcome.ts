@@ -1,0 +1,21 @@
+/** What happened in a run, for its checks. */
+import type { History } from "../../../record/History.ts"
+import type { Conditions } from "./Conditions.ts"
+import type { Meter } from "./Meter.ts"
+import type { Subject } from "./Subjects.ts"
+import type { Request } from "./Witness.ts"
+
+export interface Outcome {
+  readonly subject: Subject
+  readonly conditions: Conditions
+  readonly history: History
+  readonly meter: Meter
+  /** The requests of the load. */
+  readonly requests: ReadonlyArray<Request>
+  /** The replies that were older than something that their node had shown before. */
+  readonly setbacks: ReadonlyArray<string>
+  /** For some final reads, the answer of each node. */
+  readonly copies: ReadonlyArray<{ readonly read: string; readonly answers: ReadonlyArray<string> }>
+  /** The simulated time of the whole run. */
+  readonly seconds: number
+}

@@ -1,0 +1,21 @@
+/** The seeds that both forms of the gate run, by strategy. A change to what is drawn gives them other conditions. */
+
+type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
+
+/** Each of these has found a bug. */
+export const found: Seeds = { "5b sharded": ["8", "18"], "append raft": ["10", "17"], "lin-kv raft": ["3", "29"] }
+
+/** With the others, these reach every limit and have every fault. */
+export const reaching: Seeds = {
+  "3e hub-300": ["8"],
+  "5b cas": ["8"],
+  "5b leader": ["13"],
+  "5b read-replicas": ["8"],
+  "5c leaderless": ["13"],
+  "5c raft": ["18"],
+  "5c replicated": ["12"],
+  "6a local": ["12"],
+  "6c total-order": ["15"],
+  "append datomic": ["12"],
+  "append raft": ["18"]
+}

@@ -1,0 +1,49 @@
+/** All checks of a run. */
+import type { AnyWorkload } from "../../../workloads/Workload.ts"
+import { workloads } from "../../../workloads/Workloads.ts"
+import { concurrencyOf } from "./Clients.ts"
+import * as Recovery from "./Recovery.ts"
+import type { Outcome } from "./Outcome.ts"
+import * as Work from "./Work.ts"
+
+/** Everything that is wrong with a run, each as one text. */
+export const judge = (run: Outcome): ReadonlyArray<string> => [
+  ...run.meter.problems,
+  ...anomalies(run),
+  ...Recovery.problems(run),
+  ...(run.conditions.durability === "synced" ? run.setbacks.map((setback) => `disappeared: ${setback}`) : []),
+  ...Work.problems(run)
+]
+
+/** The anomalies and warnings of the workload's checker, except for those that the run allows. */
+const anomalies = ({
+  conditions,
+  history,
+  subject: { challenge, claims, strategy }
+}: Outcome): ReadonlyArray<string> => {
+  const { mayLoseWrites } = conditions.trouble
+  const workload: AnyWorkload = workloads[challenge.workload]
+  const official = challenge.flags.consistencyModels ?? "strict-serializable"
+  const verdict = workload.check(history, {
+    concurrency: concurrencyOf(conditions),
+    nodeCount: conditions.nodes.length,
+    availability: null,
+    consistencyModels: mayLoseWrites ? [official] : (strategy.consistencyModels ?? [official])
+  })
+  return [...verdict.anomalies, ...verdict.warnings]
+    .filter(({ name }) => name !== claims.flaw && !(mayLoseWrites && losses.has(name)))
+    .map(({ message, name }) => `${name}: ${message}`)
+}
+
+/** The anomalies by which a lost write shows. */
+const losses: ReadonlySet<string> = new Set([
+  "lost",
+  "final-read-unacceptable",
+  "lost-write",
+  "unseen",
+  "poll-skip",
+  "int-poll-skip",
+  "commit-skip",
+  "lost-commit",
+  "nonmonotonic-commit"
+])

@@ -1,0 +1,70 @@
+/** Draws limits that a run of a few seconds reaches. */
+import { type Random, Record } from "effect"
+import { defaultLimits, type LimitName, type Sizes } from "../../../../src/services/shared/NodeLimits.ts"
+import * as Draw from "../../../world/time/Draw.ts"
+
+/** A limit hides others behind it, so each keeps its default in some runs. `fullQueues` keeps those of all queues. */
+export const smallLimits = (random: Random.Random, { fullQueues }: { readonly fullQueues: boolean }): Sizes => {
+  const message = Draw.pick(random, [1_000, 4_000])
+  const inCharacters = Record.map(inMessages, (messages) => messages * message)
+  const drawn = Record.map({ ...ofWork, ...ofQueues }, (choices, name) => {
+    const [small, isDefault] = [Draw.pick(random, choices), Draw.chance(random, 0.2)]
+    return isDefault || (fullQueues && name in ofQueues) ? defaultLimits[name] : small
+  })
+  return { ...inCharacters, ...drawn }
+}
+
+/** These keep their proportion to the size of a message. */
+const inMessages = {
+  messageCharacters: 1,
+  outputCharacters: 1 / 2,
+  overfullCharacters: 8,
+  pageCharacters: 1 / 2,
+  queuedCharacters: 12,
+  retainedCharacters: 32,
+  waitingCharacters: 32,
+  unwrittenCharacters: 32,
+  journalCharacters: 8,
+  writeCharacters: 2,
+  raftWindowCharacters: 4
+} satisfies Partial<Sizes>
+
+type Choices = { readonly [Name in LimitName]?: ReadonlyArray<number> }
+
+/** Past these limits, work is split or compacted. */
+const ofWork = {
+  callsOfRequest: [1, 2],
+  journalRecords: [8, 32],
+  gossipItems: [8, 32],
+  gossipParts: [2, 4],
+  retainedItems: [16, 64],
+  earlyItems: [4, 16],
+  keptViews: [2, 4],
+  snapshotMillis: [1_000, 3_000],
+  raftItems: [8, 32],
+  raftMessagesAhead: [2, 4],
+  raftSnapshotEntries: [8, 32],
+  pollRecords: [16, 32],
+  pollRecordsPerLog: [8, 16],
+  batchRequests: [32, 64],
+  blockSegments: [4, 8],
+  readAhead: [4, 8],
+  chainRecords: [4, 8],
+  fetchedRecords: [16, 32],
+  rootBatches: [2, 4],
+  pageEntries: [4, 16]
+} satisfies Choices
+
+/** Past these limits, something is refused or dropped. They hold an ordinary load, but not a burst. */
+const ofQueues = {
+  blockedMessages: [2, 16],
+  startingRequests: [2, 16],
+  queuedRequests: [32, 48],
+  waitingRequests: [64, 96],
+  unwrittenRecords: [48, 96],
+  raftUncommitted: [32, 48],
+  raftWaiters: [32, 48],
+  raftEvents: [16, 96],
+  raftOutbox: [16, 48],
+  unconfirmedRecords: [64, 96]
+} satisfies Choices
