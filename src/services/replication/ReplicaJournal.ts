@@ -3,6 +3,7 @@ import { Clock, Effect, MutableRef, Ref, Schema, type Scope } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { Incarnation } from "../shared/Incarnation.ts"
+import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { Storage } from "../storage/Storage.ts"
 import * as CheckpointedJournal from "../storage/CheckpointedJournal.ts"
 import type { StorageError } from "../storage/StorageError.ts"
@@ -75,8 +76,14 @@ export const open = Effect.fnUntraced(function* (
   const needsCheckpoint = ({ _tag }: Replica.Action): boolean =>
     _tag === "Merge" || (_tag === "Settled" && application.observesSettling)
 
-  const append = (log: LogName, first: number, items: Replica.Items): void =>
-    journal.appendUnsafe({ ...application.originOf(log), first, items })
+  /** When a gap closes, the items of many messages are delivered at once. So each record has only a message's worth. */
+  const append = (log: LogName, from: number, all: Replica.Items): void => {
+    let first = from
+    for (const items of all.length === 1 ? [all] : MessageBudget.partsOf(all, MessageBudget.of(limits))) {
+      journal.appendUnsafe({ ...application.originOf(log), first, items })
+      first += items.length
+    }
+  }
 
   return {
     recovered: isNew ? undefined : recover(recovered, elements, nodeIds),

@@ -15,13 +15,17 @@ const nodeIds = ["n0", "n1"].map((id) => NodeId.make(id))
 /** A journal over a disk's records, whose first checkpoints fail. */
 const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failures = 0) {
   const done: Array<string> = []
+  const appended: Array<unknown> = []
   let left = failures
   const disk = Storage.of({
     open: (_, record) =>
       Effect.succeed({
         recovered: stored.map((entry) => Schema.decodeUnknownSync(record)(entry)),
         log: {
-          append: () => void done.push("append"),
+          append: (entry) => {
+            appended.push(entry)
+            done.push("append")
+          },
           sync: Effect.sync(() => void done.push("sync")),
           replace: () => {
             if (left-- > 0) {
@@ -44,7 +48,7 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
       take: () => []
     }
   ).pipe(Effect.provideService(Storage, disk), Effect.provide(Logger.layer([])))
-  return { journal, done }
+  return { journal, done, appended }
 })
 
 /** Records a merged snapshot, which only a checkpoint can bring to the disk. */
@@ -102,6 +106,20 @@ describe("the journal of a replica", () => {
           [[1, 7], 0, ["d"]]
         ]
       })
+    })
+  )
+
+  it.effect("stores the items that follow a closed gap in records of one message each", () =>
+    Effect.gen(function* () {
+      const { appended, journal } = yield* open([])
+      const long = "x".repeat(0.75 * defaultLimits.messageCharacters)
+      journal.record({ _tag: "FlushWanted" }, [{ _tag: "Deliver", log: [1, 7], first: 5, items: [1, long, long, 2] }])
+      assert.lengthOf(appended, 2)
+      const { recovered } = (yield* open(appended)).journal
+      assert.deepStrictEqual(recovered!.runs, [
+        [[1, 7], 5, [1, long]],
+        [[1, 7], 7, [long, 2]]
+      ])
     })
   )
 
