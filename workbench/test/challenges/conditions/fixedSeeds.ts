@@ -3,18 +3,23 @@
 type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 
 /** Each of these has found a bug. */
-export const found: Seeds = { "5b sharded": ["8", "18"], "append raft": ["10", "17"], "lin-kv raft": ["3", "29"] }
+export const found: Seeds = {
+  "3d tree": ["6"],
+  "5b sharded": ["8", "18"],
+  "5c raft": ["13"],
+  "append raft": ["10", "17"],
+  "append-available leaderless": ["26"],
+  "lin-kv raft": ["3", "29"]
+}
 
 /** With the others, these reach every limit and have every fault. */
 export const reaching: Seeds = {
-  "3e hub-300": ["8"],
+  "3e hub-jittered": ["7", "14"],
   "5b cas": ["8"],
   "5b leader": ["13"],
-  "5b read-replicas": ["8"],
-  "5c leaderless": ["13"],
+  "5b read-replicas": ["17"],
   "5c raft": ["18"],
   "5c replicated": ["12"],
-  "6a local": ["12"],
   "6c total-order": ["15"],
   "append datomic": ["12"],
   "append raft": ["18"]
