@@ -17,6 +17,7 @@ const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.
   assert.isDefined(found)
   return {
     ...found!,
+    cause: Object(found!.cause),
     shown: found!.messages.map(({ message: { body, dest, src } }) => `${src} ${dest} ${body.type}`)
   }
 })
@@ -24,43 +25,37 @@ const explain = Effect.fnUntraced(function* (name: string, settings: JudgedTest.
 describe("the reason for an anomaly", () => {
   it.effect("is a request that a node repeats endlessly, with its reply", () =>
     Effect.gen(function* () {
-      const { explanation, message, name } = yield* explain("cas-loop", {
+      const { cause, explanation, name } = yield* explain("cas-loop", {
         workload: "g-counter",
         rate: 100,
         timeLimit: "5 seconds"
       })
       assert.strictEqual(name, "endless-messages")
-      assert.match(
-        message,
-        /: (n\d) sent seq-kv \{"type":"cas",.*seq-kv answered \{"type":"error","code":22,.*\1 sent it again\.$/
-      )
+      assert.containSubset(cause, { kind: "repeated-message", isOneLink: true, dest: "seq-kv", body: { type: "cas" } })
+      assert.containSubset(cause.returned, { src: "seq-kv", dest: cause.src, body: { type: "error", code: 22 } })
       assert.match(explanation!.steps[explanation!.decisive]!.text, /^cas .* ⇒ error 22/)
     })
   )
 
   it.effect("is a message that nodes send back and forth endlessly", () =>
     Effect.gen(function* () {
-      const { message, name } = yield* explain("pingpong", { workload: "broadcast", timeLimit: "2 seconds" })
+      const { cause, name } = yield* explain("pingpong", { workload: "broadcast", timeLimit: "2 seconds" })
       assert.strictEqual(name, "endless-messages")
-      assert.match(
-        message,
-        /sent \{"type":"gossip","values":\[0\]\}\. n\d sent the same back, and n\d sent it again\.$/
-      )
+      const body = { type: "gossip", values: [0], in_reply_to: 0 }
+      assert.strictEqual(cause.kind, "repeated-message")
+      assert.deepStrictEqual([cause.body, cause.returned.body], [body, body])
     })
   )
 
   it.effect("names the request if its replies repeat endlessly", () =>
     Effect.gen(function* () {
-      const { message, name } = yield* explain("replies", {
+      const { cause, name } = yield* explain("replies", {
         workload: "broadcast",
         timeLimit: "2 seconds",
         nodeCount: 2
       })
       assert.strictEqual(name, "endless-messages")
-      assert.match(
-        message,
-        /sent (n\d )?\{"type":"pass_ok"\}, one of them in reply to \{"type":"pass","number":\d+\}\./
-      )
+      assert.containSubset(cause, { kind: "repeated-message", body: { type: "pass_ok" }, asked: { type: "pass" } })
     })
   )
 
@@ -68,9 +63,10 @@ describe("the reason for an anomaly", () => {
     Effect.gen(function* () {
       const interventions = Option.getOrThrow(Intervention.parseAll("0 cut n0 n1, 0 cut n1 n0"))
       const settings = { workload: "broadcast", timeLimit: "2 seconds", nodeCount: 2, interventions } as const
-      const { message, name } = yield* explain("busy-retry", settings)
+      const { cause, faults, name } = yield* explain("busy-retry", settings)
       assert.strictEqual(name, "endless-messages")
-      assert.match(message, /\{"type":"share","value":\d+\} at least \d+ times, and none of these arrived: .* cut off/)
+      assert.containSubset(cause, { kind: "repeated-in-vain", body: { type: "share" } })
+      assert.strictEqual(cause.fault, faults![0]!.description)
     })
   )
 
@@ -92,12 +88,10 @@ describe("the reason for an anomaly", () => {
       for (let nth = 1; nth < 60 && found === undefined; nth++) {
         found = yield* late(nth)
       }
-      const { faults, message = "", messages = [] } = found ?? {}
+      const { cause, faults, messages = [] } = found ?? {}
       const shown = messages.map(({ message: { body } }) => body.type)
-      assert.match(
-        message,
-        /An older write undid a newer one: (n\d) wrote "\1" = (\d+) at .* after "\1" = (\d+), which/
-      )
+      const { key, kind, newer, older } = Object(cause)
+      assert.deepStrictEqual([kind, key, newer.node], ["overtaken-write", `"${older.node}"`, older.node])
       assert.isUndefined(faults)
       assert.include(shown.join(), "own_ok")
     })
@@ -116,11 +110,17 @@ describe("the reason for an anomaly", () => {
           interventions: Option.getOrThrow(Intervention.parseAll("delay n1 seq-kv 11 2000"))
         }
       )
-      const { message = "", messages = [] } = anomalies.find(({ name }) => name === "final-read-unacceptable") ?? {}
-      const told =
-        /returned (\d+), expected (\d+)\. .*: n1 wrote "n1" = (\d+) at .* only at .*, after "n1" = (\d+), which n1 wrote/
-      const [read, right, older, newer] = told.exec(message)!.slice(1).map(Number)
-      assert.strictEqual(newer! - older!, right! - read!)
+      const { cause, finding, messages = [] } = anomalies.find(({ name }) => name === "final-read-unacceptable") ?? {}
+      assert.containSubset(cause, {
+        kind: "overtaken-write",
+        key: '"n1"',
+        older: { node: "n1" },
+        newer: { node: "n1" }
+      })
+      const [older, newer] = [Object(cause).older, Object(cause).newer].map(({ value }) => Number(value))
+      const { expected, returned } = Object(finding)
+      const right = returned + newer! - older!
+      assert.deepStrictEqual(expected, [[right, right]])
       const writes = messages.filter(({ message: { body } }) => body.type === "write")
       assert.deepStrictEqual(
         writes.map(({ message: { body }, received, sent }) => [body["value"], received! - sent >= 2e9]),
@@ -134,44 +134,44 @@ describe("the reason for an anomaly", () => {
 
   it.effect("is a node that stopped answering, with the time at which it stopped", () =>
     Effect.gen(function* () {
-      const { message } = yield* explain("hang", {
+      const { cause } = yield* explain("hang", {
         workload: "broadcast",
         rate: 5,
         timeLimit: "4 seconds",
         nodeCount: 5
       })
-      assert.match(
-        message,
-        /n3 has answered nothing since 0\.001 s, with no fault in force\. The first of \d+ requests/
-      )
+      assert.containSubset(cause, { kind: "silent-node", dest: "n3", faults: "none" })
+      assert.strictEqual(Math.round(cause.since / 1e6), 1)
     })
   )
 
   it.effect("is an error that one node sent to another, if no operation succeeded", () =>
     Effect.gen(function* () {
-      const { message, name, shown } = yield* explain("failed-handler", {
+      const { cause, name, shown } = yield* explain("failed-handler", {
         workload: "g-counter",
         rate: 5,
         timeLimit: "2 seconds",
         nodeCount: 2
       })
       assert.strictEqual(name, "never-succeeded")
-      assert.match(message, /n1 answered \{"type":"share","delta":\d\} from n0 with an error: total is not defined\.$/)
+      assert.containSubset(cause, { kind: "failed-handler", src: "n0", dest: "n1", body: { type: "share" } })
+      assert.strictEqual(cause.error, "total is not defined")
       assert.includeMembers(shown, ["n0 n1 share", "n1 n0 error"])
     })
   )
 
   it.effect("is a reply that came after the client had given up", () =>
     Effect.gen(function* () {
-      const { message, shown } = yield* explain("late-reply", {
+      const { cause, shown } = yield* explain("late-reply", {
         workload: "broadcast",
         rate: 5,
         timeLimit: "2 seconds",
         nodeCount: 1
       })
-      assert.match(
-        message,
-        /n0 answered \{.*"type":"broadcast"\} from c\d+ only after 6\.000 s, and clients wait for 5\.000 s\.$/
+      assert.containSubset(cause, { kind: "late-reply", dest: "n0", body: { type: "broadcast" } })
+      assert.deepStrictEqual(
+        [cause.took, cause.waited].map((nanos) => Math.round(nanos / 1e6)),
+        [6000, 5000]
       )
       assert.include(shown.join(), "broadcast_ok")
     })

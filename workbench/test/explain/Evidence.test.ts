@@ -6,6 +6,7 @@ import * as Evidence from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import type { Operation } from "../../record/History.ts"
 import { workloads } from "../../workloads/Workloads.ts"
+import { claimOf, noteOf } from "./claims.ts"
 import { script } from "./script.ts"
 
 const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
@@ -29,44 +30,48 @@ type Lose = Partial<Evidence.Setting> & { readonly more?: number; readonly reade
 
 /** The steps between the write with its reply and the read with its reply. */
 const middle = ({ explanation }: Evidence.Evidence) =>
-  explanation!.steps.slice(2, -2).map(({ notes, text }) => [text, ...notes].join(" | "))
+  explanation!.steps
+    .slice(2, -2)
+    .map(({ event, message, notes }) => [message?.text ?? `${event!.kind} ${event!.nodes}`, notes.map(noteOf)].flat())
+
+const one = (fate: string, step: number) => [{ fate, count: 1, steps: [step], isWhole: true }]
 
 describe("the facts about a write", () => {
   it.each([
     {
       what: "sent nothing",
       between: () => {},
-      fact: "n1 cannot have known of step 1 when it answered. n0 had sent nothing to another node or a store since."
+      claim: { kind: "unaware", node: "n1", steps: [0], src: "n0", counts: [] }
     },
     {
       what: "sent a message that was lost",
       between: ({ fault, send }) => fault("partition", cut, () => send("n0", "n1", news, false)),
-      fact: "n1 cannot have known of step 1 when it answered. Of the messages that n0 had sent since, 1 was lost (step 4)."
+      claim: { kind: "unaware", node: "n1", steps: [0], src: "n0", counts: one("lost", 3), isOver: false }
     },
     {
       what: "sent a message that is still in flight",
       between: ({ send }) => send("n0", "n1", news, false),
-      fact: "n1 cannot have known of step 1 when it answered. Of the messages that n0 had sent since, 1 had not arrived yet (step 3)."
+      claim: { kind: "unaware", node: "n1", steps: [0], src: "n0", counts: one("not arrived", 2) }
     },
     {
       what: "told a node that had spoken to the reader only before",
       between: ({ send }) => [send("n2", "n1", news), send("n0", "n2", news)],
-      fact: "n1 cannot have known of step 1 when it answered. Messages led from there only to n2."
+      claim: { kind: "unaware", node: "n1", steps: [0], nodes: ["n2"], counts: [] }
     },
     {
       what: "told a node that then sent anything to the reader",
       between: ({ send }) => [send("n0", "n2", { type: "hello" }), send("n2", "n1", { type: "hello" })],
-      fact: undefined
+      claim: undefined
     },
     {
       what: "sent the value in a message that arrived twice",
       between: ({ send }) => send("n0", "n1", news)(),
-      fact: "Of the messages with the value 7 that were sent to n1 before it answered, 1 arrived (step 3)."
+      claim: { kind: "arrived", node: "n1", value: 7, counts: one("arrived", 2) }
     },
     {
       what: "sent a message that may hold the value in another form",
       between: ({ send }) => send("n0", "n1", { type: "news", value: "seven" }),
-      fact: "Of the messages that n0 sent to n1 between step 1 and the answer of n1, 1 arrived (step 3)."
+      claim: { kind: "reached", src: "n0", node: "n1", steps: [0], counts: one("arrived", 2) }
     },
     {
       what: "lost the value, and then sent other messages",
@@ -74,17 +79,17 @@ describe("the facts about a write", () => {
         fault("partition", cut, () => send("n0", "n1", news, false)),
         send("n0", "n1", { type: "hello" })
       ],
-      fact: "No message with the value 7 had reached n1 when it answered. Of those that n0 had sent since, 1 was lost (step 4), and none followed."
+      claim: { kind: "absent", node: "n1", value: 7, src: "n0", counts: one("lost", 3), isOver: true }
     },
     {
       what: "sent the value to a node that passed on something else",
       between: ({ send }) => [send("n0", "n2", news), send("n2", "n1", { type: "hello" })],
-      fact: "No message with the value 7 had reached n1 when it answered. Such messages reached only n2."
+      claim: { kind: "absent", node: "n1", value: 7, nodes: ["n2"], counts: [] }
     },
     {
       what: "wrote to a store to which the reader only wrote",
       between: ({ store }) => [store.write("n0", "a", 7), store.write("n1", "b", 1)],
-      fact: "n1 cannot have known of step 1 when it answered. Messages led from there only to lin-kv."
+      claim: { kind: "unaware", node: "n1", steps: [0], nodes: ["lin-kv"], counts: [] }
     },
     {
       what: "told the reader, which then restarted",
@@ -93,12 +98,15 @@ describe("the facts about a write", () => {
         send("n0", "n1", news)
         fault("crash", ["crashed", ["n1"]], () => send("c9", "n1", { type: "init" }))
       },
-      fact: "n1 can have known of step 1 only from a disk: a restart erased the memory of n1 (step 5)."
+      claim: { kind: "erased", node: "n1", writes: [0], nodes: ["n1"], steps: [4] }
     }
-  ] satisfies ReadonlyArray<{ what: string; between: Parameters<typeof lose>[0]; fact: string | undefined }>)(
+  ] satisfies ReadonlyArray<{ what: string; between: Parameters<typeof lose>[0]; claim: object | undefined }>)(
     "say what the reader could know if the writer $what",
-    ({ between, fact }) =>
-      assert.deepStrictEqual(lose(between, three).explanation!.facts, fact === undefined ? [] : [fact])
+    ({ between, claim }) => {
+      const claims = lose(between, three).explanation!.facts.map(claimOf)
+      assert.lengthOf(claims, claim === undefined ? 0 : 1)
+      claims.forEach((each) => assert.deepInclude<object>(each, claim!))
+    }
   )
 })
 
@@ -109,9 +117,9 @@ describe("the steps of a small run", () => {
       send("n1", "n0", { type: "hello" })()
     })
     assert.deepStrictEqual(middle(evidence), [
-      "news 7 | ↻ the same 49 more times, until 61.000 s",
-      "hello",
-      "hello | DUPLICATE: arrives once more | sent at 62.000 s"
+      ["news 7", { kind: "same", count: "49", time: "61.000" }],
+      ["hello"],
+      ["hello", { kind: "duplicate" }, { kind: "sent", time: "62.000" }]
     ])
     assert.strictEqual(evidence.explanation!.leftOut, 0)
   })
@@ -122,17 +130,17 @@ describe("the steps of a small run", () => {
       fault("partition", cut, () => send("n0", "n1", news, false))
     })
     assert.deepStrictEqual(middle(evidence), [
-      "the clock of n1 is 500 ms behind",
-      "hello",
-      "n1 has the right time again",
-      "n0 is cut off from n1",
-      "news 7 | LOST during a fault",
-      "the network heals"
+      ["other n1"],
+      ["hello"],
+      ["other n1"],
+      ["cut n0,n1"],
+      ["news 7", { kind: "lost" }],
+      ["heal n0,n1"]
     ])
     assert.strictEqual(evidence.explanation!.steps[evidence.explanation!.decisive]!.text, "news 7")
     assert.deepStrictEqual(
       evidence.messages.flatMap(({ lostTo }) => lostTo ?? []),
-      ["n0 was cut off from n1"]
+      [evidence.faults!.find(({ name }) => name === "partition")!.description]
     )
   })
 
@@ -145,8 +153,8 @@ describe("the steps of a small run", () => {
       send("n0", "n1", { type: "hello" })
     })
     assert.deepStrictEqual(middle(evidence).slice(-2), [
-      "news 7 | arrives while n1 starts, before its topology",
-      "hello"
+      ["news 7", { kind: "early", node: "n1", type: "topology" }],
+      ["hello"]
     ])
   })
 
@@ -158,7 +166,11 @@ describe("the steps of a small run", () => {
     } as const
     const evidence = lose(({ fault }) => fault("crash", ["crashed", ["n0"]]), { reader: 0, disks: { n0: [crash] } })
     assert.deepStrictEqual(middle(evidence), [
-      "n0 crashes | n0 loses unsynced data of log | left on the disk of n0: log: empty"
+      [
+        "crash n0",
+        { kind: "unwritten", node: "n0", data: "unsynced", file: "log" },
+        { kind: "disk", node: "n0", files: "log: empty" }
+      ]
     ])
   })
 })
@@ -179,13 +191,13 @@ describe("the steps of a large run", () => {
     assert.isAtMost(steps.length, 15)
     const shown = steps.reduce((sum, { answer, repeats }) => sum + (1 + repeats) * (answer ? 2 : 1), 0)
     assert.strictEqual(shown + leftOut, 2 * 22 + 402 + 5)
-    assert.strictEqual(title, `The steps that lead to it. ${leftOut} other steps are left out`)
+    assert.deepStrictEqual(title.match(/\d+/g), [`${leftOut}`])
   })
 
   it("include only the faults that lost a shown message or struck a node of the proof", () => {
     assert.deepStrictEqual(
-      steps.flatMap(({ event, text }) => (event ? text : [])),
-      ["n0 is cut off from n1", "the network heals"]
+      steps.flatMap(({ event }) => (event ? `${event.kind} ${event.nodes}` : [])),
+      ["cut n0,n1", "heal n0,n1"]
     )
   })
 })
@@ -316,20 +328,17 @@ describe("the cause of a missed limit", () => {
     call(0, { type: "broadcast", message: 7 }, 7, {})
     send("n0", "n1", { type: "news" }, false)()
     send("n1", "n2", { type: "news" })
-    assert.match(
-      Finding.explanation(explain({ kind: "too-slow" }, [], three))!,
-      /^For example, after n0 had got 7, the fastest chain of messages to n2 took 3.000 s and 2 hops, and waited at nodes for 2.000 s/
-    )
+    const route = { src: "n0", dest: "n2", hops: 2, took: 3e9, transit: 1e9 }
+    assert.deepStrictEqual(explain({ kind: "too-slow" }, [], three).cause, { kind: "slow-route", value: 7, ...route })
     assert.isUndefined(explain({ kind: "too-slow" }, [], { nodeCount: 4, concurrency: 4 }).cause)
   })
 
   it("is the share of replies and of repetitions", () => {
     const { ask, explain } = script("broadcast")
     Array.from({ length: 50 }, () => ask("n0", "n1", news, { type: "news_ok" }))
-    assert.strictEqual(
-      Finding.explanation(explain({ kind: "too-many-messages", measured: 100, limit: 30 })),
-      'Of the messages between servers, 50 % are of the type news, such as {"type":"news","value":7} from n0 to n1. 50 % are replies. 49 % repeat a message that had already arrived.'
-    )
+    const { cause } = explain({ kind: "too-many-messages", measured: 100, limit: 30 })
+    assert.containSubset(cause, { kind: "common-messages", src: "n0", dest: "n1", body: news })
+    assert.containSubset(cause, { share: 50, replies: 50, repeated: 49 })
   })
 })
 

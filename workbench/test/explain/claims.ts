@@ -1,4 +1,7 @@
-/** Reads the facts of an explanation back into data, so that tests of their truth do not depend on their wording. */
+/**
+ * Reads the facts and notes of an explanation back into data. Their wording is pinned here, so no other test depends on
+ * it. `wording.test.ts` pins the texts that come with their data, such as those of causes and faults.
+ */
 
 /** A number of messages with one fate. `steps` are indexes, and `isWhole` says that they show all these messages. */
 export interface Count {
@@ -8,28 +11,74 @@ export interface Count {
   readonly isWhole: boolean
 }
 
-const value = String.raw`the value (?<value>\d+)(?: of key (?<key>\d+))?`
+const { raw } = String
+const [node, src] = [raw`(?<node>n\d+)`, raw`(?<src>n\d+)`]
+const value = raw`the value (?<value>\d+)(?: of key (?<key>\d+))?`
+const steps = raw`steps? \d+(?:(?:,| and) (?:\d+|others))*`
+const anySteps = `(?<steps>${steps}|not shown)`
+const count = raw`(?:1 was lost|\d+ were lost|\d+ arrived|\d+ had not arrived yet)(?: \(${steps}\))?`
+const tally = `${count}(?:(?:,| and) ${count})*`
+const fates = `${tally}(?:, and none followed)?`
+const further = raw`(?<nodes>[^.]+)(?:\. Of those that were sent further, ${fates})?`
 
-const patterns = {
-  unaware: /^(?<node>n\d+) cannot have known of (?<steps>steps? [^.]*) when it answered\./,
-  absent: new RegExp(String.raw`^No message with ${value} had reached (?<node>n\d+) when it answered\.`),
+const facts = {
+  unaware:
+    raw`${node} cannot have known of (?<steps>${steps}) when it answered\. (?:Messages led from there only to ${further}|` +
+    `${src} had sent nothing to another node or a store since|Of the messages that ${src} had sent since, ${tally})`,
+  absent:
+    raw`No message with ${value} had reached ${node} when it answered\. (?:Such messages reached only ${further}|` +
+    `${src} had sent no such message since|Of those that ${src} had sent since, ${fates})`,
   erased:
-    /^(?:(?<node>n\d+) can have known of .* only from a disk:|No message with .* after) a restart .*\((?<steps>.*)\)\.$/,
-  arrived: new RegExp(String.raw`^Of the messages with ${value} that were sent to (?<node>n\d+) before it answered,`),
-  reached: /^Of the messages that (?<src>n\d+) sent to (?<node>n\d+) between (?<steps>.*) and the answer of/,
-  repeated: /^(?<node>n\d+) received the same request from (?<src>n\d+) twice \((?<steps>.*)\)\. The second was sent/,
-  overlap: /^Two requests overlap on (?<node>n\d+): (?<steps>step \d+ arrives before step \d+) is answered\.$/,
-  unanswered: /^(?<node>n\d+) never answered the \w+ of (?<steps>step \d+)/
+    `(?:${node} can have known of (?<write>${steps}|not shown) only from a disk:|No message with ${value} reached ${node} after) ` +
+    raw`a restart erased the memory of (?<nodes>[^(]*) \(${anySteps}\)`,
+  arrived: `Of the messages with ${value} that were sent to ${node} before it answered, ${tally}`,
+  reached: raw`Of the messages that ${src} sent to ${node} between ${anySteps} and the answer of \k<node>, ${tally}`,
+  repeated:
+    raw`${node} received the same request from ${src} twice \(${anySteps}\)\. ` +
+    "The second was sent before a reply to the first had arrived",
+  overlap: raw`Two requests overlap on ${node}: (?<steps>step \d+ arrives before step \d+) is answered`,
+  unanswered: raw`${node} never answered the (?<type>\w+) of (?<steps>step \d+)(?:, so the (?<f>\w+) that it belongs to did not succeed)?`,
+  faultless: "It needs no fault",
+  needed:
+    "(?:The fault is needed: without it|Each fault is needed: without any one of them), this run does not fail in this way"
+}
+
+const notes = {
+  cut: "LOST: the link is cut(?: before it arrives)?",
+  down: `LOST: ${node} is down when it arrives`,
+  lost: "LOST during a fault",
+  late: "arrives after the last step|has not arrived when the test ends",
+  duplicate: "DUPLICATE: arrives once more",
+  early: raw`arrives while ${node} starts, before its (?<type>\w+)`,
+  stale: "OUT OF DATE: the store has (?<value>.+)",
+  unanswered: "NEVER ANSWERED",
+  sent: raw`sent (?:at (?<time>[\d.]+) s|before step (?<step>\d+))`,
+  merged: raw`this includes the changes of step (?<step>\d+)`,
+  more: raw`and (?<count>\d+) more changes`,
+  unwritten: raw`${node} loses (?<data>\w+) data of (?<file>.+)`,
+  disk: `left on the disk of ${node}: (?<files>.+)`,
+  same: raw`↻ the same (?:once more, at|(?<count>\d+) more times, until) (?<time>[\d.]+) s`,
+  alike: raw`↻ (?<count>\d+) more of this kind, (?:at|until) (?<time>[\d.]+) s`,
+  wrong: "WRONG: (?<remark>.+)"
+}
+
+/** The kind whose pattern matches the whole text, with the named parts of the text. */
+const read = <Kind extends string>(patterns: Record<Kind, string>, text: string, end = "") => {
+  for (const [kind, pattern] of Object.entries<string>(patterns)) {
+    const match = new RegExp(`^(?:${pattern})${end}$`).exec(text)
+    if (match !== null) {
+      const parts = Object.entries(match.groups ?? {}).filter(([, part]) => part !== undefined)
+      return { kind: kind as Kind, parts: Object.fromEntries(parts) }
+    }
+  }
+  throw new Error(`unknown wording: ${text}`)
 }
 
 const indexesIn = (text = "") => Array.from(text.matchAll(/\d+/g), ([number]) => Number(number) - 1)
 
 export const claimOf = (fact: string) => {
-  const [kind, pattern] = Object.entries(patterns).find(([, each]) => each.test(fact)) ?? []
-  if (pattern === undefined) {
-    throw new Error(`an unknown fact: ${fact}`)
-  }
-  const { key, node, src, steps, value } = pattern.exec(fact)!.groups!
+  const { kind, parts } = read(facts, fact, raw`\.`)
+  const { f, key, node, nodes = "", src, steps, type, value, write } = parts
   const counts = Array.from(
     fact.matchAll(/ (\d+) (?:was |were |had )?(arrived|lost|not arrived)(?: yet)?(?: \((.*?)\))?/g),
     ([, count, fate, cited]): Count => ({
@@ -39,15 +88,24 @@ export const claimOf = (fact: string) => {
       isWhole: cited !== undefined && !cited.includes("others")
     })
   )
-  const isOver = fact.includes("none followed")
   return {
-    kind: kind as keyof typeof patterns,
+    kind,
     node,
     src,
     key,
+    type,
+    f,
     value: Number(value),
+    nodes: nodes.split(/, | and /).filter(Boolean),
     steps: indexesIn(steps),
+    writes: indexesIn(write),
     counts,
-    isOver
+    isOver: fact.includes("none followed")
   }
+}
+
+/** A note of a step, or of its reply. */
+export const noteOf = (note: string): Record<string, string> => {
+  const { kind, parts } = read(notes, note.replace(/^the reply: /, ""))
+  return { kind, ...parts }
 }
