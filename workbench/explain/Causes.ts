@@ -17,7 +17,7 @@ import * as Traffic from "./Traffic.ts"
 export const clearest = (run: Run, alike: ReadonlyArray<Anomaly>): Anomaly => {
   const fewest = minOf(alike.map(({ operations }) => operations.length))
   const smallest = alike.filter(({ operations }) => operations.length === fewest).slice(0, 5)
-  const isFresh = (anomaly: Anomaly) => !Stores.hasStaleRead(run, Proof.make(run, anomaly, true))
+  const isFresh = (anomaly: Anomaly) => Stores.staleReadIn(run, Proof.make(run, anomaly, true)) === undefined
   return (smallest.length > 1 ? smallest.find(isFresh) : undefined) ?? smallest[0]!
 }
 

@@ -208,13 +208,11 @@ const faultsOf = (
 ): Pick<Evidence, "faults" | "faultsLeftOut"> => {
   const times = calls.flatMap(entries).map(({ time }) => time)
   const [first, last] = [calls.every(({ invocation }) => invocation.final) ? -Infinity : minOf(times), maxOf(times)]
-  const events = rows.flatMap(Rows.ownEvents)
-  const fates = events.map(({ traced }) => traced && run.trace.fateOf(traced))
-  const culprits = new Set(fates.map((fate) => fate?.kind === "lost" && fate.fault?.from))
+  const culprits = Rows.culpritsOf(run, rows)
   const periods = run.periods.filter((period) =>
     rows.length === 0
       ? period.from <= last && (period.to ?? Infinity) >= first
-      : events.some(({ fault }) => fault?.periods.includes(period)) ||
+      : rows.some(({ event }) => event.fault?.periods.includes(period)) ||
         (period.effect === "lost" && culprits.has(period.from))
   )
   const faults = periods.slice(0, maxFaults).map((period) => inWords(period, new Set(calls.map(run.nodeOf))))

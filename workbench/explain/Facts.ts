@@ -13,7 +13,7 @@ export interface Fact {
   readonly row?: number | undefined
 }
 
-type OfWrite = "lost" | "unsent" | "unaware" | "forgotten" | "arrived" | "reached"
+type OfWrite = "lost" | "unsent" | "skipped" | "unaware" | "forgotten" | "arrived" | "reached"
 
 export const find = (run: Run, { proof, repeated, trails }: Subject, rows: ReadonlyArray<Row>): ReadonlyArray<Fact> => {
   const indexes = new Map<Traced | undefined, number>()
@@ -109,9 +109,10 @@ const unreached = (context: Context, trail: Trail, what: string): Fact => {
       : fates === ""
         ? `${from} had sent ${none} since`
         : `Of ${some} that ${from} had sent since, ${fates}`
-  const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0]
+  const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0] ?? trail.skipping
   // A message that is still under way, or a node that has restarted, is not a mistake in sending.
-  const kind = !isOver || remembering.size < informed.size ? "unaware" : decisive ? "lost" : "unsent"
+  const isOpen = !isOver || remembering.size < informed.size
+  const kind = isOpen ? "unaware" : lost.length > 0 ? "lost" : trail.skipping ? "skipped" : "unsent"
   return { kind, text: `${lead} when it answered. ${why}.`, row: decisive && context.rowOf(decisive) }
 }
 

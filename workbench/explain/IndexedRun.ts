@@ -44,6 +44,8 @@ export interface Run extends Setting {
   readonly nodes: ReadonlyArray<string>
   readonly calls: ReadonlyArray<Call>
   readonly periods: ReadonlyArray<FaultsInForce.Period>
+  /** When the final phase began; infinite if there was none. */
+  readonly finalTime: number
   readonly callAt: (entry: number) => Call | undefined
   readonly nodeOf: (call: Call) => string
   /** The requests that the client of an operation sent for it. */
@@ -78,6 +80,7 @@ export const index = (setting: Setting): Run => {
     nodes: allNodes(setting),
     calls: all,
     periods: FaultsInForce.periods(history, faults),
+    finalTime: all.find(({ invocation }) => invocation.final)?.invocation.time ?? Infinity,
     callAt: (entry) => byEntry.get(entry),
     nodeOf: ({ invocation }) => nodeName(invocation, setting),
     requestsOf: requestFinder(setting, trace, isSetup),
@@ -94,6 +97,9 @@ export const sentDuring = (call: Call, messages: ReadonlyArray<Traced>): Readonl
     firstWhere(messages, ({ sent }) => sent >= call.invocation.time),
     firstWhere(messages, ({ sent }) => sent > endOf(call))
   )
+
+export const onLink = ({ trace }: Run, src: string, dest: string): ReadonlyArray<Traced> =>
+  trace.messages.filter(({ message }) => message.src === src && message.dest === dest)
 
 /** The same for a message and its repetitions. */
 export const keyOf = (traced: Traced) => `${traced.message.src} ${traced.message.dest} ${Trace.contentOf(traced)}`

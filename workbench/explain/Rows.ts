@@ -7,12 +7,12 @@ import { isClient } from "../record/isClient.ts"
 import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
 import { isException } from "../world/guests/Watch.ts"
 import { type Event, upTo } from "./Events.ts"
-import { keyOf, originsOf, type Run } from "./IndexedRun.ts"
+import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
 import { chainTo } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
 import * as Reactions from "./Reactions.ts"
 import * as Stores from "./Stores.ts"
-import { lastCallBefore, openCallOf } from "./Suspects.ts"
+import { aroundGap, lastCallBefore, openCallOf } from "./Suspects.ts"
 import type { Trail } from "./Trails.ts"
 import { fieldsOf } from "./Values.ts"
 
@@ -90,14 +90,15 @@ const isUntraceable = ({ cited, proof: { answer, calls, writes } }: Subject): bo
   answer !== undefined && writes.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
 
 /** The messages that are always shown and never folded. */
-const pinnedOf = (run: Run, { cited, proof, repeated, suspects }: Subject): ReadonlySet<Traced> => {
+const pinnedOf = (run: Run, { cited, proof, repeated, suspects, trails }: Subject): ReadonlySet<Traced> => {
   const requests = [...proof.requests, ...suspects.slice(0, 1), ...repeated.slice(0, 1)]
   const replies = requests.flatMap((each) => run.trace.replyTo(each) ?? [])
   const missed = proof.isSmall ? [] : Stores.missedWrites(run, proof)
   const lastCalls = proof.wrong.flatMap((each) => lastCallBefore(run, each))
   const failed = proof.blamed.filter(({ completion }) => completion?.type !== "ok").slice(0, 1)
   const open = failed.flatMap(run.requestsOf).flatMap((request) => openCallOf(run, request))
-  return new Set([...requests, ...replies, ...lastCalls, ...open, ...cited, ...missed, ...suspects, ...repeated])
+  const gaps = trails.slice(-1).flatMap((trail) => aroundGap(run, trail))
+  return new Set([requests, replies, lastCalls, open, gaps, cited, missed, suspects, repeated].flat())
 }
 
 const shownAt = (each: Traced): number =>
@@ -127,16 +128,13 @@ const withoutNoise = (
   end: number,
   hasAnswer: boolean
 ) => {
-  const finalTime = hasAnswer
-    ? (run.calls.find(({ invocation }) => invocation.final)?.invocation.time ?? Infinity)
-    : Infinity
   const isOtherFinal = (traced: Traced) => {
     const [origin, request] = [originsOf(run)[traced.message.id], run.trace.requestOf(traced) ?? traced]
     const isRead =
       isClient(request.message.src) ||
       (!run.nodes.includes(request.message.dest) && request.message.body.type === "read")
     const isQuiet = Reactions.isQuiet(Reactions.of(run).at.get(request.receivedAt ?? -1))
-    return origin !== undefined && origin.sent >= finalTime && !pinned.has(origin) && isRead && isQuiet
+    return hasAnswer && origin !== undefined && origin.sent >= run.finalTime && !pinned.has(origin) && isRead && isQuiet
   }
   const hasArrived = ({ receivedAt = Infinity }: Traced) => receivedAt <= end
   const delivered = new Set(messages.filter(hasArrived).map(keyOf))
@@ -160,7 +158,7 @@ type Ways = ReadonlyMap<Traced, { readonly rank: number; readonly trail: number 
  * The first message on each link from the writer, and the fastest ways. Of a value, also all messages to the node that
  * answered or to a node that it never reached. Without a value, also the last messages that reached the former.
  */
-const waysOf = ({ trace }: Run, { suspects, trails }: Subject): Ways => {
+const waysOf = (run: Run, { suspects, trails }: Subject): Ways => {
   const ways = new Map<Traced, { rank: number; trail: number }>()
   for (const [trail, followed] of trails.slice(-3).entries()) {
     const add = (rank: number, all: Iterable<Traced>, own = trail) =>
@@ -172,13 +170,11 @@ const waysOf = ({ trace }: Run, { suspects, trails }: Subject): Ways => {
       add(3, incoming.filter(({ receivedAt = Infinity }) => receivedAt < answer.position).slice(-2), -1)
     }
     // The next message that a link delivered after a loss shows that the sender could have tried again.
-    for (const {
-      message: { src },
-      position
-    } of value && !hasReached ? incoming.slice(-1) : []) {
-      const onLink = trace.messages.filter(({ message }) => message.src === src && message.dest === reader)
-      add(3, onLink.filter((each) => each.position > position && each.received !== undefined).slice(0, 1), -1)
-    }
+    const last = value && !hasReached ? incoming.at(-1) : undefined
+    const next =
+      last &&
+      onLink(run, last.message.src, reader).find((each) => each.position > last.position && each.received !== undefined)
+    add(3, next ? [next] : [], -1)
     const own = carriers.filter(({ message }) => message.src === request.message.dest)
     add(near, new Map(own.toReversed().map((each) => [each.message.dest, each])).values())
     add(near, value && !hasReached ? informed.values() : chainTo(followed, reader))
@@ -194,7 +190,6 @@ const waysOf = ({ trace }: Run, { suspects, trails }: Subject): Ways => {
 /** How near to the proof an event is, from 0 for those that are always shown. */
 const ranking = (run: Run, { proof: { isSmall } }: Subject, pinned: ReadonlySet<Traced>, ways: Ways) => {
   const concerned = new Set<string>([...pinned].flatMap(({ message: { dest, src } }) => (isClient(src) ? dest : [])))
-  const finalTime = run.calls.find(({ invocation }) => invocation.final)?.invocation.time ?? Infinity
   return (event: Partial<Event>): number => {
     const { fault, node = "", reaction, traced } = event
     if (traced === undefined) {
@@ -203,7 +198,7 @@ const ranking = (run: Run, { proof: { isSmall } }: Subject, pinned: ReadonlySet<
     }
     const { dest, id, src } = traced.message
     const origin = originsOf(run)[id]
-    if (pinned.has(traced) || (isSmall && !isBetweenServers(traced) && (origin ?? traced).sent < finalTime)) {
+    if (pinned.has(traced) || (isSmall && !isBetweenServers(traced) && (origin ?? traced).sent < run.finalTime)) {
       return 0
     }
     if (isSmall && (event.delay !== undefined || (event.isArrival && event.order !== traced.receivedAt))) {
@@ -327,13 +322,8 @@ const kindOf = ({ message: { body } }: Traced): unknown => (body.type === "error
  * Keeps the faults that lost a message which is shown, and the faults that matter anyway. These must leave room for
  * messages, and the first and the last of them are the most likely to be the reason.
  */
-const withoutIdleFaults = (
-  { trace }: Run,
-  rows: ReadonlyArray<Row>,
-  matters: (row: Row) => boolean
-): ReadonlyArray<Row> => {
-  const fates = rows.flatMap(ownEvents).flatMap(({ traced }) => (traced ? trace.fateOf(traced) : []))
-  const culprits = new Set(fates.map((fate) => fate.kind === "lost" && fate.fault?.from))
+const withoutIdleFaults = (run: Run, rows: ReadonlyArray<Row>, matters: (row: Row) => boolean): ReadonlyArray<Row> => {
+  const culprits = culpritsOf(run, rows)
   const faults = rows.filter((row) => row.event.fault !== undefined && matters(row))
   const kept = new Set(faults.length > maxFaults ? [...faults.slice(0, maxFaults - 2), ...faults.slice(-2)] : faults)
   return rows.filter(
@@ -342,3 +332,9 @@ const withoutIdleFaults = (
 }
 
 const maxFaults = 8
+
+/** The beginnings of the faults that lost a message of these rows. */
+export const culpritsOf = ({ trace }: Run, rows: ReadonlyArray<Row>): ReadonlySet<number> => {
+  const fates = rows.flatMap(ownEvents).flatMap(({ traced }) => (traced ? trace.fateOf(traced) : []))
+  return new Set(fates.flatMap((fate) => (fate.kind === "lost" && fate.fault ? fate.fault.from : [])))
+}

@@ -46,10 +46,14 @@ export const missedWrites = (run: Run, { blamed, changing }: Proof): ReadonlyArr
     .flat()
 }
 
-/** Whether a store gave an old value to a node during a wrong operation. */
-export const hasStaleRead = (run: Run, proof: Proof): boolean => staleReadIn(run, proof) !== undefined
+/** The requests that replaced a number in a store by a lower one, each with the request that wrote the higher. */
+export const lowerings = (run: Run): ReadonlyArray<readonly [lower: Traced, higher: Traced]> =>
+  accessesOf(run).flatMap(({ asked, isRead, last, value }) =>
+    !isRead && Number.isInteger(value) && Number(value) < Number(last?.value) ? [[asked, last!.asked] as const] : []
+  )
 
-const staleReadIn = (run: Run, { blamed }: Proof): Access | undefined =>
+/** The first old value that a store gave to a node during a wrong operation. */
+export const staleReadIn = (run: Run, { blamed }: Proof): Access | undefined =>
   accessesOf(run).find((access) => isDuring(run, blamed, access.asked) && isStale(access))
 
 const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }: Traced): boolean =>
@@ -58,16 +62,10 @@ const isDuring = ({ nodeOf }: Run, calls: ReadonlyArray<Call>, { message, sent }
 /** The key that a request to a store changed, if any. */
 export const changesBy = (run: Run, request: Traced): ReadonlyArray<Change> => {
   const access = byMessage(run).get(request)
-  return access === undefined || access.asked !== request || access.isRead || same(access.last?.value, access.value)
+  const { body, dest } = request.message
+  return access?.asked !== request || access.isRead || same(access.last?.value, access.value)
     ? []
-    : [
-        changeOf(
-          request.message.dest,
-          entryOf("", label(request.message.body["key"])),
-          access.last?.value,
-          access.value
-        )
-      ]
+    : [changeOf(dest, entryOf("", label(body["key"])), access.last?.value, access.value)]
 }
 
 /** The value that a store had when it sent this reply with an older value. */

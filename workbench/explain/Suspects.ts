@@ -5,9 +5,11 @@
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { arrival } from "../record/Replies.ts"
 import { isBetweenServers, isRequest, type Traced } from "../record/Trace.ts"
-import { keyOf, originsOf, type Run } from "./IndexedRun.ts"
+import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
 import { reach } from "./Knowledge.ts"
 import type { Proof } from "./Proof.ts"
+import * as Stores from "./Stores.ts"
+import type { Trail } from "./Trails.ts"
 
 /** Whether the total of a counter that only grows is below (-1) or above (1) every total that is expected; else 0. */
 export const excess = ({ calls, workload }: Run, { finding }: Anomaly): number => {
@@ -20,7 +22,8 @@ export const excess = ({ calls, workload }: Run, { finding }: Anomaly): number =
 
 /**
  * An addition to a counter, followed by the messages that make it suspect. If the total is too high, a request for it
- * was repeated. If it is too low, it cannot have reached the answering node, or it met an error, or a message was lost.
+ * was repeated. If it is too low, it cannot have reached the answering node, or it met an error, or it lowered a
+ * number in a store, or a message was lost.
  */
 export const addition = (run: Run, answer: Proof["answer"], sign: number): ReadonlyArray<Traced> => {
   const { fateOf, messages, replyTo } = run.trace
@@ -50,8 +53,24 @@ export const addition = (run: Run, answer: Proof["answer"], sign: number): Reado
   const found =
     sign > 0
       ? repetitions(run, messages).flatMap(withAddition)[0]
-      : sign < 0 && (unknown() ?? failed() ?? lost().flatMap((each) => withAddition([each]))[0])
+      : sign < 0 && (unknown() ?? failed() ?? lowering(run, all) ?? lost().flatMap((each) => withAddition([each]))[0])
   return found || [remote.at(-1) ?? all.at(-1)!]
+}
+
+/**
+ * An addition during which its node lowered a number in a store, the write of the higher number, and the node's last
+ * calls to that store. If a node handles several additions at once, it is unknown to which of them a write belongs.
+ */
+const lowering = (run: Run, additions: ReadonlyArray<Traced>): ReadonlyArray<Traced> | undefined => {
+  for (const [{ message, position }, higher] of Stores.lowerings(run)) {
+    const isOpen = (each: Traced) => each.receivedAt! < position && position < run.trace.replyTo(each)!.position
+    const [only, ...others] = additions.filter((each) => each.message.dest === message.src && isOpen(each))
+    if (only !== undefined && others.length === 0) {
+      const isOwn = (each: Traced) => only.receivedAt! < each.position && each.position <= position
+      return [only, higher, ...onLink(run, message.src, message.dest).filter(isOwn).slice(-4)]
+    }
+  }
+  return undefined
 }
 
 /** The reply that a node received just before it answered a client, with its request. The node probably acted on it. */
@@ -70,6 +89,17 @@ export const openCallOf = (run: Run, request: Traced): ReadonlyArray<Traced> => 
   const isOpen = (each: Traced) => isBetweenServers(each) && isRequest(each) && replyTo(each)?.received === undefined
   const call = messages.find((each) => originsOf(run)[each.message.id] === request && isOpen(each))
   return call === undefined ? [] : [call, replyTo(call) ?? call]
+}
+
+/** If a link skipped a value: its last message before the write, the next message back, and the one that skips. */
+export const aroundGap = (run: Run, { answer, informed, request: { receivedAt: since = 0 }, skipping }: Trail) => {
+  if (skipping === undefined || informed.has(answer.message.src)) {
+    return []
+  }
+  const { dest, src } = skipping.message
+  const before = onLink(run, src, dest).findLast(({ position }) => position < since)
+  const back = onLink(run, dest, src).find(({ receivedAt = 0 }) => since < receivedAt && receivedAt < skipping.position)
+  return before && back ? [before, back, skipping] : [skipping]
 }
 
 /** Pairs of equal requests that a node received, of which the second was sent while the first was unanswered. */

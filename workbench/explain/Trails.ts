@@ -1,16 +1,21 @@
 /** Follows each write of a proof through the messages between servers, up to the answer that should show it. */
 import { canonical, label } from "../data/JsonValue.ts"
+import type { Call } from "../record/History.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Written } from "../workloads/Workload.ts"
-import type { Run } from "./IndexedRun.ts"
+import { onLink, type Run } from "./IndexedRun.ts"
 import { type Reach, reach } from "./Knowledge.ts"
 import { isNamed, type Proof } from "./Proof.ts"
 import * as ValuesInMessages from "./ValuesInMessages.ts"
 
-/** With a `value`, such as `the value 7`, only the messages that contain it count. Otherwise any message counts. */
+/**
+ * With a `value`, such as `the value 7`, only the messages that contain it count. Otherwise any message counts.
+ * `skipping` is the first message from the writer to the reader with a later value, if none of them had this one.
+ */
 export interface Trail extends Reach {
   readonly answer: Traced
   readonly value?: string
+  readonly skipping?: Traced | undefined
 }
 
 export const of = (run: Run, proof: Proof, writes: ReadonlyArray<Traced>): ReadonlyArray<Trail> =>
@@ -32,12 +37,19 @@ export const of = (run: Run, proof: Proof, writes: ReadonlyArray<Traced>): Reado
  * received it, because the number then means something else, or has also travelled in another form.
  */
 const ofValue = (run: Run, { answer, request }: Trail, written: Written): Trail | undefined => {
-  const others = run.calls.flatMap(({ invocation }) => run.workload.written!(invocation)).slice(-3)
-  const valuesIn = ValuesInMessages.finder([written, ...others], run.trace)
+  const [writer, reader] = [request.message.dest, answer.message.src]
+  const writtenBy = ({ invocation }: Call) => run.workload.written!(invocation)
+  const isNext = (call: Call) => run.nodeOf(call) === writer && call.invocation.time > request.received!
+  const next = run.calls.filter(isNext).flatMap(writtenBy).slice(0, 10)
+  const valuesIn = ValuesInMessages.finder([written, ...next, ...run.calls.flatMap(writtenBy).slice(-3)], run.trace)
   const later = run.trace.messages.filter((each) => isBetweenServers(each) && each.position > request.receivedAt!)
   const holding = new Set(later.filter((each) => each.position < answer.position && valuesIn(each).has(written)))
   const followed = reach(run, request, answer.position, { holding })
   const isPlain = holding.size > 0 || later.some((each) => valuesIn(each).size > 0)
+  const direct = onLink(run, writer, reader).filter(({ position }) => position < answer.position)
+  const skipping = direct.some((each) => holding.has(each))
+    ? undefined
+    : direct.find((each) => each.position > request.receivedAt! && next.some((other) => valuesIn(each).has(other)))
   const value = `the value ${canonical(written.value)}${written.key === undefined ? "" : ` of key ${label(written.key)}`}`
-  return isPlain && followed.carriers.size === holding.size ? { ...followed, answer, value } : undefined
+  return isPlain && followed.carriers.size === holding.size ? { ...followed, answer, value, skipping } : undefined
 }

@@ -38,6 +38,7 @@ export type Condition =
   | "unaware" // A write had not reached the node that answered.
   | "lost" // A write never reached it, and the last attempts to send it were lost.
   | "unsent" // A write never reached it, although no message was lost.
+  | "skipped" // Likewise, but the writer sent later values to that node.
   | "arrived" // A message with the value reached it.
   | "forgotten" // A restart erased the write.
   | "unread" // A restart erased the write, and the node has a disk.
@@ -56,7 +57,10 @@ export type Condition =
 /** The hints for a write that a final read lacks. */
 export const spreading: Questions = {
   lost: ["The network may lose any message, and also the next attempt. Until when does the sender keep trying?"],
-  unsent: ["To which nodes does a node send what a client told it, and do those pass it on?"]
+  unsent: ["To which nodes does a node send what a client told it, and do those pass it on?"],
+  skipped: [
+    "Later values were sent to the node that lacks this one. What decides which values a node still has to send?"
+  ]
 }
 
 export type Descriptions = { readonly [kind: string]: Description }

@@ -1,9 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import * as Cause from "../../checkers/findings/Cause.ts"
 import type { Description } from "../../checkers/findings/Description.ts"
 import { kinds } from "../../checkers/findings/kinds.ts"
+import type { Anomaly } from "../../checkers/Verdict.ts"
 import * as Hints from "../../explain/Hints.ts"
-import type { WorkloadName } from "../../workloads/Workloads.ts"
+import { index } from "../../explain/IndexedRun.ts"
+import * as Proof from "../../explain/Proof.ts"
+import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
+import { causes } from "./sampleCauses.ts"
 import { conditionOf, explain, offered, type Settings } from "./mistakes.ts"
 import { script } from "./script.ts"
 
@@ -18,7 +23,8 @@ const cases: ReadonlyArray<
   readonly [string, WorkloadName, Settings, string, string | undefined, ReadonlyArray<string>]
 > = [
   ["sends-once", "broadcast", { ...cuts, nodeCount: 2 }, "lost", "lost", ["arrived", "unsent", "forgotten"]],
-  ["tells-neighbours", "broadcast", { nodeCount: 5, concurrency: 5 }, "lost", "unsent", ["arrived", "lost"]],
+  ["tells-neighbours", "broadcast", { nodeCount: 5, concurrency: 5 }, "lost", "unsent", ["arrived", "lost", "skipped"]],
+  ["clears-batch-late", "broadcast", slow, "lost", "skipped", ["unsent", "lost"]],
   ["ignores-news", "broadcast", {}, "lost", "arrived", ["lost", "unsent", "unanswered"]],
   ["keeps-values", "broadcast", crashes, "lost", "forgotten", ["unread", "unsent"]],
   ["never-reads", "broadcast", {}, "never-succeeded", "unanswered", []],
@@ -98,4 +104,43 @@ describe("the hint for a run that was not shrunk", () => {
     const absent = ["always", ...scripted, ...cases.flatMap((each) => each[5])]
     assert.sameMembers([...new Set(absent)], [...new Set(all.flatMap(Object.keys))])
   })
+})
+
+const anomalyOf = (kind: string, cause?: Cause.Proved) =>
+  ({
+    name: kind,
+    message: "",
+    operations: [],
+    finding: { kind, expected: [[0, 0]] },
+    ...(cause && { cause })
+  }) as unknown as Anomaly
+
+describe("a hint that needs no fact about messages", () => {
+  const run = index({ workload: workloads.echo, history: [], nodeCount: 1, concurrency: 1 })
+  const certain = Object.entries<Description>(kinds).flatMap(([kind, { questions }]) =>
+    questions?.always === undefined ? [] : { kind, hints: questions.always }
+  )
+  const all = [...certain.map(({ kind }) => anomalyOf(kind)), anomalyOf("duplicate")]
+  const hintsOf = (anomaly: Anomaly) => Hints.find(run, anomaly, all, Proof.make(run, anomaly, true), [])
+
+  it.each(certain)(
+    "is given for $kind, and for no anomaly of the same run that does not offer it",
+    ({ hints, kind }) => {
+      assert.deepStrictEqual(hintsOf(anomalyOf(kind)), hints)
+      for (const [other, { questions }] of Object.entries<Description>(kinds)) {
+        assert.strictEqual(hintsOf(anomalyOf(other)).includes(hints[0]!), questions?.always === hints, other)
+      }
+    }
+  )
+
+  it.each(causes.filter((cause) => Cause.questions(cause).length > 0))(
+    "is given only with its cause, $kind",
+    (cause) => {
+      assert.deepStrictEqual(hintsOf(anomalyOf("lost", cause)), Cause.questions(cause))
+      assert.isEmpty(hintsOf(anomalyOf("lost")))
+      const alike = causes.filter((other) => hintsOf(anomalyOf("lost", other))[0] === Cause.questions(cause)[0])
+      const expected = cause.kind.endsWith("-write") ? causes.filter(({ kind }) => kind.endsWith("-write")) : [cause]
+      assert.deepStrictEqual(alike, expected)
+    }
+  )
 })

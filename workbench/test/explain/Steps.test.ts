@@ -71,6 +71,36 @@ describe("the steps of a run that was not shrunk", () => {
     })
   )
 
+  it.effect.each(["1", "2", "3"])("show a write that lowered a total, and what led to it: seed %s", (seed) =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("keeps-target-of-cas", "g-counter", { latency: "20 millis", concurrency: 3, seed })
+      const { steps } = shown(all, "final-read-unacceptable")
+      const writes = steps.filter(({ body }) => body.type === "cas")
+      const lowering = writes.find(({ body, changes }) => body.to < body.from && changes.length > 0)!
+      const [own, others] = [true, false].map((isOwn) =>
+        writes.filter(({ message }) => (message!.src === lowering.message!.src) === isOwn)
+      )
+      const failed = own!.find(({ body, changes }) => body.to === lowering.body.to && changes.length === 0)!
+      const addition = steps.find(({ body }) => body.type === "add")!
+      assert.deepStrictEqual(
+        [addition.node, addition.body.delta],
+        [failed.message!.src, failed.body.to - failed.body.from]
+      )
+      assert.isTrue(others!.some(({ body }) => body.to === lowering.body.from))
+    })
+  )
+
+  it.effect("show the later value that passed over the missing one, and the exchange that was under way", () =>
+    Effect.gen(function* () {
+      const { all } = yield* explain("clears-batch-late", "broadcast", { nodeCount: 2, latency: "60 millis" })
+      const { finding, steps } = shown(all, "lost")
+      const [before, after] = steps.filter(({ body }) => body.type === "batch").map(({ body }) => body.messages[0])
+      assert.isBelow(before, finding.value)
+      assert.isAbove(after, finding.value)
+      assert.isTrue(steps.some(({ answer, message }) => [answer?.type, message?.type].includes("batch_ok")))
+    })
+  )
+
   it.effect("show the send of a record that has two offsets, and both requests that appended it", () =>
     Effect.gen(function* () {
       const { all } = yield* explain("repeats-send", "kafka", { nodeCount: 2, latency: "60 millis" })
