@@ -100,9 +100,11 @@ const cachedNodes = Effect.fnUntraced(function* (
     yield* isFull ? Cache.invalidateAll(cache) : Effect.void
   })
 
-  /** While all tree nodes are short, a call is repeated without a probe. No tree node has this name. */
-  const probe = Effect.flatMap(Ref.get(cached), ({ hasLong }) => (hasLong ? stored.readOption("probe") : Effect.void))
-  const untilAnswered = <A>(call: Effect.Effect<A, RpcError>) => Policy.retryForever(resendIfLost(call, probe))
+  /** No tree node has this name. */
+  const probe = stored.readOption("probe")
+  /** While all tree nodes are short, a call is repeated without a probe. */
+  const untilAnswered = <A>(call: Effect.Effect<A, RpcError>) =>
+    Policy.retryForever(Effect.flatMap(Ref.get(cached), ({ hasLong }) => (hasLong ? resendIfLost(call, probe) : call)))
 
   const cache: Cache.Cache<string, HashTrie.TrieNode, RpcError> = yield* Cache.make({
     capacity: 10_000,

@@ -61,6 +61,18 @@ describe("`datomic`", () => {
     })
   )
 
+  it.effect("gets over a lost write if the store answers more slowly than calls are repeated", () =>
+    Effect.gen(function* () {
+      const store = TestStore.make()
+      let calls = 0
+      const peer: TestPeer = (message) =>
+        calls++ === 0 ? Effect.succeed(undefined) : Effect.delay(store.peer(message), "400 millis")
+      const cluster = yield* TestCluster.start(datomic.layer, { nodes: 1, peers: { "lww-kv": peer } })
+      const [reply] = yield* atOnce([transact(cluster, ["append", 1, 0])])
+      assert.strictEqual(reply!.type, "txn_ok")
+    })
+  )
+
   it.effect("limits its cache by length", () =>
     Effect.gen(function* () {
       const settings = withLimits({ messageCharacters: 100 })
