@@ -28,12 +28,16 @@ export const get = (lists: Lists, key: Schema.Json): Chunk.Chunk<Schema.Json> =>
   Option.match(HashMap.get(lists, keyOf(key)), { onNone: Chunk.empty, onSome: ({ list }) => list })
 
 /** Runs a transaction, in which each read sees the appends before it. A refused transaction changes nothing. */
-export const execute = (lists: Lists, txn: Transaction): readonly [Completion, Lists] => {
+export const execute = (
+  lists: Lists,
+  txn: Transaction,
+  maxElements: number = maxReadElements
+): readonly [Completion, Lists] => {
   const [next, seen] = Array.mapAccum(txn, lists, (before, operation) => [
     apply(before, operation),
     operation[0] === "r" ? get(before, operation[1]) : Chunk.empty()
   ])
-  const outcome = complete(txn, seen)
+  const outcome = complete(txn, seen, maxElements)
   return [outcome, Result.isSuccess(outcome) ? next : lists]
 }
 
@@ -42,10 +46,14 @@ export const apply = (lists: Lists, [f, key, element]: ListOperation): Lists =>
   f === "r" ? lists : HashMap.set(lists, keyOf(key), { key, list: Chunk.append(get(lists, key), element) })
 
 /** Fills in the reads of a transaction, given the list that each operation has seen. An empty list reads as null. */
-export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>): Completion => {
+export const complete = (
+  txn: Transaction,
+  seen: ReadonlyArray<Chunk.Chunk<Schema.Json>>,
+  maxElements: number = maxReadElements
+): Completion => {
   // A short transaction can read a list thousands of times, so the elements are counted before any list is copied.
-  if (seen.reduce((sum, { length }) => sum + length, 0) > maxReadElements) {
-    return Result.fail(tooMany)
+  if (seen.reduce((sum, { length }) => sum + length, 0) > maxElements) {
+    return Result.fail(new MalformedRequest({ text: `the reads would return more than ${maxElements} elements` }))
   }
   const completed = Array.zipWith(txn, seen, (operation, list): CompletedListOperation => {
     const [f, key] = operation
@@ -53,8 +61,6 @@ export const complete = (txn: Transaction, seen: ReadonlyArray<Chunk.Chunk<Schem
   })
   return isLongerThan(completed, maxContentLength) ? Result.fail(tooLong) : Result.succeed(completed)
 }
-
-const tooMany = new MalformedRequest({ text: `the reads would return more than ${maxReadElements} elements` })
 
 const tooLong = new MalformedRequest({ text: `the reply would be longer than ${maxContentLength} characters` })
 

@@ -11,12 +11,18 @@
  * Not guaranteed: a reply without a majority. A node survives a crash only with `Durability` `synced`.
  */
 import { Effect, type Layer, Schema } from "effect"
-import { ListAppend, ListOperation, type RpcServer } from "../../protocol/index.ts"
-import type { Node, Storage, StorageError, Timers } from "../../services/index.ts"
+import { ListAppend, ListOperation, maxContentLength, type RpcServer } from "../../protocol/index.ts"
+import {
+  MessageBudget,
+  type Node,
+  NodeLimits,
+  type Storage,
+  type StorageError,
+  type Timers
+} from "../../services/index.ts"
 import * as Raft from "../../services/raft/Raft.ts"
 import * as AbortRate from "../shared/AbortRate.ts"
 import * as Lists from "./Lists.ts"
-import { MessageBudget, NodeLimits } from "../../services/index.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = ListAppend.toLayer(
   Effect.gen(function* () {
@@ -24,8 +30,8 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
     const lists = yield* Raft.replicate({
       name: "transactions",
       initial: Lists.empty,
-      command: Schema.Array(ListOperation),
-      apply: Lists.execute,
+      command: Command,
+      apply,
       element: Lists.Entry,
       snapshot: (all) => Lists.toEntries(all, budget),
       restore: Lists.fromEntries
@@ -37,9 +43,18 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
         const outcome =
           ending === "abort" || txn.every(([f]) => f === "r")
             ? Lists.execute(yield* lists.get, txn)[0]
-            : yield* lists.submit(txn)
+            : yield* lists.submit({ txn })
         return { txn: yield* Effect.fromResult(AbortRate.finish(outcome, ending)) }
       })
     }
   })
 )
+
+const Transaction = Schema.Array(ListOperation)
+
+/** Logs of format version 1 have bare transactions, whose reads were limited only by the length of the reply. */
+const Command = Schema.Union([Schema.Struct({ txn: Transaction }), Transaction])
+
+/** A command must have the same effect whenever it is applied, so it keeps the limit under which it was written. */
+const apply = (lists: Lists.Lists, command: typeof Command.Type) =>
+  "txn" in command ? Lists.execute(lists, command.txn) : Lists.execute(lists, command, maxContentLength / 2)

@@ -3,7 +3,7 @@ import { Array, Effect, Layer } from "effect"
 import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
 import { append, availableAppend } from "../../../src/challenges/append/challenge.ts"
 import { layer } from "../../../src/challenges/append/leaderless.ts"
-import { maxAppends } from "../../../src/protocol/Limits.ts"
+import { maxAppends, maxReadElements } from "../../../src/protocol/Limits.ts"
 import { fnv1a } from "../../../src/services/shared/hash.ts"
 import { clockAhead } from "../../services/clockAhead.ts"
 import { storedLog } from "../../services/raft/storedLog.ts"
@@ -229,6 +229,40 @@ describe("lists that a release has stored", () => {
         .write("appends.log", storedLog(`[["append",10000000000000000,1]]`, `[["append",10000000000000000,2]]`))
       yield* cluster.restart("n0")
       assert.deepStrictEqual(yield* read("n0", 1e16), [[1, 2]])
+    })
+  )
+})
+
+describe("a transaction over Raft that appends, and reads too many elements", () => {
+  const appends = Array.replicate(["append", 0, 0], 2_000)
+  const txn = [["append", 1, 7], ...Array.replicate(["r", 0, null], maxReadElements / appends.length + 1)]
+
+  it.effect("is refused, and stays without an effect after a restart", () =>
+    Effect.gen(function* () {
+      const { ask, cluster, read, run } = yield* start("raft", { nodes: 1 })
+      yield* run("n0", ...appends)
+      assert.deepInclude(yield* ask("n0", ...txn), { type: "error", code: 12 })
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* read("n0", 1), [null])
+    })
+  )
+
+  it.effect("keeps its effect if a release without that limit has stored it", () =>
+    Effect.gen(function* () {
+      const { cluster, read } = yield* start("raft", { nodes: 1 })
+      yield* cluster.crash("n0")
+      const entries = [appends, txn].map((command, number) => ({
+        term: 1,
+        command,
+        request: { node: 0, incarnation: 1, number, floor: 0 }
+      }))
+      const records = [
+        { term: 1, vote: "n0" },
+        { first: 1, entries }
+      ]
+      cluster.disk("n0").write("transactions.log", storedLog(...records.map((record) => JSON.stringify(record))))
+      yield* cluster.restart("n0")
+      assert.deepStrictEqual(yield* read("n0", 1), [[7]])
     })
   )
 })
