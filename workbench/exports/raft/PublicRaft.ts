@@ -25,6 +25,9 @@ export const make = <C, A, S>(
  * The state machine that {@link make} runs. A test can wrap the default, to observe a server or to plant a bug.
  *
  * The step decides when timers fire: each action `Arm` makes its timer fire once, after `millis`.
+ *
+ * The step does not see the messages `Inquire` and `Missing`, with which a node finds lost commands, or the `Propose`
+ * that repeats a command in answer to `Missing`.
  */
 export const StepOfServer = Context.Reference<PublicStep.Step>("glomers/raft/Raft/StepOfServer", {
   defaultValue: () => PublicStep.standard
