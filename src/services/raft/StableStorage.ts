@@ -9,6 +9,8 @@ import type { StorageError } from "../storage/StorageError.ts"
 import * as Persistent from "./Persistent.ts"
 
 export interface StableStorage {
+  /** Whether the disk had records when it was opened. */
+  readonly isRestarted: boolean
   /** Records a change, and does not wait for the disk. */
   store(change: Persistent.Change): Effect.Effect<void>
   /** Replaces all records, and does not wait for the disk. */
@@ -40,6 +42,7 @@ export const open = Effect.fnUntraced(function* (
     requestCheckpoint
   )
   const storage: StableStorage = {
+    isRestarted: recovered.length > 0,
     store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
     checkpoint: (changes) =>
       Effect.sync(() =>
@@ -76,6 +79,7 @@ const elementsOf = (change: Persistent.Change): ReadonlyArray<Schema.Json> =>
   "snapshot" in change ? change.snapshot.elements : []
 
 const none: StableStorage = {
+  isRestarted: false,
   store: () => Effect.void,
   checkpoint: () => Effect.void,
   hasRoomUnsafe: () => true,

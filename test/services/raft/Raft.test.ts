@@ -272,6 +272,8 @@ describe("a node", () => {
       const { cluster, lists, submit, upToDate } = yield* start({ durability: "synced" })
       const items = Array.range(1, 1_100)
       yield* cluster.isolate("n2")
+      // The leader keeps the entries for a follower until it has been silent for a while.
+      yield* pass("5 seconds")
       yield* withTime(Effect.forEach(items, (item) => submit("n0", item), { concurrency: "unbounded" }))
       yield* cluster.heal
       assert.strictEqual(yield* withTime(upToDate("n2")), "ok")
@@ -382,6 +384,34 @@ describe("a node's disk", () => {
       yield* cluster.restart("n0")
       yield* withTime(submit("n0", "new"))
       assert.deepStrictEqual(lists["n0"], ["old", "new"])
+    })
+  )
+})
+
+describe("the local copy of a node with a new disk", () => {
+  it.effect("is shown without a leader, but not after a restart", () =>
+    Effect.gen(function* () {
+      const settings = Layer.succeed(Policy.RpcTimeout, Duration.seconds(1))
+      const mute = Effect.map(Node, (node) => Node.of({ ...node, send: () => Effect.void }))
+      const around = (join: Join) => Effect.provideServiceEffect(join, Node, mute)
+      const { cluster, rafts } = yield* start({ durability: "synced", around, settings })
+      const getLocal = () => withTime(Effect.timeoutOption(rafts.n0!.getLocal, "2 seconds"))
+      assert.strictEqual((yield* getLocal())._tag, "Some")
+      yield* cluster.restart("n0")
+      assert.strictEqual((yield* getLocal())._tag, "None")
+    })
+  )
+
+  it.effect("stays empty until the disk has a record that would show a restart", () =>
+    Effect.gen(function* () {
+      let isBroken = true
+      const around = (join: Join, id: string) => (id === "n2" ? breakable(() => isBroken)(join) : join)
+      const { lists, submit } = yield* start({ durability: "synced", around })
+      yield* Effect.andThen(withTime(submit("n0", "a")), pass("1 second"))
+      assert.deepStrictEqual([lists["n1"], lists["n2"]], [["a"], []])
+      isBroken = false
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(lists["n2"], ["a"])
     })
   )
 })

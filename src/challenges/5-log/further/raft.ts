@@ -9,7 +9,7 @@
  * Cost with n nodes: 2 (n − 1) messages for each record, and up to two more if its node is not the leader. Polls are
  * free.
  *
- * Not guaranteed: a reply to a send without a majority, or to the first poll of a node with a disk. So two nodes have
+ * Not guaranteed: a reply to a send without a majority, or to the first poll after a restart. So two nodes have
  * to reach each other. A poll may miss a record that another node has just acknowledged. A node survives a crash only
  * with `Durability` `synced`.
  */
