@@ -84,7 +84,9 @@ export const onAppended = (server: Server, from: NodeId, response: RaftMessage.O
   if (isRefused) {
     // An entry that the peer had is refused in a new round only if the peer has lost its log.
     const isCurrent = flow._tag === "Probe" ? previous === next - 1 : previous > match || isNewRound
-    return isCurrent ? Progress.probeFrom(progress, Math.min(index, previous - 1) + 1) : undefined
+    // A refusal of later entries may be older than the last acknowledgement, so the search does not go behind that.
+    const lowest = previous > match ? match : 0
+    return isCurrent ? Progress.probeFrom(progress, Math.max(lowest, Math.min(index, previous - 1)) + 1) : undefined
   }
   const answersHeartbeat = index === previous && previous === next - 1
   if (flow._tag === "Replicate" || answersHeartbeat || index >= (flow.last ?? 0)) {

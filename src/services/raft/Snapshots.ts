@@ -33,16 +33,17 @@ export const takeIfDue = (server: Server): void => {
 }
 
 /** Whether a peer that still answers has not been sent all applied entries. */
-const isPeerCatchingUp = (server: Server): boolean =>
-  server.role._tag === "Leader" &&
-  [...server.role.progress.values()].some(
-    ({ answeredAt, next }) => next <= server.applied && Rounds.isRecent(server, answeredAt)
-  )
+const isPeerCatchingUp = (server: Server): boolean => answeringPeers(server).some(({ next }) => next <= server.applied)
+
+const answeringPeers = (server: Server): ReadonlyArray<Progress.Progress> =>
+  server.role._tag === "Leader"
+    ? [...server.role.progress.values()].filter(({ answeredAt }) => Rounds.isRecent(server, answeredAt))
+    : []
 
 export const onSnapshotTaken = (server: Server, elements: ReadonlyArray<Schema.Json>): void => {
   const { applied, log, sessions } = server
   adopt(server, { lastIncluded: RaftLog.positionAt(log, applied), sessions: Sessions.take(sessions), elements })
-  RaftLog.compact(log, lastToDrop(server))
+  RaftLog.compact(log, Math.min(lastToDrop(server), ...lastAcknowledged(server)))
   checkpoint(server)
 }
 
@@ -64,6 +65,15 @@ const lastToDrop = ({ applied, log, settings }: Server): number => {
   }
   return lowest
 }
+
+/**
+ * How far the peers that keep up have acknowledged the log. Their later entries may have been lost on the way, so those
+ * stay in the log. The window of a peer limits their size.
+ */
+const lastAcknowledged = (server: Server): ReadonlyArray<number> =>
+  answeringPeers(server)
+    .filter(({ next }) => next > server.applied)
+    .map(({ match }) => Math.max(match, server.log.base.index))
 
 /** Replaces everything on the disk by the current state. */
 export const checkpoint = (server: Server): void =>

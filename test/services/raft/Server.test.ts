@@ -279,6 +279,15 @@ describe("a leader", () => {
     assert.isEmpty(respond(3, 2, true))
   })
 
+  it("does not go back behind acknowledged entries for a refusal that was overtaken", () => {
+    const server = leader()
+    acknowledge(server, 1)
+    Array.range(1, 4).forEach((number) => submit(server, number))
+    receive(server, n1, { _tag: "Appended", term: 1, round: 1, previous: 2, index: 3, isRefused: false })
+    const refusal = { _tag: "Appended", term: 1, round: 1, previous: 4, index: 1, isRefused: true } as const
+    assert.deepInclude(sent(receive(server, n1, refusal))[0], { previous: { index: 3, term: 1 } })
+  })
+
   it("sends its log again to a follower that has lost it", () => {
     const server = leader()
     acknowledge(server, 1)

@@ -31,32 +31,39 @@ describe("a follower that needs a snapshot", () => {
 })
 
 describe("a follower that answers more slowly than the others", () => {
-  it.effect(
-    "gets the entries of a burst instead of a snapshot, so its clients learn their results",
-    () =>
-      Effect.gen(function* () {
-        const layer = linKv.layer({ hasLeases: false })
-        const late = Effect.map(Node, (node) =>
-          Node.of({
-            ...node,
-            send: (oneWay, to, payload) =>
-              Effect.delay(node.send(oneWay, to, payload), oneWay.type.endsWith("Appended") ? 20 : 0)
-          })
-        )
-        const cluster = yield* TestCluster.start(
-          (id) => (id === "n2" ? Layer.provide(layer, Layer.effect(Node, late)) : layer),
-          {
-            nodes: 3,
-            settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
+  /** The types of the replies to a burst at n2. The first message to n2 that contains the text `lost` is lost. */
+  const repliesToBurst = Effect.fnUntraced(function* (writes: number, lost?: string) {
+    let losses = 0
+    const network = Effect.map(Node, (node) =>
+      Node.of({
+        ...node,
+        send: (oneWay, to, payload) => {
+          const send = node.send(oneWay, to, payload)
+          if (to === "n2" && lost !== undefined && JSON.stringify(payload).includes(lost) && losses++ === 0) {
+            return Effect.void
           }
-        )
-        const write = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
-        yield* withTime(write(0))
-        const replies = yield* withTime(Effect.forEach(Array.range(1, 40), write, { concurrency: "unbounded" }))
-        assert.deepStrictEqual(Array.dedupe(replies.map(({ type }) => type)), ["write_ok"])
-      }),
-    // Needs links that keep their order: entries that were sent may be compacted, and then cannot be repeated.
-    { repeats: 0 }
+          return node.id === "n2" ? Effect.delay(send, oneWay.type.endsWith("Appended") ? 20 : 0) : send
+        }
+      })
+    )
+    const layer = Layer.provide(linKv.layer({ hasLeases: false }), Layer.effect(Node, network))
+    const cluster = yield* TestCluster.start(layer, {
+      nodes: 3,
+      settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
+    })
+    const ask = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
+    yield* withTime(ask(0))
+    const replies = yield* withTime(Effect.forEach(Array.range(1001, 1000 + writes), ask, { concurrency: "unbounded" }))
+    assert.strictEqual(losses > 0, lost !== undefined)
+    return Array.dedupe(replies.map(({ type }) => type))
+  })
+
+  it.effect("gets the entries of a burst instead of a snapshot, so its clients learn their results", () =>
+    Effect.map(repliesToBurst(40), (types) => assert.deepStrictEqual(types, ["write_ok"]))
+  )
+
+  it.effect("gets a lost entry again, although the leader took a snapshot before it heard of the loss", () =>
+    Effect.map(repliesToBurst(12, "1001"), (types) => assert.deepStrictEqual(types, ["write_ok"]))
   )
 })
 

@@ -126,6 +126,8 @@ describe("a replacement of Raft.StepOfServer", () => {
     Effect.gen(function* () {
       const { cluster, nodes } = yield* start(snapshotsWithoutSessions)
       yield* cluster.crash("n2")
+      // The leader keeps the entries for a follower until it has been silent for a while.
+      yield* pass("5 seconds")
       yield* Effect.forEach([1, 2, 3, 4, 5, 6, 7, 8], nodes.n0.add)
       yield* cluster.restart("n2")
       assert.strictEqual(yield* nodes.n2.read, 36)
