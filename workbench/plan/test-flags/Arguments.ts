@@ -140,7 +140,7 @@ export const maelstromFlags = {
 /** Our own switches of all commands. A name is a switch in every command that has it. */
 export const switches: ReadonlySet<string> = new Set([
   ..."--strict --json --shrink --simulated --watch --log-stderr --log-net-send --log-net-recv --verbose".split(" "),
-  ..."--no-ssh --strict-host-key-checking --leave-db-running --logging-json --json-schema --resume".split(" ")
+  ..."--no-ssh --strict-host-key-checking --leave-db-running --logging-json --json-schema --resume --limits".split(" ")
 ])
 
 /** The short names of flags that take a value. */
