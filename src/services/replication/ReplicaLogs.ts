@@ -137,7 +137,8 @@ export const add = (
   if (log.items.length === log.count - log.start) {
     log.earlyCharacters = 0
   }
-  if (first > log.count) {
+  const isEarly = first > log.count
+  if (isEarly) {
     if (limits.isReached("retainedCharacters", log.earlyCharacters)) {
       return [log.count, []]
     }
@@ -145,7 +146,7 @@ export const add = (
   }
   for (const [index, item] of items.entries()) {
     const seq = first + index
-    if (seq >= log.count && !limits.isReached("earlyItems", seq - log.count)) {
+    if (seq >= log.count && !(isEarly && limits.isReached("earlyItems", seq - log.count))) {
       log.items[seq - log.start] = isReadable(item) ? item : tombstone(nameOf(log), seq)
     }
   }

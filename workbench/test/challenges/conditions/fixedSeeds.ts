@@ -5,6 +5,7 @@ type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 /** Each of these has found a bug. */
 export const found: Seeds = {
   "3d tree": ["6"],
+  "3e hubs": ["1010"],
   "5b sharded": ["8", "18"],
   "5c raft": ["13"],
   "append raft": ["10", "17"],
