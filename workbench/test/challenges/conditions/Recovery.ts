@@ -5,7 +5,7 @@ import type { Subject } from "./Subjects.ts"
 import type { Request } from "./Witness.ts"
 
 /** A request that begins this long after the trouble succeeds. */
-export const succeedWithinSeconds = 8
+const succeedWithinSeconds = 8
 
 /**
  * This long after the last request, all nodes have the same data. The heartbeats of Raft cost a run much time, so it
@@ -32,7 +32,7 @@ export const isOver = (load: Load, now: number): boolean => {
 }
 
 /** The seconds from the end of the trouble to the beginning of the last request that failed. */
-export const secondsToRecover = (load: Load): number =>
+const secondsToRecover = (load: Load): number =>
   Math.max(0, (promised(load).findLast(hasFailed)?.seconds ?? 0) - load.conditions.load.seconds)
 
 export const problems = (run: Outcome): ReadonlyArray<string> => {

@@ -4,7 +4,7 @@ import type { Outcome } from "./Outcome.ts"
 import * as Trouble from "./Trouble.ts"
 
 /** Each measure of a run, as a multiple of the work that it is compared with. */
-export const multiples = ({ conditions: { limits, nodes, trouble }, meter, seconds }: Outcome) => {
+const multiples = ({ conditions: { limits, nodes, trouble }, meter, seconds }: Outcome) => {
   const { longest, sent, useful, waiting } = meter
   const idle = idleCharacters * seconds * nodes.length
   const traffic = Math.max(0, sent - idle) / (useful * nodes.length)
@@ -23,7 +23,7 @@ export const multiples = ({ conditions: { limits, nodes, trouble }, meter, secon
   }
 }
 
-export const bounds: ReturnType<typeof multiples> = { sent: 3, sentUnderFaults: 5, waiting: 2, message: 3, write: 4 }
+const bounds: ReturnType<typeof multiples> = { sent: 3, sentUnderFaults: 5, waiting: 2, message: 3, write: 4 }
 
 /** What a node may send in a second without any request, such as heartbeats. */
 const idleCharacters = 3_000
