@@ -1,4 +1,4 @@
-import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
+import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
 
 it.live("src/protocol/OneWay.ts", () =>
   inNodes((node) => Effect.gen(function* () {
@@ -156,6 +156,12 @@ it.live("src/services/shared/GroupCommit.ts", () =>
 const rows = yield* GroupCommit.make({ max: 100, run: (rows: ReadonlyArray<Row>) => insertAll(rows) })
 const id = yield* rows.submit(row)
 return { rows, id }
+  }))
+)
+
+it.live("src/services/shared/NodeLimits.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+Layer.succeed(NodeLimits, makeLimits({ messageCharacters: 1_000 }))
   }))
 )
 

@@ -15,6 +15,7 @@ export { CustomWorkload, type SequentialObject, Simulation } from "glomers/workb
 export { assert, it } from "glomers/vitest"
 export { Duration, Effect, Layer, NodeStdio, Option, Ref, Schedule, Schema, Seeds, VirtualTime }
 export { layer }
+export { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 export const own = 7
 export const Ping = Rpc.make("ping")
