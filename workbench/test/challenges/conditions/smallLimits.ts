@@ -63,7 +63,8 @@ const ofQueues = {
   waitingRequests: [64, 96],
   unwrittenRecords: [48, 96],
   raftUncommitted: [32, 48],
-  raftWaiters: [32, 48],
+  // The first election and the first commit take up to a second, and all requests of that time wait.
+  raftWaiters: [48, 56],
   raftEvents: [16, 96],
   raftOutbox: [16, 48],
   unconfirmedRecords: [64, 96]
