@@ -98,7 +98,7 @@ export const make = Effect.fnUntraced(function* (
     return yield* readSegments(4 * readAhead, fromFar)(blocks.reduce(withBlock(blockSize), from))
   })
   // A node reads further ahead the further it turns out to be behind.
-  const fromNear = readSegments(Math.ceil(readAhead / 4), fromFar)
+  const fromNear = readSegments(Math.min(nearSegments, readAhead), fromFar)
   const fromEnd = readSegments(1, fromNear)
   const fromStart = readSegments(1, fromFar)
 
@@ -175,6 +175,12 @@ export const make = Effect.fnUntraced(function* (
     })
   }
 })
+
+/**
+ * How many segments a node reads at once after a lost race. This must exceed what a busy node creates during one
+ * attempt. Otherwise every lost race leads to a search for blocks, and a batch takes longer than its requests can wait.
+ */
+const nearSegments = 8
 
 /** The log as a node has read and written it on one connection to the store. */
 interface Copy {

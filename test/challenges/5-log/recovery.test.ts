@@ -67,6 +67,15 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect.each([4, 8, 32])("keeps up beside a busy owner that is cut off, reading %i keys at a time", (readAhead) =>
+    Effect.gen(function* () {
+      const settings = withLimits({ readAhead })
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "100 millis", settings })
+      yield* cluster.cut("n0", "n1")
+      assert.isEmpty(failures(yield* atRate(120, "70 millis", (msg) => send(cluster, `n${msg % 2}`, msg))))
+    })
+  )
+
   it.effect("does not disturb an owner that is only far away, although the other node falls back", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { latency: "550 millis" })

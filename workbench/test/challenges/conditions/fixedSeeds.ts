@@ -6,7 +6,7 @@ type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 export const found: Seeds = {
   "3d tree": ["6"],
   "3e hubs": ["1010"],
-  "5b sharded": ["8", "18"],
+  "5b sharded": ["8", "18", "5003"],
   "5c raft": ["13", "4026"],
   "append raft": ["10", "17"],
   "append-available leaderless": ["26"],
