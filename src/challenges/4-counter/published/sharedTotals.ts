@@ -8,8 +8,8 @@
  *
  * Cost with n nodes: two messages for an addition, 2(n − 1) for a read, and n(n − 1) every second.
  *
- * Not guaranteed: that a read includes the additions of the last second, or of a node that is cut off. While the store
- * is silent, additions and reads fail with a timeout.
+ * Not guaranteed: that a read includes the additions of the last second, or of a node that is cut off or down. While
+ * the store is silent, additions and reads fail with a timeout.
  */
 import { Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Counter, NodeId, OneWay, type RpcError, type RpcServer } from "../../../protocol/index.ts"

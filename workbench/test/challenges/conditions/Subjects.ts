@@ -73,6 +73,7 @@ const exceptions: { readonly [name: string]: Partial<Claims> } = {
   "counter cas": racing,
   "counter broadcast-cas": { faults: except("crash") },
   "counter shared-cas": { ...racing, faults: ["clock"] },
+  "counter shared-totals": { absences: ["cut"] },
   "kafka simple": firstNode,
   "kafka read-replicas": { ...firstNode, periodMillis: 300 },
   "kafka cas": racing,

@@ -1,4 +1,6 @@
 /** All checks of a run. */
+import type { Anomaly } from "../../../checkers/Verdict.ts"
+import type { History } from "../../../record/History.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { concurrencyOf } from "./Clients.ts"
@@ -32,8 +34,14 @@ const anomalies = ({
   })
   return [...verdict.anomalies, ...verdict.warnings]
     .filter(({ name }) => name !== claims.flaw && !(mayLoseWrites && losses.has(name)))
+    .filter((anomaly) => !(conditions.durability === "memory" && isErasedByRestart(anomaly, history)))
     .map(({ message, name }) => `${name}: ${message}`)
 }
+
+/** Whether a node has restarted between a read with a value and a read without it, which may precede its catch-up. */
+const isErasedByRestart = ({ finding }: Anomaly, history: History): boolean =>
+  finding?.kind === "forgotten" &&
+  history.slice(finding.seen, finding.entry).some(({ f }) => f === `stop-crash-${finding.node}`)
 
 /** The anomalies by which a lost write shows. */
 const losses: ReadonlySet<string> = new Set([
