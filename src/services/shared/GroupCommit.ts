@@ -164,7 +164,7 @@ const takeFitting = Effect.fnUntraced(function* <A, B, E>(
   return batch
 })
 
-/** Submits items to a queue, from which somebody takes the batches. */
+/** Submits items to a queue, from which a consumer takes the batches. */
 export const submitTo = <A, B, E>(waiting: Queue.Queue<Submission<A, B, E>>): GroupCommit<A, B, E> => {
   const submitUnsafe = (item: A) => {
     const answer = Deferred.makeUnsafe<B, E>()

@@ -21,7 +21,7 @@ describe.each([
     values: (reply: any) => reply.txn[0][2] ?? []
   }
 ])("a node of leaderless $name that restarts with its disk", ({ layer, read, values, write }) => {
-  it.effect("shows again what it has shown, while another node is away", () =>
+  it.effect("returns its earlier data again, while another node is away", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 3, durability: "synced" })
       yield* cluster.ask("n0", write(7))

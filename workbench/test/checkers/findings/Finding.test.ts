@@ -20,7 +20,7 @@ describe("the hints for an anomaly", () => {
     assert.match(Finding.questions(ofRegister)[0]!, /told that the write failed/)
   })
 
-  it("are absent without steps, if they depend on what the nodes sent", () => {
+  it("are absent without steps, if they depend on the nodes' messages", () => {
     const evidence = proof({ kind: "copies-disagree", over: "registers", key: 7, count: 1, of: 1, reads: [] })
     assert.isEmpty(Finding.questions(evidence))
   })

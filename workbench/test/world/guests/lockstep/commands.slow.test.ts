@@ -78,7 +78,7 @@ describe.skipIf(!hasLockStep)("with a program in lock step", () => {
       })
     )
 
-    it.effect("a machine that cannot fix addresses runs only what repeats anyway", () =>
+    it.effect("a machine that cannot fix addresses runs only programs that repeat", () =>
       Effect.gen(function* () {
         const cache = join(folder, "cache")
         mkdirSync(cache)
