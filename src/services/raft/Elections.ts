@@ -124,7 +124,7 @@ const leadIfElected = (server: Server, votes: ReadonlySet<NodeId>): void => {
   server.role = {
     _tag: "Leader",
     first,
-    progress: new Map(peers.map((peer) => [peer, Progress.make(first)])),
+    progress: new Map(peers.map((peer) => [peer, Progress.make(first, now)])),
     unapplied: new Map(unapplied.map((proposal) => [Sessions.nameOf(proposal.request), proposal])),
     synced: 0,
     syncing: 0,

@@ -13,7 +13,7 @@ export interface Progress {
   /** The last round that was sent to the peer, and the last round that the peer has answered. */
   sentRound: number
   answeredRound: number
-  /** When the peer's last response arrived. */
+  /** When the peer's last response arrived. Before the first, when the leader was elected. */
   answeredAt: number
   /** The commit index that was last sent to the peer, and the last committed entry that is a command of the peer. */
   sentCommit: number
@@ -30,7 +30,7 @@ type Flow =
   | { readonly _tag: "Snapshot"; readonly of: Snapshot; readonly received: number; readonly sentIn?: number }
 
 /** A peer whose log is unknown. The search starts at the entry `next`. */
-export const make = (next: number): Progress => ({
+export const make = (next: number, now: number): Progress => ({
   next,
   match: 0,
   flow: { _tag: "Probe", isSent: false },
@@ -38,7 +38,7 @@ export const make = (next: number): Progress => ({
   inFlightCharacters: 0,
   sentRound: 0,
   answeredRound: 0,
-  answeredAt: Number.NEGATIVE_INFINITY,
+  answeredAt: now,
   sentCommit: 0,
   awaitedCommit: 0
 })

@@ -31,15 +31,21 @@ describe("a follower that needs a snapshot", () => {
 })
 
 describe("a follower that answers more slowly than the others", () => {
-  /** The types of the replies to a burst at n2. The first message to n2 that contains the text `lost` is lost. */
-  const repliesToBurst = Effect.fnUntraced(function* (writes: number, lost?: string) {
+  /**
+   * The types of the replies to a burst at n2. The first message that matches `lost` is lost. The burst
+   * follows a single write, unless it `isFirst`.
+   */
+  const repliesToBurst = Effect.fnUntraced(function* (
+    writes: number,
+    { isFirst = false, lost }: { isFirst?: boolean; lost?: RegExp } = {}
+  ) {
     let losses = 0
     const network = Effect.map(Node, (node) =>
       Node.of({
         ...node,
         send: (oneWay, to, payload) => {
           const send = node.send(oneWay, to, payload)
-          if (to === "n2" && lost !== undefined && JSON.stringify(payload).includes(lost) && losses++ === 0) {
+          if (lost?.test(`to ${to} from ${node.id} ${oneWay.type} ${JSON.stringify(payload)}`) && losses++ === 0) {
             return Effect.void
           }
           return node.id === "n2" ? Effect.delay(send, oneWay.type.endsWith("Appended") ? 20 : 0) : send
@@ -52,7 +58,7 @@ describe("a follower that answers more slowly than the others", () => {
       settings: Layer.succeed(NodeLimits, makeLimits({ raftItems: 1, raftSnapshotEntries: 10 }))
     })
     const ask = (value: number) => cluster.node("n2").ask({ type: "write", key: 0, value })
-    yield* withTime(ask(0))
+    yield* isFirst ? Effect.void : withTime(ask(0))
     const replies = yield* withTime(Effect.forEach(Array.range(1001, 1000 + writes), ask, { concurrency: "unbounded" }))
     assert.strictEqual(losses > 0, lost !== undefined)
     return Array.dedupe(replies.map(({ type }) => type))
@@ -62,8 +68,14 @@ describe("a follower that answers more slowly than the others", () => {
     Effect.map(repliesToBurst(40), (types) => assert.deepStrictEqual(types, ["write_ok"]))
   )
 
+  it.effect("gets the entries of a burst that a new leader commits before the follower's first answer", () =>
+    Effect.map(repliesToBurst(40, { isFirst: true, lost: /from n2 .*Appended/ }), (types) =>
+      assert.deepStrictEqual(types, ["write_ok"])
+    )
+  )
+
   it.effect("gets a lost entry again, although the leader took a snapshot before it heard of the loss", () =>
-    Effect.map(repliesToBurst(12, "1001"), (types) => assert.deepStrictEqual(types, ["write_ok"]))
+    Effect.map(repliesToBurst(12, { lost: /^to n2 .*1001/ }), (types) => assert.deepStrictEqual(types, ["write_ok"]))
   )
 })
 

@@ -7,7 +7,7 @@ export const found: Seeds = {
   "3d tree": ["6", "5005"],
   "3e hubs": ["1010"],
   "5b sharded": ["8", "18", "5003"],
-  "5c raft": ["13", "4026"],
+  "5c raft": ["13", "4026", "6012"],
   "append raft": ["10", "17"],
   "append-available leaderless": ["26"],
   "lin-kv raft": ["3", "29"],
