@@ -23,9 +23,17 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
  * trip with 100 ms per hop, the slowest network of the challenges, so repetitions cost messages only if some were lost.
  * It is still short: even if 30 % of the messages are lost, a node completes three calls in a row within the 10 s that
  * Maelstrom waits before its final reads.
+ *
+ * After about four seconds, the receiver is more likely away or stalled, and copies would only pile up. The delay then
+ * doubles twice, to 1.2 s.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
-  defaultValue: () => Schedule.jittered(Schedule.spaced("300 millis"))
+  defaultValue: () =>
+    Schedule.spaced("300 millis").pipe(
+      Schedule.upTo({ times: 14 }),
+      Schedule.concat(Schedule.min([Schedule.exponential("600 millis"), Schedule.spaced("1200 millis")])),
+      Schedule.jittered
+    )
 })
 
 /** Whether the requests of calls may be executed several times, see {@link idempotent}. */

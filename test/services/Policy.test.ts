@@ -46,7 +46,8 @@ describe("Policy.retryForever", () => {
       yield* TestClock.adjust("1 second")
       yield* Fiber.join(write)
       const requests = sentOf(kv.node, "write")
-      assert.isAbove(requests.length, 100)
+      // Fifteen copies in the first four seconds, and then one every 1.2 s.
+      assert.closeTo(requests.length, 61, 5)
       assert.strictEqual(new Set(requests.map(({ body }) => body.msg_id)).size, 1)
     })
   )

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Fiber, Result, Schedule } from "effect"
+import { Array, Clock, Context, Duration, Effect, Fiber, Result, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
@@ -64,6 +64,18 @@ describe("the schedule of a call", () => {
     Effect.gen(function* () {
       const seen = yield* Effect.provideService(Policy.idempotent(call({})), Policy.Resend, resend)
       assert.deepStrictEqual(seen, { sent, ended: 4_000, error: "no reply to ping from n0 within 4s" })
+    })
+  )
+})
+
+describe("the default schedule of repetitions", () => {
+  it.effect("waits about 300 ms while a client may still wait, and then backs off to four times that", () =>
+    Effect.gen(function* () {
+      const step = yield* Schedule.toStep(yield* Policy.Resend)
+      for (const millis of [...Array.replicate(300, 14), 600, 1_200, 1_200, 1_200]) {
+        const [, delay] = yield* step(0, undefined)
+        assert.closeTo(Duration.toMillis(delay), millis, millis / 5)
+      }
     })
   )
 })

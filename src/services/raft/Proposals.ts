@@ -66,15 +66,18 @@ export const retry = (server: Server): void => {
 export const onMissing = (server: Server, { incarnation, numbers, sent }: RaftMessage.Of<"Missing">): void => {
   const { outgoing, pending } = server
   if (incarnation === server.incarnation && sent <= outgoing.sent) {
-    outgoing.arrived = Math.max(outgoing.arrived, sent)
+    onArrived(server, sent)
     const lost = numbers.filter((number) => (pending.get(number)?.sentUpTo ?? Number.POSITIVE_INFINITY) <= sent)
     queueFirst(server, lost)
   }
 }
 
 /** An applied command shows that everything sent before it has arrived, or is lost. */
-export const onApplied = ({ outgoing }: Server, { sentUpTo }: PendingCommand): void => {
-  outgoing.arrived = Math.max(outgoing.arrived, sentUpTo)
+export const onApplied = (server: Server, { sentUpTo }: PendingCommand): void => onArrived(server, sentUpTo)
+
+const onArrived = ({ outgoing }: Server, sent: number): void => {
+  outgoing.arrived = Math.max(outgoing.arrived, sent)
+  outgoing.isAnswered = true
 }
 
 const isWindowFull = ({ outgoing, settings }: Server): boolean =>

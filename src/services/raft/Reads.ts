@@ -43,10 +43,11 @@ export const askLeader = (server: Server): void => {
  * Keeps an answer until its entry is applied. It needs no check of the term, because it stays valid under later
  * leaders. A node that is far behind keeps a limited number of answers, and asks again for the others.
  */
-export const onAnswer = ({ incarnation, reads, settings }: Server, answer: ReadAnswer): void => {
+export const onAnswer = ({ incarnation, outgoing, reads, settings }: Server, answer: ReadAnswer): void => {
   const isOwn = answer.reads.incarnation === incarnation && answer.reads.upTo <= reads.last
   if (isOwn && reads.answers.length < settings.maxItems) {
     reads.answers = [...reads.answers, answer]
+    outgoing.isAnswered = true
   }
 }
 

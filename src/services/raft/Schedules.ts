@@ -10,7 +10,11 @@ export const make = ({ election, heartbeat, retry }: Timing): Record<Timer, Sche
     Effect.map(Random.nextBetween(1, 2), (factor) => Math.ceil(Duration.toMillis(duration) * factor))
   ),
   heartbeat: Schedule.spaced(heartbeat),
-  retry: Schedule.spaced(retry)
+  // After ten attempts without any answer, more than single messages are lost, and further copies would only pile up.
+  retry: Schedule.concat(
+    Schedule.upTo(Schedule.spaced(retry), { times: 10 }),
+    Schedule.min([Schedule.exponential(Duration.times(retry, 2)), Schedule.spaced(Duration.times(retry, 4))])
+  )
 })
 
 /** Fires once before the schedule begins, after the time that the other nodes of a new cluster need to start. */

@@ -111,13 +111,15 @@ export interface PendingCommand {
   sentUpTo: number
 }
 
-/** The commands on their way to the leader. */
+/** The requests on their way to the leader. */
 interface Outgoing {
   /** The numbers of the commands that wait for a leader, or for room in the window. */
   queued: Set<number>
   /** The characters in all copies that were sent, and how many of those are known to have arrived or to be lost. */
   sent: number
   arrived: number
+  /** Whether the leader has answered a command or a read since the last retry. */
+  isAnswered: boolean
 }
 
 /** The reads of this node's clients. */
@@ -150,7 +152,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   preVotes: new Set(),
   incarnation,
   pending: new Map(),
-  outgoing: { queued: new Set(), sent: 0, arrived: 0 },
+  outgoing: { queued: new Set(), sent: 0, arrived: 0, isAnswered: false },
   reads: { last: 0, released: 0, answers: [] },
   forwardedTo: undefined
 })

@@ -18,7 +18,7 @@ export interface Timing {
   /**
    * The time after which a node asks the leader again about unanswered requests. Clients wait for a second, and a
    * lossy network takes several attempts. Less than two round trips costs short messages: long commands are repeated
-   * only if the leader reports them missing.
+   * only if the leader reports them missing. While the leader does not answer, the time grows to four times this.
    */
   readonly retry: Duration.Duration
 }
