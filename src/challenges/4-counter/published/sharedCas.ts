@@ -10,6 +10,9 @@
  * until it is acknowledged. In the smallest run that fails, one node adds 4 and the acknowledgement is lost. The other
  * node counts another 4, and the store has 8. Partitions do the same.
  *
+ * A read is a plain read of `seq-kv`. A node whose last compare-and-set failed may be shown an older sum, however long
+ * it has waited. So even without a fault, a final read is occasionally wrong.
+ *
  * An addition costs 4n − 2 messages, and a read two. The original has no bounds. Here, a node refuses additions while
  * 10,000 of them wait for the store or for a peer, and a client waits for at most `Policy.DurableTimeout`.
  */

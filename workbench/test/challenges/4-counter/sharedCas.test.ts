@@ -46,4 +46,21 @@ describe("a counter whose nodes all try the same compare-and-set", () => {
       )
     })
   )
+
+  it.effect("reads an old sum at a node whose compare-and-set has failed, if the store is stale", () =>
+    Effect.gen(function* () {
+      const reads = yield* finalReads({
+        nodeCount: 2,
+        concurrency: 2,
+        timeLimit: "5 seconds",
+        latency: "10 millis",
+        kv: "stale",
+        operations: [
+          { time: 0, client: 0, f: "add", value: 4 },
+          { time: 0, client: 1, f: "add", value: 2 }
+        ]
+      })
+      assert.sameMembers(reads, [6, 4])
+    })
+  )
 })

@@ -40,6 +40,8 @@ export interface Claims {
   readonly isFrugal: boolean
   /** The milliseconds from one batch to the next, if that is more than a round trip. */
   readonly periodMillis: number
+  /** Whether it trusts a plain read of `seq-kv`. It then gets a store that always shows its newest state. */
+  readonly needsFreshStore?: true
   /** A warning of the workload's checker that the design is known for. */
   readonly flaw?: string
 }
@@ -72,7 +74,7 @@ const exceptions: { readonly [name: string]: Partial<Claims> } = {
   "broadcast jittered-batches": { faults: except("crash", "partition", "loss") },
   "counter cas": racing,
   "counter broadcast-cas": { faults: except("crash") },
-  "counter shared-cas": { ...racing, faults: ["clock"] },
+  "counter shared-cas": { ...racing, faults: ["clock"], needsFreshStore: true },
   "counter shared-totals": { absences: ["cut"] },
   "kafka simple": firstNode,
   "kafka read-replicas": { ...firstNode, periodMillis: 300 },

@@ -34,7 +34,7 @@ const anomalies = ({
   })
   return [...verdict.anomalies, ...verdict.warnings]
     .filter(({ name }) => name !== claims.flaw && !(mayLoseWrites && losses.has(name)))
-    .filter((anomaly) => !(conditions.durability === "memory" && isErasedByRestart(anomaly, history)))
+    .filter((anomaly) => !(conditions.durability !== "synced" && isErasedByRestart(anomaly, history)))
     .map(({ message, name }) => `${name}: ${message}`)
 }
 

@@ -2,7 +2,7 @@
  * One run of the sweep. The load goes on through the trouble, and afterwards until the cluster has recovered. After a
  * quiet time, all nodes are asked for their data.
  */
-import { Duration, Effect, Fiber, Logger, Option, References } from "effect"
+import { Duration, Effect, Fiber, Logger, Option, type Random, References } from "effect"
 import { Init } from "../../../../src/protocol/Message.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
@@ -32,7 +32,9 @@ export const run = Effect.fnUntraced(function* (subject: Subject, seed: string) 
   const time = VirtualTime.make(undefined, yield* FiberOrder.make(conditions.fibers, random))
   const meter = new Meter(conditions.limits)
   const links = Links.make(time, random("links"), conditions, meter)
-  Services.attach(links.network, random, { kv: conditions.trouble.kinds.includes("stale") ? "stale" : "maelstrom" })
+  Services.attach(links.network, subject.claims.needsFreshStore ? () => newest : random, {
+    kv: conditions.trouble.kinds.includes("stale") ? "stale" : "maelstrom"
+  })
   return yield* time.run(
     phases(subject, { time, random, conditions, links, meter }).pipe(
       Effect.scoped,
@@ -43,6 +45,9 @@ export const run = Effect.fnUntraced(function* (subject: Subject, seed: string) 
     )
   )
 })
+
+/** With these numbers, `seq-kv` always picks the newest of the states that it may show. */
+const newest: Random.Random = { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => 0.999 }
 
 const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.World) {
   const { conditions, links, meter, random, time } = world
