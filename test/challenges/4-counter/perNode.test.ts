@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
+import type { StoredTotal } from "../../../src/challenges/4-counter/StoredTotal.ts"
 import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../services/replies.ts"
 import { pass, withTime } from "../../services/settle.ts"
@@ -54,9 +55,31 @@ describe("a counter with one total per node", () => {
       assert.deepStrictEqual(yield* cluster.call("n0", Counter.read, {}), { value: 5 })
     })
   )
+
+  it.effect("does not take the write of another incarnation for its own, although the versions are equal", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
+      const { values } = cluster.stores["seq-kv"]
+      const { incarnation, total, version } = values.get(`"n0"`) as StoredTotal<number>
+      values.set(`"n0"`, { total, version: version + 1, incarnation: incarnation + 1 })
+      isError(yield* cluster.ask("n0", { type: "add", delta: 5 }), 0, "not committed")
+    })
+  )
 })
 
 describe("while the store is silent", () => {
+  it.effect("a starting node waits for the totals of its peers, for longer than a call's timeout", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      yield* cluster.call("n1", Counter.add, { delta: 5 })
+      yield* cluster.lose(({ body }) => body.type === "read" && body["key"] === "n1")
+      yield* Effect.forkChild(Effect.delay(cluster.heal, "6 seconds"))
+      yield* cluster.restart("n0")
+      yield* pass("7 seconds")
+      assert.deepStrictEqual(yield* readAll(cluster), [5, 5])
+    })
+  )
+
   it.effect("an addition times out before a client gives up, and other requests are answered at once", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer, { nodes: 1 })
