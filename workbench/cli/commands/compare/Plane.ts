@@ -46,7 +46,8 @@ export const svg = (
     animation: false,
     backgroundColor: "#ffffff",
     title: { text: title, left: "center", textStyle: { fontSize: 16 } },
-    legend: { top: 36, itemGap: 24 },
+    // The gap allows for fonts that are wider than the one that the legend is measured with.
+    legend: { top: 48, itemGap: 56 },
     grid: { left: plot.x, top: plot.y, width: plot.width, height: plot.height, outerBoundsMode: "none" },
     xAxis: axis("server messages per operation", 32, messages),
     yAxis: axis("median latency (ms)", 48, latency),
@@ -60,7 +61,9 @@ export const svg = (
         ],
         symbol: "none",
         color: colors.limits,
-        lineStyle: { width: 1, type: "dashed" }
+        lineStyle: { width: 1, type: "dashed" },
+        // Behind the points and their labels.
+        z: 1
       })),
       points(names.limits, colors.limits, corners.map(place), layout),
       {
@@ -136,7 +139,7 @@ const points = (
   data,
   color,
   symbolSize,
-  label: { show: true, formatter: "{b}", position, distance: labelDistance, color, fontSize: 11 },
+  label: { show: true, formatter: "{b}", position, distance: labelDistance, color, fontSize: 11, ...halo },
   labelLine: { show: true, lineStyle: { color, width: 0.7 } },
   labelLayout
 })
@@ -194,13 +197,15 @@ const size = { width: 1200, height: 860 }
 const plot: Rectangle = { x: 80, y: 80, width: 960, height: 720 }
 const symbolSize = 8
 const labelDistance = 7
+/** Keeps a label readable where a line crosses it. */
+const halo = { textBorderColor: "#ffffff", textBorderWidth: 3 }
 
 const names = {
   frontier: "Pareto frontier",
   valid: "valid",
   invalid: "not valid",
   published: "published, under Maelstrom",
-  limits: "limits of messages and median"
+  limits: "limits"
 }
 
 // Colours that colour-blind people can tell apart: Okabe and Ito, "Color Universal Design" (2008).
