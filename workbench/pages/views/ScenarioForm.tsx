@@ -83,7 +83,7 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
           }
         >
           {program !== undefined && <option value="">{program}</option>}
-          {strategies.map(({ name }) => (
+          {inMenuOrder(strategies).map(({ name }) => (
             <option key={name}>{name}</option>
           ))}
         </select>
@@ -168,3 +168,9 @@ export const ScenarioForm = ({ choices, onSubmit, program, scenario }: Props) =>
     </form>
   )
 }
+
+/** The default strategy, and then the others by name, so that the variants of a design are next to each other. */
+const inMenuOrder = <Strategy extends { readonly name: string }>(strategies: ReadonlyArray<Strategy>) => [
+  ...strategies.slice(0, 1),
+  ...strategies.slice(1).toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }))
+]
