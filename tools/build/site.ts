@@ -295,6 +295,9 @@ const highlighted = (code: string): string => {
 const flag = /(?<=^|\s)--?[a-zA-Z][\w-]*/g
 const flagWithValue = new RegExp(`${flag.source}(?: [^-\\s'"#]\\S{0,29}(?!\\S))?|# \\S+`, "g")
 
+/** A flag, or a name with hyphens such as that of a strategy. */
+const flagOrName = new RegExp(String.raw`${flag.source}|(?<=^|\s)\w+(?:-\w+)+(?!\S)`, "g")
+
 /** Code in which the matches of a pattern are not broken. */
 const unbroken = (text: string, pattern: RegExp): string =>
   WorkshopReference.escaped(text).replaceAll(pattern, '<span class="word">$&</span>')
@@ -348,7 +351,7 @@ const markdown = (page: string) => {
             : Renderer.prototype.code.call(this, token)
         return `${shown}${after.get(token) ?? ""}`
       },
-      codespan: ({ text }) => `<code>${unbroken(text, flag)}</code>`,
+      codespan: ({ text }) => `<code>${unbroken(text, flagOrName)}</code>`,
       /** Links within the manuals stay links. Links to sources become text, because the site does not contain them. */
       link({ href, tokens }) {
         const [text, target] = [this.parser.parseInline(tokens), addressOf(page, href)]
@@ -383,6 +386,8 @@ const document = async (page: string, player: string) => {
       "<!-- contents -->": contents,
       // What scrolls sideways on a narrow screen has to be reached with keys.
       "<!-- text -->": text
+        // In a table, a figure such as 1.28 / 191 / 410 stays on one line.
+        .replaceAll(/<td>.*<\/td>/g, (cell) => cell.replaceAll(/(?<=\d) \/ (?=\d)/g, "&nbsp;/&nbsp;"))
         // A column without a name has no header.
         .replaceAll(/<th([^>]*)><\/th>/g, "<td$1></td>")
         .replaceAll(/<(pre|table)>/g, '<$1 class="scrolls" tabindex="0">'),
