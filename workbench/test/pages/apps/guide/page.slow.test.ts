@@ -39,7 +39,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
       Effect.gen(function* () {
         const { page } = yield* open(`file://${join(yield* Site, "docs/4-counter.html")}`)
         yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 844 }))
-        const command = page.locator("pre", { hasText: "--operations" })
+        const command = page.locator("pre", { hasText: "--interventions" })
         const [excess, text] = yield* Effect.promise(() =>
           command.evaluate((pre) => [pre.scrollWidth - pre.clientWidth, pre.innerText] as const)
         )
