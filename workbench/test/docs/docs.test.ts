@@ -154,6 +154,28 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
       { concurrent: true, timeout: 2_400_000 }
     )
   }
+
+  it.effect(
+    "table of topologies has the figures that their runs print",
+    () =>
+      Effect.gen(function* () {
+        const { folder, run } = yield* Workplace
+        const cwd = yield* folder(new Map())
+        // A run on `total` has over a million messages, and takes more than a minute.
+        const rows = Markdown.rows(read("docs/3-broadcast.md"), "Topology").filter(
+          (row) => Markdown.nameIn(row["Topology"]) !== "total"
+        )
+        assert.lengthOf(rows, 3)
+        for (const row of rows) {
+          const line = `npx glomers test 3d --strategy acked-flood --topology ${Markdown.nameIn(row["Topology"])}`
+          const { stdout } = yield* cores.withPermit(run(cwd, line))
+          const numbers = ["Messages per operation", "Median ms", "Maximum ms"].map((column) => row[column])
+          const shown = `3d acked-flood ${row["Verdict"]} ${numbers.join(" ")} …`
+          assert.isTrue(isPrinted(shown, stdout.replaceAll(/ [<≥] \d+/g, "")), `${shown}\n${stdout}`)
+        }
+      }).pipe(Effect.scoped),
+    { concurrent: true, timeout: 2_400_000 }
+  )
 })
 
 describe("the documentation's programs", () => {
