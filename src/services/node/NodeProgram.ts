@@ -2,16 +2,15 @@
  * Runs a node: waits for `init`, builds the node's layer, handles messages until the input ends, and answers every
  * request before it stops.
  */
-import { Cause, Deferred, Effect, Exit, Fiber, FiberHandle, Layer, Option, Random, Ref, Result, Schema } from "effect"
+import { Cause, Deferred, Effect, Exit, Fiber, FiberHandle, Layer, Option, Random, Result, Schema } from "effect"
 import { Init, type Message } from "../../protocol/Message.ts"
-import type { NodeId } from "../../protocol/NodeId.ts"
 import { explain } from "../../protocol/Text.ts"
 import type { Request } from "../../protocol/Rpc.ts"
 import { MalformedRequest, PreconditionFailed, RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import type { RpcServer } from "../../protocol/Rpcs.ts"
-import * as Backlog from "./Backlog.ts"
 import * as ConnectedNode from "./ConnectedNode.ts"
 import * as Handlers from "./Handlers.ts"
+import * as Lifecycle from "./Lifecycle.ts"
 import { LinKv, LinTso, LwwKv, SeqKv } from "../Kv.ts"
 import { Halt } from "../shared/Halt.ts"
 import type { Node } from "../Node.ts"
@@ -76,8 +75,7 @@ export const run = Effect.fnUntraced(function* <E>(
   // Random ids: a late reply to a call from before a crash must not match a new call.
   const calls = makePendingCalls(yield* Random.nextIntBetween(1, 2 ** 24))
   const refuse = (message: Message, error: RpcError) => Handlers.refuse(transport, message, error)
-  const backlog = yield* Backlog.make(timers, refuse)
-  const phase = yield* Ref.make<Phase>({ _tag: "Uninitialised" })
+  const lifecycle = yield* Lifecycle.make(timers, refuse)
   const failed = yield* Deferred.make<never, E | StorageError>()
   const scope = yield* Effect.scope
   const starting = yield* FiberHandle.make<void, never>()
@@ -93,10 +91,9 @@ export const run = Effect.fnUntraced(function* <E>(
     )
   }
 
-  const onBuilt = Effect.fnUntraced(function* (init: Message, id: NodeId) {
+  const onBuilt = Effect.fnUntraced(function* (init: Message) {
     yield* Handlers.reply(transport, init, Init.replyType, {})
-    yield* backlog.drain(handlers.dispatchUnsafe)
-    yield* Ref.set(phase, { _tag: "Ready", id })
+    yield* lifecycle.endStart(handlers.dispatchUnsafe)
   })
 
   const onFailed = Effect.fnUntraced(function* (init: Message, cause: Cause.Cause<E | StorageError>) {
@@ -104,22 +101,22 @@ export const run = Effect.fnUntraced(function* <E>(
       Handlers.crashOf(cause, "the node stopped while it started")
     )
     yield* refuse(init, error)
-    yield* backlog.drain((request) => refuse(request, error))
+    yield* lifecycle.endStart((request) => refuse(request, error))
     yield* Deferred.failCause(failed, cause)
   })
 
   const start = Effect.fnUntraced(function* (init: Message, identity: Request<typeof Init>) {
-    yield* Ref.set(phase, { _tag: "Starting", id: identity.node_id })
+    yield* lifecycle.beginStart(identity.node_id)
     const program = Effect.onExit(build(identity), (exit) =>
-      Exit.isSuccess(exit) ? onBuilt(init, identity.node_id) : onFailed(init, exit.cause)
+      Exit.isSuccess(exit) ? onBuilt(init) : onFailed(init, exit.cause)
     )
     yield* FiberHandle.run(starting, Effect.asVoid(Effect.exit(program)), { startImmediately: true })
   })
 
   const onMessage = (message: Message): Effect.Effect<void> => {
     const { body, dest } = message
-    const self = Ref.getUnsafe(phase)
-    if (self._tag === "Uninitialised") {
+    const phase = lifecycle.phaseUnsafe()
+    if (phase._tag === "Uninitialised") {
       return body.type === Init.type
         ? Result.match(decodeInit(body), {
             onSuccess: (identity) => start(message, identity),
@@ -128,19 +125,20 @@ export const run = Effect.fnUntraced(function* <E>(
         : refuse(message, new TemporarilyUnavailable({ text: "this node is not initialised yet" }))
     }
     if (body.type === Init.type) {
-      return refuse(message, new PreconditionFailed({ text: `this node is already initialised as ${self.id}` }))
+      return refuse(message, new PreconditionFailed({ text: `this node is already initialised as ${phase.id}` }))
     }
-    if (dest !== self.id) {
+    if (dest !== phase.id) {
       return Effect.logWarning("Dropped a message for another node", message).pipe(
-        Effect.annotateLogs({ component: "NodeProgram", node: self.id })
+        Effect.annotateLogs({ component: "NodeProgram", node: phase.id })
       )
     }
     if (body.in_reply_to !== undefined) {
       return calls.complete(body.in_reply_to, message)
     }
-    return self._tag === "Ready" || handlers.receives(body.type)
-      ? handlers.dispatchUnsafe(message)
-      : backlog.add(message)
+    if (phase._tag === "Started") {
+      return phase.handle(message)
+    }
+    return handlers.receives(body.type) ? handlers.dispatchUnsafe(message) : lifecycle.hold(message)
   }
 
   yield* transport
@@ -150,9 +148,6 @@ export const run = Effect.fnUntraced(function* <E>(
   const failure = (yield* Deferred.isDone(failed)) ? yield* Effect.exit(Deferred.await(failed)) : Exit.void
   return yield* Exit.isFailure(failure) && !Cause.hasInterruptsOnly(failure.cause) ? failure : Effect.void
 }, Effect.scoped)
-
-/** A node is `Starting` from its `init` until its layer is built. */
-type Phase = { readonly _tag: "Uninitialised" } | { readonly _tag: "Starting" | "Ready"; readonly id: NodeId }
 
 /** Gives the start and the running handlers time to finish, and then interrupts them. */
 const stop = Effect.fnUntraced(function* (starting: FiberHandle.FiberHandle<void, never>, handlers: Handlers.Handlers) {

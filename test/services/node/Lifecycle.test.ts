@@ -1,31 +1,33 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber } from "effect"
 import type { Message } from "../../../src/protocol/Message.ts"
-import * as Backlog from "../../../src/services/node/Backlog.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Timers } from "../../../src/services/Timers.ts"
 import { pass, settle } from "../settle.ts"
 import { request } from "../TestStdio.ts"
 import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
-const makeBacklog = Effect.gen(function* () {
+const makeStarting = Effect.gen(function* () {
   const [refused, handled]: [Array<unknown>, Array<unknown>] = [[], []]
   const timers = yield* Effect.provide(Timers, Timers.layer)
-  const backlog = yield* Backlog.make(timers, ({ body }, { code }) =>
+  const lifecycle = yield* Lifecycle.make(timers, ({ body }, { code }) =>
     Effect.sync(() => refused.push([body.msg_id, code]))
   )
+  yield* lifecycle.beginStart(NodeId.make("n1"))
   const handle = ({ body }: Message) => Effect.asVoid(Effect.sync(() => handled.push(body.msg_id)))
   return {
-    add: (id: number) => backlog.add(request(id, "x".repeat(1_000))),
-    drain: backlog.drain(handle),
+    add: (id: number) => lifecycle.hold(request(id, "x".repeat(1_000))),
+    drain: lifecycle.endStart(handle),
     refused,
     handled
   }
 })
 
-describe("the backlog of a starting node", () => {
+describe("a starting node", () => {
   it.effect("definitely refuses each request after four seconds, and passes on the others in order", () =>
     Effect.gen(function* () {
-      const { add, drain, handled, refused } = yield* makeBacklog
+      const { add, drain, handled, refused } = yield* makeStarting
       yield* add(1)
       yield* pass("3999 millis")
       yield* Effect.forEach([2, 3], add)
@@ -39,7 +41,7 @@ describe("the backlog of a starting node", () => {
 
   it.effect("holds the maximum number of requests, and makes the next one wait without losing it", () =>
     Effect.gen(function* () {
-      const { add, drain, handled } = yield* makeBacklog
+      const { add, drain, handled } = yield* makeStarting
       yield* Effect.forEach(Array.range(1, defaultLimits.startingRequests), add)
       const next = yield* Effect.forkChild(add(defaultLimits.startingRequests + 1))
       yield* settle
@@ -54,7 +56,7 @@ describe("the backlog of a starting node", () => {
     (sizes) =>
       Effect.gen(function* () {
         const { add, drain, handled, refused } = yield* Effect.provideService(
-          makeBacklog,
+          makeStarting,
           NodeLimits,
           makeLimits(sizes)
         )
