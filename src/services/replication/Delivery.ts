@@ -1,44 +1,35 @@
 /**
- * Delivers items to all nodes: pushes new ones along the topology, and repairs losses by comparing counts.
+ * Pushes new items along the topology. `Repair` finds those that are lost.
  *
- * **Confirmation.** A peer confirms items with any message that reports them. Usually no node waits for that, as repair
- * is enough. There are two exceptions, each with a timer:
+ * A peer confirms items with any message that reports them. Usually no node waits for that, as repair is enough. There
+ * are two exceptions, each with a timer:
  *
- * - The application waits until a peer has an item (`confirm`). The node asks one peer after another.
  * - A leaf of a star depends on its hub (`hub`). It asks the hub once. If there is no reply, it suspects the hub, and
  *   pushes everything that the hub has not reported to the next hub.
+ * - The application waits until a peer has an item (`confirm`). The node asks one peer after another.
  *
  * A node also asks with its pushes once many of its items are unconfirmed, as a peer without items of its own is
  * silent.
- *
- * **Repair** (anti-entropy). A node compares its counts with those of a peer on three occasions:
- *
- * - The peer has reported items that do not arrive (the timer `gap`).
- * - No new items arrived for a while (`quiet`). The last items before the silence may have been lost.
- * - Lost items have been found (`repair`). Other nodes are likely to lack them as well.
- *
- * Many missing items are not sent at once, because they may still be in flight. They are offered, see `Offers`.
  */
 import { Struct } from "effect"
 import type { News } from "./Flush.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import { type Gossip, isReadable, type Run } from "./Gossip.ts"
+import { type Gossip, isReadable, type Range } from "./Gossip.ts"
 import * as Offers from "./Offers.ts"
 import {
   appendedCount,
   arm,
-  collectorOf,
   emit,
   emitLog,
-  isSettled,
   oneOf,
   type Peer,
   peersOf,
   type Replica,
+  type Role,
   roleOf,
   someOf
 } from "./Replica.ts"
-import { ask, partsOf, rangesFrom, send, write } from "./Report.ts"
+import { partsOf, send, write } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 export const scheduleFlush = (replica: Replica, news: News): void => {
@@ -49,69 +40,79 @@ export const scheduleFlush = (replica: Replica, news: News): void => {
 
 /** Sends the items that are new since the last push to the targets that the topology names. */
 export const push = (replica: Replica): void => {
-  const { logs, own, peers, settings } = replica
-  const { branches, isRedundant, relays, targets } = roleOf(replica)
-  const before = pushedCounts(replica)
-  for (const log of logs.all) {
+  const role = roleOf(replica)
+  const fresh = takeFresh(replica, role)
+  const asked = isAsking(replica) && role.targets.length > 0 ? oneOf(replica, role.targets) : undefined
+  if (fresh.length === 0) {
+    return
+  }
+  return role.branches === undefined
+    ? sendToEach(replica, role, fresh, asked)
+    : multicast(replica, role, role.branches, fresh, asked !== undefined)
+}
+
+/** Marks all items as pushed. Returns the new items that this node has to send: all if it relays, or else its own. */
+const takeFresh = ({ logs, own, peers, settings }: Replica, { relays }: Role): ReadonlyArray<Range> => {
+  const fresh: Array<Range> = []
+  for (const [position, log] of logs.all.entries()) {
+    if (log.count > log.pushed && (relays || own.includes(position))) {
+      fresh.push([position, log.pushed, log.count])
+    }
     log.pushed = log.count
     if (peers.size === 0 && settings.hasSnapshots) {
       // There is no other node that could request them.
       ReplicaLogs.drop(log, log.count)
     }
   }
-  /** The positions of the logs with new items that this node has to send. */
-  const grown = [...logs.all.keys()].filter(
-    (position) => logs.all[position]!.count > before[position]! && (relays || own.includes(position))
-  )
-  const isAsking =
-    settings.wantsConfirmation || appendedCount(replica) - replica.confirmed >= settings.limits.unconfirmedRecords / 4
-  const asked = isAsking && targets.length > 0 ? oneOf(replica, targets) : undefined
-  if (branches !== undefined && grown.length > 0) {
-    const parts = partsOf(replica, rangesFrom(replica, before, grown))
-    parts.forEach((runs) => multicast(replica, targets, branches, runs, asked !== undefined && runs === parts.at(-1)))
-    return watchHub(replica)
-  }
-  // If all targets receive a log directly from its node, its items are relayed to a few targets only, in case they were
-  // lost.
-  const isDirect = (position: number) => isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) === true
-  const spares = grown.some(isDirect) ? someOf(replica, targets, maxSpares) : []
-  for (const target of grown.length > 0 ? targets : []) {
-    const wanted = grown.filter(
-      (position) => logs.newest[target.index] !== position && (!isDirect(position) || spares.includes(target))
-    )
-    const from = before.map((count, position) => Math.max(count, target.have[position] ?? 0))
-    const parts = partsOf(replica, rangesFrom(replica, from, wanted))
+  return fresh
+}
+
+/** Whether a push asks one of its targets for a confirmation. */
+const isAsking = (replica: Replica): boolean => {
+  const { confirmed, settings } = replica
+  return settings.wantsConfirmation || appendedCount(replica) - confirmed >= settings.limits.unconfirmedRecords / 4
+}
+
+/** Sends each target the new items that it has not reported, except for those of its own log. */
+const sendToEach = (replica: Replica, role: Role, fresh: ReadonlyArray<Range>, asked: Peer | undefined): void => {
+  const { logs, settings } = replica
+  // If all targets receive a log directly from its node, only a few of them get spare copies, in case of a loss.
+  const needed = fresh.filter(([position]) => role.isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) !== true)
+  const spares = needed.length < fresh.length ? someOf(replica, role.targets, maxSpares) : []
+  for (const target of role.targets) {
+    const lacking = (spares.includes(target) ? fresh : needed)
+      .filter(([position]) => position !== logs.newest[target.index])
+      .map(([position, first, end]): Range => [position, Math.max(first, target.have[position] ?? 0), end])
+    const parts = partsOf(replica, lacking)
     for (const runs of parts) {
       send(replica, target, { runs, ...(target === asked && runs === parts.at(-1) && { ask: "always" }) })
-      watchHub(replica)
+      watchHub(replica, role)
     }
   }
 }
 
 /**
- * Sends the same message to all targets, in two steps: to one node of each branch, which forwards it to the others. A
- * forwarded message counts as sent by this node.
+ * Sends the same messages to all targets, in two steps: to one node of each branch, which forwards them to the others.
+ * A forwarded message counts as sent by this node.
  */
-const multicast = (
-  replica: Replica,
-  targets: ReadonlyArray<Peer>,
-  branches: number,
-  runs: ReadonlyArray<Run>,
-  isAsking: boolean
-) => {
+const multicast = (replica: Replica, role: Role, branches: number, fresh: ReadonlyArray<Range>, isAsking: boolean) => {
   const { id } = ReplicaLogs.currentView(replica.logs)
-  const isInFull = replica.multicastView !== id
-  const message = write(replica, { runs }, { isInFull, hasStable: true, hasSettled: true })
-  replica.multicastView = id
-  const share = Math.ceil(targets.length / branches)
-  for (let first = 0; first < targets.length; first += share) {
-    const branch = targets.slice(first, first + share)
-    // A different node each time. If it is unreachable, its branch learns of the items from the next message, and asks.
-    const to = oneOf(replica, branch)
-    const forward = branch.flatMap(({ index }) => (index === to.index ? [] : [index]))
-    const ask = isAsking && first === 0 ? ({ ask: "always" } as const) : {}
-    emit(replica, { _tag: "Send", to: to.id, message: { ...message, forward, ...ask } })
+  const share = Math.ceil(role.targets.length / branches)
+  const parts = partsOf(replica, fresh)
+  for (const runs of parts) {
+    const isInFull = replica.multicastView !== id
+    const message = write(replica, { runs }, { isInFull, hasStable: true, hasSettled: true })
+    replica.multicastView = id
+    for (let first = 0; first < role.targets.length; first += share) {
+      const branch = role.targets.slice(first, first + share)
+      // A different node each time. If it is out of reach, the next message makes its branch ask for the items.
+      const to = oneOf(replica, branch)
+      const forward = branch.flatMap(({ index }) => (index === to.index ? [] : [index]))
+      const ask = isAsking && first === 0 && runs === parts.at(-1) ? ({ ask: "always" } as const) : {}
+      emit(replica, { _tag: "Send", to: to.id, message: { ...message, forward, ...ask } })
+    }
   }
+  watchHub(replica, role)
 }
 
 /** Forwards a multicast message to the nodes that it names. They have to request a run that this node cannot read. */
@@ -126,33 +127,35 @@ export const forward = (replica: Replica, { index: from }: Peer, message: Gossip
 }
 
 /** Expects the hub to report everything that this node has pushed so far, if this node is a leaf. */
-const watchHub = (replica: Replica, timer: "anew" | "next" = "anew"): void => {
-  if (replica.expected === undefined && roleOf(replica).replaceable) {
-    replica.expected = { counts: pushedCounts(replica), isAsked: false }
+const watchHub = (replica: Replica, { replaceable }: Role, timer: "anew" | "next" = "anew"): void => {
+  if (replaceable && replica.hubWatch._tag === "Idle") {
+    replica.hubWatch = { _tag: "Expecting", counts: pushedCounts(replica) }
     arm(replica, "hub", timer)
   }
 }
 
 /** Asks a hub that has not reported the expected items. If it has been asked already, suspects it. */
 export const onHub = (replica: Replica): void => {
-  const { expected } = replica
-  const { replaceable, targets } = roleOf(replica)
+  const watch = replica.hubWatch
+  const role = roleOf(replica)
+  const { replaceable, targets } = role
   const hubLacks = (counts: ReplicaLogs.Counts) => replaceable && targets.every(({ have }) => isAhead(counts, have))
-  replica.expected = undefined
-  if (expected === undefined || !hubLacks(expected.counts)) {
+  if (watch._tag === "Idle" || !hubLacks(watch.counts)) {
+    replica.hubWatch = { _tag: "Idle" }
     // More items may have been pushed in the meantime.
     if (hubLacks(pushedCounts(replica))) {
-      watchHub(replica)
+      watchHub(replica, role)
     }
-  } else if (!expected.isAsked) {
-    replica.expected = { ...expected, isAsked: true }
+  } else if (watch._tag === "Expecting") {
+    replica.hubWatch = { _tag: "Asked", counts: watch.counts }
     askToConfirm(replica, oneOf(replica, targets.length > 0 ? targets : peersOf(replica)))
     arm(replica, "hub")
   } else {
+    replica.hubWatch = { _tag: "Idle" }
     targets.filter(({ asked }) => asked !== undefined).forEach((hub) => suspect(replica, hub))
     push(replica)
     askToConfirm(replica, oneOf(replica, peersOf(replica)))
-    watchHub(replica, "next")
+    watchHub(replica, roleOf(replica), "next")
   }
 }
 
@@ -206,111 +209,5 @@ export const confirm = (replica: Replica, have: ReplicaLogs.Counts): void => {
   }
 }
 
-/** Replies to a peer's request: sends the items that the peer lacks, and asks for the items that this replica lacks. */
-export const answer = (replica: Replica, peer: Peer, request: Gossip): void => {
-  const { logs, repaired } = replica
-  // A peer that asks may not have received this replica's view.
-  peer.sentView = undefined
-  const fields: Partial<Gossip> = needsSnapshot(replica, peer)
-    ? { answer: "snapshot" }
-    : { ...Offers.itemsOrOffer(replica, peer), answer: "items" }
-  const isLacking = fields.runs?.length !== 0 || fields.offer !== undefined
-  // After an offer or a snapshot was announced, a request would only bring the same announcement again.
-  const isAnnounced = request.offer !== undefined || request.answer === "snapshot"
-  const isBehind = !isAnnounced && isAhead(peer.have, ReplicaLogs.counts(logs))
-  if (isAhead(repaired, peer.have)) {
-    // The peer lacks items from this node's last repair, so other nodes may lack them too.
-    compareSoon(replica, 1)
-  }
-  if (request.ask === "always" || isLacking || isBehind) {
-    send(replica, peer, { ...fields, ...(isBehind && { ask: "difference" }) })
-  }
-}
-
-/** Whether the peer lacks items that this replica has dropped. */
-export const needsSnapshot = ({ logs }: Replica, peer: Peer): boolean =>
-  logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
-
-/** Requests items or a view that the peer has referred to and that have not arrived. Asks again if that is lost. */
-export const onGap = (replica: Replica, peer: Peer): void => {
-  const lacksItems = isAhead(peer.have, ReplicaLogs.counts(replica.logs))
-  if (lacksItems || peer.view === undefined) {
-    ask(replica, peer, lacksItems ? "difference" : "always", lacksItems ? "loss" : "other")
-    arm(replica, `gap ${peer.index}`, "next")
-  }
-}
-
-/**
- * Called at the start and for every new item. After a while without new items, this node compares its counts with a
- * peer, and then does so regularly. Under load that never happens, so this function also sends the reports that the
- * collector needs.
- */
-export const compareWhenQuiet = (replica: Replica): void => {
-  if (isReportDue(replica)) {
-    send(replica, collectorOf(replica)!, {})
-  }
-  if (replica.now - replica.quietSince >= quietRestart) {
-    replica.quietSince = replica.now
-    arm(replica, "quiet")
-  }
-}
-
-export const onQuiet = (replica: Replica): void => {
-  ask(replica, isReportDue(replica) ? collectorOf(replica)! : choosePeer(replica), "difference", "loss")
-  arm(replica, "quiet", "next")
-}
-
-/** Whether this node should report to the collector, because some items are not stable or a view is not settled. */
-const isReportDue = (replica: Replica): boolean =>
-  collectorOf(replica) !== undefined &&
-  replica.now - replica.reportedAt >= reportAfter &&
-  (!isSettled(replica) || replica.logs.all.some(({ items }) => items.length > 0))
-
-/**
- * Chooses a random peer to compare counts with, if possible one that may lack items. Peers that have not replied to the
- * last request are avoided, as they may be out of reach.
- */
-const choosePeer = (replica: Replica): Peer => {
-  const present = ReplicaLogs.counts(replica.logs)
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && isAhead(present, have))
-  return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
-}
-
-/** Called when lost items arrive. Other nodes probably lack them too, so counts are soon compared with some peers. */
-export const spreadRepair = (replica: Replica): void => {
-  replica.repaired = ReplicaLogs.counts(replica.logs)
-  compareSoon(replica, Math.max(minComparisons, Math.round(2 * Math.log2(replica.peers.size + 1))))
-  compareWhenQuiet(replica)
-}
-
-/** Compares counts soon, this many times. */
-const compareSoon = (replica: Replica, times: number) => {
-  replica.comparisonsLeft = Math.max(replica.comparisonsLeft, times)
-  arm(replica, "repair", "if idle")
-}
-
-export const onRepair = (replica: Replica): void => {
-  // One random peer in a cluster of up to 16 nodes, two in one of up to 64. With fewer, the repair would not reach some
-  // nodes.
-  const fanout = Math.max(1, Math.floor(Math.log2(replica.peers.size) / 2))
-  for (let asked = 0; asked < fanout; asked++) {
-    // Not as a `loss`: under load, the reply has items that are just in flight. They must not cause more comparisons.
-    ask(replica, choosePeer(replica), "difference", "other")
-  }
-  replica.comparisonsLeft -= 1
-  if (replica.comparisonsLeft > 0) {
-    arm(replica, "repair", "next")
-  }
-}
-
-/** The minimum number of comparisons after a repair. */
-const minComparisons = 5
-
-/** Milliseconds: under load new items arrive constantly, and it is enough to restart the timer now and then. */
-const quietRestart = 500
-
-/** Milliseconds after which a node reports to the collector, if it has not sent it anything since. */
-const reportAfter = 6_000
-
-/** The number of targets that receive redundant copies of items. */
+/** The number of targets that receive spare copies of items. */
 const maxSpares = 4

@@ -18,7 +18,7 @@ import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { Gossip, Range, Run } from "./Gossip.ts"
 import type { Peer, Replica } from "./Replica.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import { partsOf, rangesFrom, send } from "./Report.ts"
+import { partsOf, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 /** The fields of a message that bring a peer what it lacks: the items if they are short, and else an offer. */
@@ -32,7 +32,8 @@ export const shortPart = (
   replica: Replica,
   from: ReplicaLogs.Counts
 ): { readonly runs: ReadonlyArray<Run>; readonly isAll: boolean } => {
-  const [runs = [], more] = partsOf(replica, rangesFrom(replica, from), 2)
+  const ranges = replica.logs.all.map(({ count }, position): Range => [position, from[position] ?? 0, count])
+  const [runs = [], more] = partsOf(replica, ranges, 2)
   return MessageBudget.isLong(replica.settings.limits, runs)
     ? { runs: [], isAll: false }
     : { runs, isAll: more === undefined }

@@ -7,7 +7,7 @@ import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "../shared/hash.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, LogName } from "./Gossip.ts"
-import type { Role, Topology } from "./Topology.ts"
+import type * as Topology from "./Topology.ts"
 import type { VersionVector } from "./VersionVector.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { NodeLimits } from "../shared/NodeLimits.ts"
@@ -16,7 +16,7 @@ export interface Settings {
   /** All nodes, in the same order at every node. */
   readonly nodeIds: ReadonlyArray<NodeId>
   readonly self: NodeId
-  readonly topology: Topology
+  readonly topology: Topology.Topology
   /** The maximum number of items in a message. */
   readonly maxItems: number
   /** Whether a snapshot can replace items. Otherwise logs are never truncated. */
@@ -118,6 +118,14 @@ export interface Peer {
   offer: number
 }
 
+/**
+ * After a push, a leaf is `Expecting` its hub to report these counts. If the timer `hub` fires first, the hub is
+ * `Asked`. If the timer fires first again, the hub is suspected.
+ */
+export type HubWatch =
+  | { readonly _tag: "Idle" }
+  | { readonly _tag: "Expecting" | "Asked"; readonly counts: ReplicaLogs.Counts }
+
 /** The state of the protocol at one node. Only `step` changes it, in place, and only `ReplicaShell` calls `step`. */
 export interface Replica {
   readonly settings: Settings
@@ -141,8 +149,7 @@ export interface Replica {
   /** How many of this node's items a peer has, and for how many the application waits. */
   confirmed: number
   awaited: number
-  /** The counts that the hub should report before the timer `hub` fires, and whether it was asked to. */
-  expected: { readonly counts: ReplicaLogs.Counts; readonly isAsked: boolean } | undefined
+  hubWatch: HubWatch
 
   /** The counts after the last repair, and how many more comparisons follow it. */
   repaired: ReplicaLogs.Counts
@@ -189,7 +196,7 @@ export const make = (settings: Settings, incarnation: Incarnation, seed: number,
     armed: new Set(),
     confirmed: 0,
     awaited: 0,
-    expected: undefined,
+    hubWatch: { _tag: "Idle" },
     repaired: [],
     comparisonsLeft: 0,
     quietSince: -Infinity,
@@ -302,8 +309,12 @@ export const hasNewView = (replica: Replica): boolean =>
  */
 export const collectorOf = ({ peers, settings }: Replica): Peer | undefined => peers.get(settings.nodeIds[0]!)
 
+export interface Role extends Omit<Topology.Role, "targets"> {
+  readonly targets: ReadonlyArray<Peer>
+}
+
 /** The node's current role in the topology, without targets that are not in the cluster. */
-export const roleOf = (replica: Replica): Omit<Role, "targets"> & { readonly targets: ReadonlyArray<Peer> } => {
+export const roleOf = (replica: Replica): Role => {
   const { nodeIds, self, topology } = replica.settings
   const isSuspected = (node: NodeId) => replica.peers.get(node)?.isSuspected === true
   const role = topology({ self, nodeIds, isSuspected })

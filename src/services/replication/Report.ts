@@ -52,13 +52,6 @@ export const write = (
   }
 }
 
-/** The items from the given counts on: of all logs, or of those at these positions. */
-export const rangesFrom = (
-  replica: Replica,
-  from: ReplicaLogs.Counts,
-  positions: ReadonlyArray<number> = [...replica.logs.all.keys()]
-): ReadonlyArray<Range> => positions.map((position) => [position, from[position] ?? 0, Infinity])
-
 /** The items in these ranges that this replica keeps and reports, in parts that fit into a message each. */
 export const partsOf = (
   replica: Replica,

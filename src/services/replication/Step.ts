@@ -4,12 +4,13 @@
  * provides them.
  *
  * `docs/replication.md` explains the protocol and its terms. This file routes each event, and handles restarts,
- * snapshots, truncation and settling. `Delivery` pushes items and repairs losses, `Offers` repeats long items, `Report`
- * writes and reads messages, and `ReplicaLogs` keeps the logs and their views.
+ * snapshots, truncation and settling. `Delivery` pushes items, `Repair` finds lost ones, `Offers` repeats long ones,
+ * `Report` writes and reads messages, and `ReplicaLogs` keeps the logs and their views.
  */
 import * as Incarnation from "../shared/Incarnation.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Offers from "./Offers.ts"
+import * as Repair from "./Repair.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { type Gossip, isSound } from "./Gossip.ts"
 import {
@@ -81,9 +82,9 @@ const onTimer = (replica: Replica, timer: Timer) => {
       replica.flushedView = ReplicaLogs.currentView(replica.logs).id
       return Delivery.push(replica)
     case "quiet":
-      return Delivery.onQuiet(replica)
+      return Repair.onQuiet(replica)
     case "repair":
-      return Delivery.onRepair(replica)
+      return Repair.onRepair(replica)
     case "confirm":
       return Delivery.onConfirm(replica)
     case "hub":
@@ -92,7 +93,7 @@ const onTimer = (replica: Replica, timer: Timer) => {
     case "catch up":
       return askForMissed(replica)
     default:
-      return Delivery.onGap(replica, replica.peers.get(replica.settings.nodeIds[Number(timer.slice("gap ".length))]!)!)
+      return Repair.onGap(replica, replica.peers.get(replica.settings.nodeIds[Number(timer.slice("gap ".length))]!)!)
   }
 }
 
@@ -113,7 +114,7 @@ const start = (replica: Replica, { includes, runs }: Extract<Event, { _tag: "Sta
     Delivery.push(replica)
   } else {
     askForMissed(replica)
-    Delivery.compareWhenQuiet(replica)
+    Repair.compareWhenQuiet(replica)
   }
 }
 
@@ -218,9 +219,9 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
   if (added.includes(true)) {
     Offers.onProgress(replica, peer)
     if (isRepair) {
-      Delivery.spreadRepair(replica)
+      Repair.spreadRepair(replica)
     } else {
-      Delivery.compareWhenQuiet(replica)
+      Repair.compareWhenQuiet(replica)
     }
     if (roleOf(replica).relays) {
       Delivery.scheduleFlush(replica, "heard")
@@ -229,8 +230,8 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
   if (message.answer === "snapshot" && lacksDropped(replica, positions, message)) {
     emit(replica, { _tag: "FetchSnapshot", from: peer.id })
   }
-  if (message.ask !== undefined || (message.accept !== undefined && Delivery.needsSnapshot(replica, peer))) {
-    Delivery.answer(replica, peer, message)
+  if (message.ask !== undefined || (message.accept !== undefined && Repair.needsSnapshot(replica, peer))) {
+    Repair.answer(replica, peer, message)
   } else if (message.accept !== undefined) {
     const missing = (message.missing ?? []).map(([index, first, end]) => [positions[index]!, first, end] as const)
     Offers.onAccept(replica, peer, message.accept, missing)
@@ -309,7 +310,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
     endIfCaughtUp(replica)
     // The peer may have more items by now. And after a crash of all nodes, each of them has items that others lack.
     ask(replica, peer, "difference", "other")
-    Delivery.spreadRepair(replica)
+    Repair.spreadRepair(replica)
   }
 }
 
