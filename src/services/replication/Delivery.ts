@@ -14,7 +14,8 @@
 import { Struct } from "effect"
 import type { News } from "./Flush.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import { type Gossip, isReadable, type Range } from "./Gossip.ts"
+import type { Range } from "./ReplicaLogs.ts"
+import { type Gossip, isReadable } from "./Gossip.ts"
 import * as Offers from "./Offers.ts"
 import {
   appendedCount,
@@ -54,9 +55,9 @@ export const push = (replica: Replica): void => {
 /** Marks all items as pushed. Returns the new items that this node has to send: all if it relays, or else its own. */
 const takeFresh = ({ logs, own, peers, settings }: Replica, { relays }: Role): ReadonlyArray<Range> => {
   const fresh: Array<Range> = []
-  for (const [position, log] of logs.all.entries()) {
-    if (log.count > log.pushed && (relays || own.includes(position))) {
-      fresh.push([position, log.pushed, log.count])
+  for (const log of logs.all) {
+    if (log.count > log.pushed && (relays || own.includes(log.position))) {
+      fresh.push([log.position, log.pushed, log.count])
     }
     log.pushed = log.count
     if (peers.size === 0 && settings.hasSnapshots) {
@@ -167,8 +168,8 @@ const suspect = (replica: Replica, hub: Peer): void => {
   hub.isSuspected = true
   const { targets } = roleOf(replica)
   if (Offers.shortPart(replica, hub.have).isAll) {
-    for (const [position, log] of replica.logs.all.entries()) {
-      log.pushed = Math.min(log.pushed, hub.have[position] ?? 0)
+    for (const log of replica.logs.all) {
+      log.pushed = Math.min(log.pushed, hub.have[log.position] ?? 0)
     }
   } else {
     targets.forEach((target) => send(replica, target, Offers.itemsOrOffer(replica, target)))

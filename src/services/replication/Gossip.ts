@@ -1,6 +1,6 @@
 /**
- * The message by which replicas report their counts and send items. `test/services/replication/transcripts` has
- * examples.
+ * The message by which replicas report their counts and send items, as it is on the wire. `Report` translates it, and
+ * `test/services/replication/transcripts` has examples.
  */
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
@@ -23,11 +23,9 @@ export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 
 /** Consecutive items of a log: the index of its count in `have`, the number of the first item, the items. */
 const Run = Schema.Tuple([Count, Count, Unchecked])
-export type Run = typeof Run.Type
 
 /** Consecutive items of a log, without their values: the log as in a run, the first number, and the end. */
 const Range = Schema.Tuple([Count, Count, Count])
-export type Range = typeof Range.Type
 
 const gossipFields = {
   /**

@@ -15,14 +15,14 @@
  * long transfer continues at the speed of the link. A node accepts the offers of one peer at a time.
  */
 import * as MessageBudget from "../shared/MessageBudget.ts"
-import type { Gossip, Range, Run } from "./Gossip.ts"
 import type { Peer, Replica } from "./Replica.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import { partsOf, send } from "./Report.ts"
+import type { Range, Run } from "./ReplicaLogs.ts"
+import { type Content, partsOf, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
-/** The fields of a message that bring a peer what it lacks: the items if they are short, and else an offer. */
-export const itemsOrOffer = (replica: Replica, peer: Peer): Pick<Gossip, "offer" | "runs"> => {
+/** The content of a message that brings a peer what it lacks: the items if they are short, and else an offer. */
+export const itemsOrOffer = (replica: Replica, peer: Peer): Content => {
   const { isAll, runs } = shortPart(replica, peer.have)
   return isAll ? { runs } : { runs, offer: peer.offer }
 }
@@ -32,7 +32,7 @@ export const shortPart = (
   replica: Replica,
   from: ReplicaLogs.Counts
 ): { readonly runs: ReadonlyArray<Run>; readonly isAll: boolean } => {
-  const ranges = replica.logs.all.map(({ count }, position): Range => [position, from[position] ?? 0, count])
+  const ranges = replica.logs.all.map(({ count, position }): Range => [position, from[position] ?? 0, count])
   const [runs = [], more] = partsOf(replica, ranges, 2)
   return MessageBudget.isLong(replica.settings.limits, runs)
     ? { runs: [], isAll: false }

@@ -7,22 +7,21 @@
  *
  * Many missing items are not sent at once, because they may still be in flight. They are offered, see `Offers`.
  */
-import type { Gossip } from "./Gossip.ts"
 import * as Offers from "./Offers.ts"
 import { arm, collectorOf, isSettled, oneOf, type Peer, peersOf, type Replica } from "./Replica.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import { ask, send } from "./Report.ts"
+import { ask, type Content, type Received, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 /** Replies to a peer's request: sends the items that the peer lacks, and asks for the items that this replica lacks. */
-export const answer = (replica: Replica, peer: Peer, request: Gossip): void => {
+export const answer = (replica: Replica, peer: Peer, request: Received): void => {
   const { logs, repaired } = replica
   // A peer that asks may not have received this replica's view.
   peer.sentView = undefined
-  const fields: Partial<Gossip> = needsSnapshot(replica, peer)
+  const content: Content = needsSnapshot(replica, peer)
     ? { answer: "snapshot" }
     : { ...Offers.itemsOrOffer(replica, peer), answer: "items" }
-  const isLacking = fields.runs?.length !== 0 || fields.offer !== undefined
+  const isLacking = content.runs?.length !== 0 || content.offer !== undefined
   // After an offer or a snapshot was announced, a request would only bring the same announcement again.
   const isAnnounced = request.offer !== undefined || request.answer === "snapshot"
   const isBehind = !isAnnounced && isAhead(peer.have, ReplicaLogs.counts(logs))
@@ -31,13 +30,13 @@ export const answer = (replica: Replica, peer: Peer, request: Gossip): void => {
     compareSoon(replica, 1)
   }
   if (request.ask === "always" || isLacking || isBehind) {
-    send(replica, peer, { ...fields, ...(isBehind && { ask: "difference" }) })
+    send(replica, peer, { ...content, ...(isBehind && { ask: "difference" }) })
   }
 }
 
 /** Whether the peer lacks items that this replica has dropped. */
 export const needsSnapshot = ({ logs }: Replica, peer: Peer): boolean =>
-  logs.all.some(({ start }, position) => (peer.have[position] ?? 0) < start)
+  logs.all.some(({ position, start }) => (peer.have[position] ?? 0) < start)
 
 /** Requests items or a view that the peer has referred to and that have not arrived. Asks again if that is lost. */
 export const onGap = (replica: Replica, peer: Peer): void => {

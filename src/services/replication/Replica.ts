@@ -96,11 +96,11 @@ export interface Peer {
   readonly index: number
   /** The peer's last report: how many items it has of each log, and the id of its view. */
   have: ReplicaLogs.Counts
-  view: number | undefined
+  view: ReplicaLogs.ViewId | undefined
   /** The last view that the peer has sent in full, with the names of all logs. */
   receivedView: ReplicaLogs.View | undefined
   /** The id of the last view that this replica has sent to the peer in full. */
-  sentView: number | undefined
+  sentView: ReplicaLogs.ViewId | undefined
   /** The peer's first report that names this node's present log, and so was sent after this node's start. */
   firstReport: ReplicaLogs.Counts | undefined
   /**
@@ -111,7 +111,7 @@ export interface Peer {
   /** Whether the topology avoids the peer, because it did not reply although other nodes depend on it. */
   isSuspected: boolean
   /** The id of the last view that the peer has reported as shared by all nodes. */
-  settled: number | undefined
+  settled: ReplicaLogs.ViewId | undefined
   /** When the peer was last sent the stable counts. */
   sentStableAt: number
   /** The number of the offer that the peer may accept, see `Offers`. */
@@ -137,7 +137,7 @@ export interface Replica {
    * The positions of this node's logs since it started. It appends to the last one. There is more than one only if the
    * node's clock was set back before it started.
    */
-  readonly own: Array<number>
+  readonly own: Array<ReplicaLogs.Position>
 
   /** The time, the actions and the random state of the present step. */
   now: number
@@ -169,11 +169,11 @@ export interface Replica {
   attempts: number
 
   /** The id of the last view that all nodes were in. */
-  settled: number | undefined
+  settled: ReplicaLogs.ViewId | undefined
   /** The id of the view at the last flush. */
-  flushedView: number | undefined
+  flushedView: ReplicaLogs.ViewId | undefined
   /** The id of the last view that was multicast. Peers that have not reported are likely to know it. */
-  multicastView: number | undefined
+  multicastView: ReplicaLogs.ViewId | undefined
   /** When this node has last reported to the collector, and when it has last dropped items. */
   reportedAt: number
   truncatedAt: number
@@ -253,7 +253,7 @@ export const includes = ({ logs }: Replica): Included => logs.all.map((log) => [
  * How many items of a log this replica reports. Its own new items count once they are pushed: otherwise peers would
  * request them instead of waiting for the next batch.
  */
-export const reportedCount = ({ logs, own }: Replica, position: number): number =>
+export const reportedCount = ({ logs, own }: Replica, position: ReplicaLogs.Position): number =>
   position === own.at(-1) ? logs.all[position]!.pushed : logs.all[position]!.count
 
 /** How many items this replica reports of each node's newest log. */
@@ -265,7 +265,7 @@ export const version = (replica: Replica): VersionVector =>
 
 /** How many earlier incarnations of this node are known. */
 export const restarts = ({ logs, own, self }: Replica): number =>
-  logs.all.filter(({ node }, position) => node === self && !own.includes(position)).length
+  logs.all.filter(({ node, position }) => node === self && !own.includes(position)).length
 
 /** The lowest incarnation among the logs of this replica, including closed logs. */
 export const since = ({ logs }: Replica): Incarnation =>
@@ -279,7 +279,7 @@ export const retained = ({ logs }: Replica): number =>
  * The position of the log with this name. If it is a newer log of a peer, the peer has restarted and may have lost
  * everything, so its earlier reports are forgotten.
  */
-export const learn = ({ logs, peers, settings }: Replica, name: LogName): number => {
+export const learn = ({ logs, peers, settings }: Replica, name: LogName): ReplicaLogs.Position => {
   const [node] = name
   const newest = logs.newest[node]
   const position = ReplicaLogs.positionOf(logs, name)

@@ -9,15 +9,19 @@
  *   all logs, and would become longer with every restart. Even without restarts, that doubles the traffic of 3d.
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
-import type { Schema } from "effect"
+import type { Brand, Schema } from "effect"
 import type { Incarnation } from "../shared/Incarnation.ts"
 import { murmurMix } from "../shared/hash.ts"
-import { isReadable, type LogName, type Range } from "./Gossip.ts"
+import { isReadable, type LogName } from "./Gossip.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 
+/** The index of a log in `Logs.all`. It differs from node to node, so messages refer to logs in another way. */
+export type Position = Brand.Branded<number, "Position">
+
 /** A log. Its items are numbered from 0. */
 export interface Log {
+  readonly position: Position
   readonly node: number
   readonly incarnation: Incarnation
   /** How many items this replica has without a gap. */
@@ -39,20 +43,26 @@ export interface Log {
 /** Counts of items, in the order of `Logs.all`. Counts that are missing at the end are 0. */
 export type Counts = ReadonlyArray<number>
 
+/** Consecutive items of a log, with their values or without. */
+export type Run = readonly [log: Position, first: number, items: ReadonlyArray<Schema.Json>]
+export type Range = readonly [log: Position, first: number, end: number]
+
+/** A hash: different views have the same id with a probability of 2^-32. */
+export type ViewId = Brand.Branded<number, "ViewId">
+
 export interface View {
-  /** A hash: different views have the same id with a probability of 2^-32. */
-  readonly id: number
+  readonly id: ViewId
   /** The positions of the present logs, in the order of their nodes. */
-  readonly present: ReadonlyArray<number>
-  readonly closed: ReadonlyArray<readonly [position: number, count: number]>
+  readonly present: ReadonlyArray<Position>
+  readonly closed: ReadonlyArray<readonly [log: Position, count: number]>
 }
 
 export interface Logs {
   /** In the order in which this replica has learned of them. A log keeps its position, as the list only grows. */
   readonly all: Array<Log>
-  readonly positions: Map<string, number>
+  readonly positions: Map<string, Position>
   /** The position of each node's present log, by the index of the node. */
-  readonly newest: Array<number>
+  readonly newest: Array<Position>
   /** A cache for {@link currentView}. Undefined after a change. */
   view: View | undefined
   /** The last views that this replica has reported, newest first. Peers may still refer to them. */
@@ -64,25 +74,26 @@ export const make = (): Logs => ({ all: [], positions: new Map(), newest: [], vi
 export const nameOf = ({ incarnation, node }: Log): LogName => [node, incarnation]
 
 /** The position of the log with this name. Adds an empty log if the name is new. */
-export const positionOf = (logs: Logs, [node, incarnation]: LogName): number => {
+export const positionOf = (logs: Logs, [node, incarnation]: LogName): Position => {
   const { all, newest, positions } = logs
   const name = `${node} ${incarnation}`
   const known = positions.get(name)
   if (known !== undefined) {
     return known
   }
-  const position =
-    all.push({
-      node,
-      incarnation,
-      count: 0,
-      start: 0,
-      pushed: 0,
-      stable: 0,
-      items: [],
-      characters: 0,
-      earlyCharacters: 0
-    }) - 1
+  const position = all.length as Position
+  all.push({
+    position,
+    node,
+    incarnation,
+    count: 0,
+    start: 0,
+    pushed: 0,
+    stable: 0,
+    items: [],
+    characters: 0,
+    earlyCharacters: 0
+  })
   positions.set(name, position)
   logs.view = undefined
   if (newest[node] === undefined || incarnation > all[newest[node]]!.incarnation) {
@@ -91,7 +102,9 @@ export const positionOf = (logs: Logs, [node, incarnation]: LogName): number => 
   return position
 }
 
-export const isClosed = ({ all, newest }: Logs, position: number): boolean => newest[all[position]!.node] !== position
+export const isClosed = ({ all, newest }: Logs, position: Position): boolean => newest[all[position]!.node] !== position
+
+export const allPositions = ({ all }: Logs): ReadonlyArray<Position> => all.map(({ position }) => position)
 
 export const counts = ({ all }: Logs): Counts => all.map(({ count }) => count)
 
@@ -109,7 +122,7 @@ const countNext = (log: Log): void => {
 /** The first `max` ranges of items that a replica with these counts has, and that have not arrived here. */
 export const missing = ({ all }: Logs, upTo: Counts, max: number): ReadonlyArray<Range> => {
   const ranges: Array<Range> = []
-  for (const [position, { count, items, start }] of all.entries()) {
+  for (const { count, items, position, start } of all) {
     const end = upTo[position] ?? 0
     let first = count
     for (let seq = count; seq < Math.min(end, start + items.length); seq++) {
@@ -128,7 +141,7 @@ export const missing = ({ all }: Logs, upTo: Counts, max: number): ReadonlyArray
  */
 export const add = (
   logs: Logs,
-  position: number,
+  position: Position,
   first: number,
   items: ReadonlyArray<Schema.Json>,
   limits: NodeLimits
@@ -171,7 +184,7 @@ export const isTombstone = (item: Schema.Json, log: LogName, seq: number): boole
   typeof item === "string" && item === tombstone(log, seq)
 
 /** Counts the first `count` items of a log without having them, as they are part of a state that was merged. */
-export const skip = (logs: Logs, position: number, count: number): void => {
+export const skip = (logs: Logs, position: Position, count: number): void => {
   const log = logs.all[position]!
   drop(log, count)
   log.count = count
@@ -199,16 +212,16 @@ export const shorten = (log: Log, characters: number): void => {
 }
 
 /** The view of a node that knows the logs at these positions, and has this many items of each. */
-export const viewOf = (logs: Logs, positions: ReadonlyArray<number>, counts: Counts): View => {
+export const viewOf = (logs: Logs, positions: ReadonlyArray<Position>, counts: Counts): View => {
   const { all } = logs
-  const newest: Array<number> = []
+  const newest: Array<Position> = []
   for (const position of positions) {
     const { incarnation, node } = all[position]!
     if (newest[node] === undefined || incarnation > all[newest[node]]!.incarnation) {
       newest[node] = position
     }
   }
-  const closed: Array<readonly [number, number]> = []
+  const closed: Array<readonly [Position, number]> = []
   let id = 0
   for (const [index, position] of positions.entries()) {
     const { incarnation, node } = all[position]!
@@ -220,11 +233,11 @@ export const viewOf = (logs: Logs, positions: ReadonlyArray<number>, counts: Cou
     id = (id + hash(node, incarnation, isPresent ? -1 : counts[index]!)) >>> 0
   }
   // The list has holes for nodes without a known log.
-  return { id, present: newest.filter(() => true), closed }
+  return { id: id as ViewId, present: newest.filter(() => true), closed }
 }
 
 /** The view of this replica. */
-export const currentView = (logs: Logs): View => (logs.view ??= viewOf(logs, [...logs.all.keys()], counts(logs)))
+export const currentView = (logs: Logs): View => (logs.view ??= viewOf(logs, allPositions(logs), counts(logs)))
 
 /** The view of this replica. Remembers the view, because a message is about to report it. */
 export const reportView = (logs: Logs, limits: NodeLimits): View => {

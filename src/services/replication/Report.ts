@@ -3,14 +3,24 @@
  *
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
+ *
+ * A `Gossip` on the wire refers to a log by the index of its count in `have`, which depends on the sender and its view.
+ * Only this file translates those indexes. The rest of the protocol refers to a log by its `Position` at this replica.
  */
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
-import type { Gossip, Range, Run } from "./Gossip.ts"
+import type { Counts, Position, Range, Run, View } from "./ReplicaLogs.ts"
+import type { Gossip } from "./Gossip.ts"
 import { budgetOf, collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
 
-/** Sends a peer the given fields, together with a report. */
-export const send = (replica: Replica, to: Peer, fields: Partial<Gossip>) => {
+/** The fields of a message besides its sender's report. `Gossip` explains them. */
+export interface Content extends Pick<Gossip, "accept" | "answer" | "ask" | "offer"> {
+  readonly runs?: ReadonlyArray<Run>
+  readonly missing?: ReadonlyArray<Range>
+}
+
+/** Sends a peer the content, together with a report. */
+export const send = (replica: Replica, to: Peer, content: Content) => {
   const { logs, multicastView, now } = replica
   const { id } = ReplicaLogs.currentView(logs)
   const isInFull = (to.view ?? multicastView) !== id && to.sentView !== id
@@ -18,7 +28,7 @@ export const send = (replica: Replica, to: Peer, fields: Partial<Gossip>) => {
   const hasStable = now - to.sentStableAt >= sendStableAfter
   to.sentStableAt = hasStable ? now : to.sentStableAt
   replica.reportedAt = to === collectorOf(replica) ? now : replica.reportedAt
-  const message = write(replica, fields, { isInFull, hasStable, hasSettled: to.settled !== id })
+  const message = write(replica, content, { isInFull, hasStable, hasSettled: to.settled !== id })
   emit(replica, { _tag: "Send", to: to.id, message })
 }
 
@@ -28,10 +38,10 @@ export const ask = (replica: Replica, peer: Peer, ask: "always" | "difference", 
   send(replica, peer, { ask })
 }
 
-/** A message with the given fields and this replica's report. Runs and ranges refer to logs by their positions. */
+/** A message with this content and this replica's report. */
 export const write = (
   replica: Replica,
-  { missing, runs = [], ...fields }: Partial<Gossip>,
+  { missing, runs = [], ...fields }: Content,
   include: { readonly isInFull: boolean; readonly hasStable: boolean; readonly hasSettled: boolean }
 ): Gossip => {
   const { logs, settled } = replica
@@ -39,7 +49,7 @@ export const write = (
   // After an id, a message can only refer to present logs.
   const isClosed = ([position]: Range | Run) => ReplicaLogs.isClosed(logs, position)
   const isInFull = include.isInFull || runs.some(isClosed) || missing?.some(isClosed) === true
-  const positions = isInFull ? [...logs.all.keys()] : present
+  const positions = isInFull ? ReplicaLogs.allPositions(logs) : present
   return {
     logs: isInFull ? logs.all.map(ReplicaLogs.nameOf) : id,
     have: positions.map((position) => reportedCount(replica, position)),
@@ -86,42 +96,71 @@ export const partsOf = (
   return runs.length > 0 ? [...parts, runs] : parts
 }
 
-/** The view that a message refers to. Undefined if it has only an id, which this replica does not know. */
-export const readView = (replica: Replica, peer: Peer, { have, logs }: Gossip): ReplicaLogs.View | undefined => {
-  const own = ReplicaLogs.currentView(replica.logs)
-  if (typeof logs === "number") {
-    return [own, peer.receivedView, ...replica.logs.reported].find((view) => view?.id === logs)
-  }
-  const positions = logs.map((name) => learn(replica, name))
-  peer.receivedView = ReplicaLogs.viewOf(replica.logs, positions, have)
-  return peer.receivedView
+/** A peer's message in the terms of this replica: every field that refers to logs is translated into positions. */
+export interface Received extends Omit<Gossip, "logs" | "have" | "stable" | "dropped" | "runs" | "missing"> {
+  readonly view: View
+  readonly have: Counts
+  readonly stable: Counts | undefined
+  readonly dropped: Counts | undefined
+  readonly runs: ReadonlyArray<Run>
+  readonly missing: ReadonlyArray<Range> | undefined
 }
 
-/** The counts of a message, in the order of this replica's list of logs. `positions` are those of the counts. */
-export const align = (
-  { logs: { all } }: Replica,
-  { closed }: ReplicaLogs.View,
-  positions: ReadonlyArray<number>,
-  have: ReplicaLogs.Counts
-): ReplicaLogs.Counts => {
+/** Translates a peer's message, or returns the reason for ignoring it. Either way, learns of the logs that it names. */
+export const read = (
+  replica: Replica,
+  peer: Peer,
+  gossip: Gossip
+): Received | "unknown view" | "earlier incarnation" | "wrong number of counts" => {
+  const { logs } = replica
+  const { answer, dropped, have, missing, runs, stable } = gossip
+  const named = typeof gossip.logs === "number" ? undefined : gossip.logs.map((name) => learn(replica, name))
+  if (named !== undefined) {
+    peer.receivedView = ReplicaLogs.viewOf(logs, named, have)
+  }
+  const view = named === undefined ? findView(logs, peer, gossip) : peer.receivedView
+  if (view === undefined) {
+    return "unknown view"
+  }
+  if (!view.present.includes(logs.newest[peer.index]!)) {
+    return "earlier incarnation"
+  }
+  const positions = named ?? view.present
+  if (positions.length !== have.length) {
+    return "wrong number of counts"
+  }
+  return {
+    ...gossip,
+    view,
+    have: align(logs, positions, have, view.closed),
+    stable: stable && align(logs, positions, stable),
+    dropped: answer === "snapshot" ? align(logs, positions, dropped ?? have) : undefined,
+    runs: runs.map(([index, first, items]) => [positions[index]!, first, items]),
+    missing: missing?.map(([index, first, end]) => [positions[index]!, first, end])
+  }
+}
+
+/** The view whose id a message has, if it is one that either of the two nodes has reported lately. */
+const findView = (logs: ReplicaLogs.Logs, peer: Peer, { logs: id }: Gossip): View | undefined =>
+  [ReplicaLogs.currentView(logs), peer.receivedView, ...logs.reported].find((view) => view?.id === id)
+
+/** Brings the counts of the logs at these positions, and of closed logs, into the order of this replica's logs. */
+const align = (
+  { all }: ReplicaLogs.Logs,
+  positions: ReadonlyArray<Position>,
+  counts: ReadonlyArray<number>,
+  closed: View["closed"] = []
+): Counts => {
   const aligned = all.map(() => 0)
   for (const [position, count] of closed) {
     aligned[position] = count
   }
-  for (const [index, position] of positions.entries()) {
-    aligned[position] = have[index]!
-  }
+  positions.forEach((position, index) => (aligned[position] = counts[index] ?? 0))
   return aligned
 }
 
 /** Records a peer's report. */
-export const noteReport = (
-  replica: Replica,
-  peer: Peer,
-  view: ReplicaLogs.View,
-  have: ReplicaLogs.Counts,
-  { forward, from, settled }: Gossip
-): void => {
+export const noteReport = (replica: Replica, peer: Peer, { forward, from, have, settled, view }: Received): void => {
   peer.have = have
   peer.view = view.id
   peer.isSuspected = false

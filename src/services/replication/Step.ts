@@ -12,6 +12,7 @@ import * as Delivery from "./Delivery.ts"
 import * as Offers from "./Offers.ts"
 import * as Repair from "./Repair.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
+import type { Position } from "./ReplicaLogs.ts"
 import { type Gossip, isSound } from "./Gossip.ts"
 import {
   type Action,
@@ -30,7 +31,7 @@ import {
   roleOf,
   type Timer
 } from "./Replica.ts"
-import { align, ask, noteReport, readView, send, sendViewAgain } from "./Report.ts"
+import { ask, noteReport, read, type Received, send, sendViewAgain } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 export const step = (replica: Replica, event: Event, now: number): ReadonlyArray<Action> => {
@@ -159,30 +160,37 @@ const endIfCaughtUp = (replica: Replica) => {
   }
 }
 
-/** Receives a message, and decides whether it can be read and comes from the peer's present incarnation. */
-const receive = (replica: Replica, sender: Peer, message: Gossip) => {
+/** Receives a message as it is on the wire, and accepts it if it can be read. */
+const receive = (replica: Replica, sender: Peer, gossip: Gossip) => {
   const { nodeIds } = replica.settings
-  if (!isSound(message, sender.index, replica.self, nodeIds.length)) {
+  if (!isSound(gossip, sender.index, replica.self, nodeIds.length)) {
     return emitLog(replica, "Warn", `Dropped a message of another cluster from ${sender.id}`)
   }
-  Delivery.forward(replica, sender, message)
-  const peer = message.from === undefined ? sender : replica.peers.get(nodeIds[message.from]!)!
-  const view = readView(replica, peer, message)
+  Delivery.forward(replica, sender, gossip)
+  const peer = gossip.from === undefined ? sender : replica.peers.get(nodeIds[gossip.from]!)!
+  const message = read(replica, peer, gossip)
   reopenIfOld(replica)
-  if (view === undefined) {
-    // Either one of the two nodes has restarted and the other does not know yet, or the message with the view was lost.
-    sendViewAgain(replica, peer)
-    if (peer.asked === undefined || !replica.armed.has(`gap ${peer.index}`)) {
-      ask(replica, peer, "difference", "other")
-      arm(replica, `gap ${peer.index}`, "if idle")
-    }
-  } else if (view.present.includes(replica.logs.newest[peer.index]!)) {
-    accept(replica, peer, view, message)
-  } else if (message.ask !== undefined) {
-    // Usually the peer sent this message before it restarted, and a reply does no harm. But if the peer's clock was set
-    // back before the restart, the reply shows the peer that it has to open a log with a greater number.
-    sendViewAgain(replica, peer)
-    send(replica, peer, {})
+  switch (message) {
+    case "unknown view":
+      // One of the two nodes has restarted and the other does not know yet, or the message with the view was lost.
+      sendViewAgain(replica, peer)
+      if (peer.asked === undefined || !replica.armed.has(`gap ${peer.index}`)) {
+        ask(replica, peer, "difference", "other")
+        arm(replica, `gap ${peer.index}`, "if idle")
+      }
+      return
+    case "earlier incarnation":
+      // Usually the peer sent this message before it restarted, and a reply does no harm. But if the peer's clock was
+      // set back before the restart, the reply shows the peer that it has to open a log with a greater number.
+      if (gossip.ask !== undefined) {
+        sendViewAgain(replica, peer)
+        send(replica, peer, {})
+      }
+      return
+    case "wrong number of counts":
+      return emitLog(replica, "Warn", `Dropped a message of another cluster from ${peer.id}`)
+    default:
+      return accept(replica, peer, message)
   }
 }
 
@@ -190,27 +198,25 @@ const receive = (replica: Replica, sender: Peer, message: Gossip) => {
  * Accepts a message of the peer's present incarnation, in four phases. Each phase reads the state that the earlier
  * phases have left.
  */
-const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: Gossip) => {
+const accept = (replica: Replica, peer: Peer, message: Received) => {
   const { logs, own } = replica
-  const positions = typeof message.logs === "number" ? view.present : message.logs.map((name) => learn(replica, name))
-  if (positions.length !== message.have.length) {
-    return emitLog(replica, "Warn", `Dropped a message of another cluster from ${peer.id}`)
-  }
-  const have = align(replica, view, positions, message.have)
-  if (own.some((position) => have[position]! > logs.all[position]!.count)) {
+  const { dropped, have, missing, runs, stable } = message
+  if (own.some((position) => (have[position] ?? 0) > logs.all[position]!.count)) {
     return emitLog(replica, "Warn", `Dropped a message: ${peer.id} reports more items of this node than there are`)
   }
 
   // 1. The report: which items the peer has. Noting it also clears `asked`.
   const isRepair = peer.asked === "loss" && message.answer !== undefined
-  noteReport(replica, peer, view, have, message)
+  noteReport(replica, peer, message)
   Delivery.confirm(replica, have)
 
   // 2. The items.
-  const added = message.runs.map(([index, first, items]) => add(replica, positions[index]!, first, items))
+  const added = runs.map(([position, first, items]) => add(replica, position, first, items))
 
   // 3. Conclusions from the new counts.
-  raiseStable(replica, positions, message.stable ?? [])
+  if (stable !== undefined) {
+    raiseStable(replica, stable)
+  }
   truncate(replica)
   settleIfAgreed(replica, peer)
   endIfCaughtUp(replica)
@@ -227,14 +233,14 @@ const accept = (replica: Replica, peer: Peer, view: ReplicaLogs.View, message: G
       Delivery.scheduleFlush(replica, "heard")
     }
   }
-  if (message.answer === "snapshot" && lacksDropped(replica, positions, message)) {
+  // On a slow link, many replies follow the snapshot that they announce, so it may have been merged already.
+  if (dropped !== undefined && isAhead(dropped, ReplicaLogs.counts(logs))) {
     emit(replica, { _tag: "FetchSnapshot", from: peer.id })
   }
   if (message.ask !== undefined || (message.accept !== undefined && Repair.needsSnapshot(replica, peer))) {
     Repair.answer(replica, peer, message)
   } else if (message.accept !== undefined) {
-    const missing = (message.missing ?? []).map(([index, first, end]) => [positions[index]!, first, end] as const)
-    Offers.onAccept(replica, peer, message.accept, missing)
+    Offers.onAccept(replica, peer, message.accept, missing ?? [])
   }
   if (message.offer !== undefined) {
     Offers.onOffer(replica, peer, message.offer, isRepair ? "loss" : "other")
@@ -266,9 +272,9 @@ const reopenIfOld = (replica: Replica) => {
 }
 
 /** Adds items to a log, and delivers those that have no gap before them. Returns whether there are any. */
-const add = (replica: Replica, position: number, first: number, items: Items): boolean => {
-  const log = replica.logs.all[position]
-  if (log === undefined || replica.own.includes(position)) {
+const add = (replica: Replica, position: Position, first: number, items: Items): boolean => {
+  const log = replica.logs.all[position]!
+  if (replica.own.includes(position)) {
     return false
   }
   const [next, added] = ReplicaLogs.add(replica.logs, position, first, items, replica.settings.limits)
@@ -280,7 +286,7 @@ const add = (replica: Replica, position: number, first: number, items: Items): b
 }
 
 /** Counts the first `count` items of a log, which are part of a state that was merged, and delivers the later items. */
-const skip = (replica: Replica, position: number, count: number) => {
+const skip = (replica: Replica, position: Position, count: number) => {
   if (count > replica.logs.all[position]!.count) {
     ReplicaLogs.skip(replica.logs, position, count)
     add(replica, position, count, [])
@@ -314,14 +320,10 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
   }
 }
 
-/** Whether this replica still needs the snapshot. On a slow link, many replies follow the snapshot they announce. */
-const lacksDropped = ({ logs }: Replica, positions: ReadonlyArray<number>, { have, dropped = have }: Gossip): boolean =>
-  positions.some((position, index) => logs.all[position]!.count < (dropped[index] ?? 0))
-
-/** Takes over the stable counts that a peer has reported, for the logs at these positions. */
-const raiseStable = ({ logs }: Replica, positions: ReadonlyArray<number>, stable: ReplicaLogs.Counts): void => {
-  for (const [index, count] of stable.entries()) {
-    const log = logs.all[positions[index]!]!
+/** Takes over the stable counts that a peer has reported. */
+const raiseStable = ({ logs }: Replica, stable: ReplicaLogs.Counts): void => {
+  for (const log of logs.all) {
+    const count = stable[log.position] ?? 0
     // If this node has fewer items, it has restarted since, and the count predates the restart.
     if (count <= log.count) {
       log.stable = Math.max(log.stable, count)
@@ -338,10 +340,10 @@ const truncate = (replica: Replica) => {
     replica.truncatedAt = replica.now
     const peers = peersOf(replica)
     const isComplete = peers.every(({ view }) => view !== undefined)
-    for (const [position, log] of replica.logs.all.entries()) {
+    for (const log of replica.logs.all) {
       ReplicaLogs.drop(log, Math.min(log.stable, log.count))
       if (isComplete) {
-        const everywhere = Math.min(log.count, ...peers.map(({ have }) => have[position] ?? 0))
+        const everywhere = Math.min(log.count, ...peers.map(({ have }) => have[log.position] ?? 0))
         log.stable = Math.max(log.stable, everywhere)
       }
     }
@@ -377,7 +379,7 @@ const settleIfAgreed = (replica: Replica, peer: Peer) => {
 const settle = (replica: Replica) => {
   const { logs } = replica
   const { closed, id, present } = ReplicaLogs.currentView(logs)
-  const namesOf = (positions: ReadonlyArray<number>) =>
+  const namesOf = (positions: ReadonlyArray<Position>) =>
     positions.map((position) => ReplicaLogs.nameOf(logs.all[position]!))
   replica.settled = id
   for (const [position, count] of closed) {
