@@ -126,7 +126,7 @@ export type HubWatch =
   | { readonly _tag: "Idle" }
   | { readonly _tag: "Expecting" | "Asked"; readonly counts: ReplicaLogs.Counts }
 
-/** The state of the protocol at one node. Only `step` changes it, in place, and only `ReplicaShell` calls `step`. */
+/** The state of the protocol at one node. Only `step` changes it, in place, and only `ReplicaCore` calls `step`. */
 export interface Replica {
   readonly settings: Settings
   /** The index of this node. */

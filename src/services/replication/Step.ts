@@ -1,7 +1,7 @@
 /**
  * The protocol that brings the items of every node to all nodes, as a state machine: `step(replica, event, now)`
- * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own: `ReplicaShell`
- * provides them.
+ * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own: `ReplicaCore`
+ * and `ReplicaShell` provide them.
  *
  * `docs/replication.md` explains the protocol and its terms. This file routes each event, and handles restarts,
  * snapshots, truncation and settling. `Delivery` pushes items, `Repair` finds lost ones, `Offers` repeats long ones,
