@@ -208,7 +208,7 @@ export const logs = {
   },
   "hidden-records": {
     headline: "A record is hidden.",
-    meaning: "At the end a node does not show all acknowledged records, though another node does.",
+    meaning: "At the end a node does not show all acknowledged records, though a poll has returned them.",
     sentence: (facts: Records & Client & { node: string }, { at }) =>
       `In the end ${facts.node} did not show ${some(facts)} of ${log(facts)}: process ${facts.process} polled from ` +
       `the beginning until it got nothing${at(facts.entry)}`,
