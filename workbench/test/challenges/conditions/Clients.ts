@@ -1,6 +1,7 @@
 /** Sends a workload's operations: at the ordinary rate however slow the replies are, and in bursts. */
 import { Duration, type Effect } from "effect"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
+import type { Operation } from "../../../record/History.ts"
 import * as Interpreter from "../../../run/Interpreter.ts"
 import type { AnyWorkload, Generator, Invocation } from "../../../workloads/Workload.ts"
 import type { Connection } from "../../../world/clients/Client.ts"
@@ -97,11 +98,31 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
       const final = workload.finalGenerator?.(settings, main, random("final generator"))
       const isAsked = (thread: number) => final !== undefined && thread < nodes.length && isUp(nodes[thread]!)
       return interpreter.runFinal(
-        (thread) => (isAsked(thread) ? final!(thread) : { next: () => undefined }),
+        (thread) => (isAsked(thread) ? withoutNeedlessPauses(final!(thread)) : { next: () => undefined }),
         Duration.seconds(30)
       )
     }
   }
+}
+
+/** A poll that has returned records is followed by the next at once, because a long log takes hundreds of small polls. */
+const withoutNeedlessPauses = (generator: Generator): Generator => {
+  let hasRecords = false
+  return {
+    ...generator,
+    observe: (operation) => {
+      hasRecords = polledBy(operation).length > 0
+      generator.observe?.(operation)
+    },
+    pause: () => (hasRecords ? Duration.zero : (generator.pause?.() ?? Duration.zero))
+  }
+}
+
+/** The records that an entry of the history has polled, each as its key and its value. */
+export const polledBy = ({ f, type, value }: Operation): ReadonlyArray<readonly [string, unknown]> => {
+  const logs =
+    f === "poll" && type === "ok" ? (value as [["poll", Record<string, Array<[unknown, unknown]>>]])[0][1] : {}
+  return Object.entries(logs).flatMap(([key, records]) => records.map(([, record]) => [key, record] as const))
 }
 
 /** Leaves out some reads, and lets the consumers of logs follow the latest keys. */

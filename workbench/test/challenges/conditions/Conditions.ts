@@ -78,7 +78,9 @@ export const draw = (subject: Subject, random: Random.Random): Conditions => {
   const latencyMillis = isOfficial ? (challenge.flags.latency ?? 0) : Draw.pick(random, latencies)
   // Our timeouts are made for hops of up to about 100 ms.
   const distribution = latencyMillis > 20 ? "constant" : Draw.pick(random, ["constant", "uniform", "exponential"])
-  const limits = smallLimits(random, { fullQueues: isOfficial })
+  const small = smallLimits(random, { fullQueues: isOfficial })
+  // A design that sends its whole state to every peer needs room for one such message for each of them.
+  const limits = claims.isFrugal ? small : { ...small, blockedMessages: Math.max(small.blockedMessages, nodes.length) }
 
   /** A strategy with one batch under way moves this many characters a second. */
   const batched = limits.messageCharacters / (Math.max(20, 2 * latencyMillis, claims.periodMillis) / 1000)

@@ -3,7 +3,7 @@ import type { Anomaly } from "../../../checkers/Verdict.ts"
 import type { History } from "../../../record/History.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import { concurrencyOf } from "./Clients.ts"
+import { concurrencyOf, polledBy } from "./Clients.ts"
 import * as Recovery from "./Recovery.ts"
 import type { Outcome } from "./Outcome.ts"
 import * as Work from "./Work.ts"
@@ -33,7 +33,8 @@ const anomalies = ({
     consistencyModels: mayLoseWrites ? [official] : (strategy.consistencyModels ?? [official])
   })
   return [...verdict.anomalies, ...verdict.warnings]
-    .filter(({ name }) => name !== claims.flaw && !(mayLoseWrites && losses.has(name)))
+    .filter(({ name }) => name !== claims.flaw)
+    .filter((anomaly) => !(mayLoseWrites && (losses.has(anomaly.name) || isGoneEverywhere(anomaly, history))))
     .filter((anomaly) => !(conditions.durability !== "synced" && isErasedByRestart(anomaly, history)))
     .map(({ message, name }) => `${name}: ${message}`)
 }
@@ -42,6 +43,14 @@ const anomalies = ({
 const isErasedByRestart = ({ finding }: Anomaly, history: History): boolean =>
   finding?.kind === "forgotten" &&
   history.slice(finding.seen, finding.entry).some(({ f }) => f === `stop-crash-${finding.node}`)
+
+/** Whether the records that a node does not show in the end are lost: no other node shows them either. */
+const isGoneEverywhere = ({ finding }: Anomaly, history: History): boolean =>
+  finding?.kind === "hidden-records" &&
+  !history
+    .slice(history.findIndex((entry) => entry["seek-to-beginning"] === true))
+    .flatMap(polledBy)
+    .some(([key, record]) => key === finding.key && finding.values.includes(record))
 
 /** The anomalies by which a lost write shows. */
 const losses: ReadonlySet<string> = new Set([
