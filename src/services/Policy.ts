@@ -24,8 +24,9 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
  * It is still short: even if 30 % of the messages are lost, a node completes three calls in a row within the 10 s that
  * Maelstrom waits before its final reads.
  *
- * After about four seconds, the receiver is more likely away or stalled, and copies would only pile up. The delay then
- * doubles twice, to 1.2 s.
+ * A step sends no copy while the receiver is still answering earlier calls, because the request then only waits for its
+ * turn. After about four seconds, the receiver is more likely away or stalled, and copies would only pile up. The delay
+ * then doubles twice, to 1.2 s.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   defaultValue: () =>

@@ -11,8 +11,15 @@ export interface PendingCalls {
    * Sends a request with a new id by `send`, as the schedule decides, and waits for the body of its reply. Fails with
    * the error in the reply, or with `Timeout`. All copies of a request have the same id, as if the network had
    * duplicated the message, so a late reply to an earlier copy completes the call too.
+   *
+   * Under the default schedule, a request that still waits behind earlier ones is not repeated, see {@link Receiver}.
    */
-  call(name: string, send: (id: MessageId) => Effect.Effect<void>, options?: CallOptions): Effect.Effect<Body, RpcError>
+  call(
+    type: string,
+    dest: string,
+    send: (id: MessageId) => Effect.Effect<void>,
+    options?: CallOptions
+  ): Effect.Effect<Body, RpcError>
 
   /** Completes the call with this id. A reply is dropped if no call waits for it: it is late, or a duplicate. */
   complete(inReplyTo: MessageId, reply: Message): Effect.Effect<void>
@@ -22,16 +29,21 @@ export interface PendingCalls {
 export const makePendingCalls = (firstId = 1): PendingCalls => {
   // Mutable, like a `FiberMap`: it holds no data, only the fibers that wait, and changes twice for every call.
   const waiting = new Map<MessageId, Deferred.Deferred<Body, RpcError>>()
+  const receivers = new Map<string, Receiver>()
   const nextId = MutableRef.make(firstId)
 
+  const receiverOf = (dest: string): Receiver =>
+    receivers.get(dest) ?? receivers.set(dest, { replies: 0, newestAnswered: 0 }).get(dest)!
+
   return {
-    call: Effect.fnUntraced(function* (name, send, options) {
+    call: Effect.fnUntraced(function* (type, dest, send, options) {
       const id = MessageId.make(MutableRef.getAndIncrement(nextId))
       const schedule = options?.schedule ?? (yield* Policy.callSchedule)
       const reply = yield* Deferred.make<Body, RpcError>()
       waiting.set(id, reply)
+      const sendCopy = options?.schedule === undefined ? unlessQueued(receiverOf(dest), id, send(id)) : send(id)
       return yield* Effect.ensuring(
-        untilAnswered(name, Effect.andThen(send(id), Deferred.await(reply)), schedule),
+        untilAnswered(`${type} from ${dest}`, Effect.andThen(sendCopy, Deferred.await(reply)), schedule),
         Effect.sync(() => waiting.delete(id))
       )
     }),
@@ -39,6 +51,12 @@ export const makePendingCalls = (firstId = 1): PendingCalls => {
     complete: (inReplyTo, { body, dest, src }) =>
       Effect.suspend(() => {
         const reply = waiting.get(inReplyTo)
+        const receiver = receivers.get(src)
+        // Any other id answers a call of an earlier incarnation.
+        if (receiver !== undefined && firstId <= inReplyTo && inReplyTo < nextId.current) {
+          receiver.replies += 1
+          receiver.newestAnswered = Math.max(receiver.newestAnswered, inReplyTo)
+        }
         if (reply === undefined) {
           return Effect.logDebug("Dropped a reply that no call waits for", body).pipe(
             Effect.annotateLogs({ component: "PendingCalls", node: dest, from: src })
@@ -50,6 +68,27 @@ export const makePendingCalls = (firstId = 1): PendingCalls => {
         )
       })
   }
+}
+
+/**
+ * The replies that have come from a node or a store. While replies to earlier requests keep coming, and none to a later
+ * one, a request is probably not lost but queued, on a slow link or at a busy receiver. Its copies would lengthen that
+ * queue, so that further requests were repeated too, and the queue might never drain.
+ */
+interface Receiver {
+  replies: number
+  /** The id of the newest request that it has answered. */
+  newestAnswered: number
+}
+
+/** Sends the first copy of a request, and a further one unless the replies since the last step show it to be queued. */
+const unlessQueued = (receiver: Receiver, id: MessageId, send: Effect.Effect<void>): Effect.Effect<void> => {
+  let repliesAtLastStep = Number.POSITIVE_INFINITY
+  return Effect.suspend(() => {
+    const isQueued = receiver.replies > repliesAtLastStep && receiver.newestAnswered < id
+    repliesAtLastStep = receiver.replies
+    return isQueued ? Effect.void : send
+  })
 }
 
 /** Runs one attempt for each step of the schedule. The schedule follows the monotonic clock, which is never set. */

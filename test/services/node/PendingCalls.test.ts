@@ -39,7 +39,7 @@ describe("a call", () => {
                       Effect.forkDetach({ startImmediately: true }),
                       Effect.asVoid
                     )
-            const exit = yield* Effect.exit(calls.call("echo from n1", answer)).pipe(
+            const exit = yield* Effect.exit(calls.call("echo", "n1", answer)).pipe(
               Effect.provideService(Policy.RpcTimeout, Duration.millis(timeoutMillis))
             )
             return [Exit.isSuccess(exit), (yield* Clock.currentTimeMillis) - start] as const
@@ -76,7 +76,7 @@ describe("a call", () => {
       const wrongClock = yield* jumpingClock(millis)
       const sent: Array<number> = []
       const call = makePendingCalls()
-        .call("read from lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
+        .call("read", "lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
         .pipe(
           Policy.idempotent,
           Effect.provideService(Policy.Resend, Schedule.spaced("1500 millis")),
@@ -92,7 +92,7 @@ describe("a call", () => {
     Effect.gen(function* () {
       const call = yield* Effect.forkChild(
         makePendingCalls()
-          .call("echo from n1", () => Effect.void)
+          .call("echo", "n1", () => Effect.void)
           .pipe(Effect.provideService(Policy.RpcTimeout, Duration.infinity)),
         { startImmediately: true }
       )
@@ -106,7 +106,7 @@ describe("a call", () => {
       const calls = makePendingCalls()
       let id = MessageId.make(0)
       const call = yield* Effect.forkChild(
-        calls.call("echo from n1", (given) => Effect.sync(() => void (id = given))),
+        calls.call("echo", "n1", (given) => Effect.sync(() => void (id = given))),
         { startImmediately: true }
       )
       yield* settle

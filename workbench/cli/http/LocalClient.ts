@@ -26,7 +26,7 @@ export const make = (
       call: Effect.fnUntraced(
         function* (type, payload) {
           const send = deliver ?? (yield* new TemporarilyUnavailable({ text: `${node} is not up yet` }))
-          return yield* calls.call(`${type} from ${node}`, (msg_id) =>
+          return yield* calls.call(type, node, (msg_id) =>
             send({ src: self, dest: node, body: { ...payload, type, msg_id } })
           )
         },

@@ -73,11 +73,11 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
     return page
   })
 
-  /** A root that was short is read again without a probe. */
+  /** A root that was short is read again without a probe. Any other may take longer than a call's timeout. */
   const readRoot = Effect.flatMap(copy, (known) =>
     Option.exists(known, ({ root }) => !MessageBudget.isLong(limits, root))
       ? roots.readOption(rootKey)
-      : resendIfLost(roots.readOption(rootKey), probe)
+      : Policy.retryForever(resendIfLost(roots.readOption(rootKey), probe))
   )
 
   /** Advances the copy to the stored root. Also returns the names of all batches that the copy lacked. */

@@ -6,12 +6,13 @@ type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 export const found: Seeds = {
   "3d tree": ["6", "5005"],
   "3e hubs": ["1010"],
+  "5b leader": ["7103"],
   "5b sharded": ["8", "18", "5003"],
   "5c raft": ["13", "4026", "6012"],
   "append raft": ["10", "17"],
   "append-available leaderless": ["26"],
   "lin-kv raft": ["3", "29"],
-  "pn-counter shared-totals": ["5028"]
+  "pn-counter shared-totals": ["5028", "7104"]
 }
 
 /** With the others, these reach every limit and have every fault. */
