@@ -17,6 +17,8 @@ export interface Trouble {
   readonly stalls: ReadonlyArray<Span>
   /** A node that is `cut` off returns only after the others have had to recover without it. */
   readonly absence: { readonly how: "cut" | "gone"; readonly node: NodeId; readonly seconds: number } | undefined
+  /** Whether a node restarts without its data, and so shows older data until it has caught up. */
+  readonly forgets: boolean
   /** Whether a node takes acknowledged writes with it, as its durability allows. */
   readonly mayLoseWrites: boolean
 }
@@ -32,6 +34,7 @@ export const none: Trouble = {
   messages: reliable,
   stalls: [],
   absence: undefined,
+  forgets: false,
   mayLoseWrites: false
 }
 
@@ -84,6 +87,7 @@ export const draw = (subject: Subject, cluster: Cluster, random: Random.Random):
     messages: { loss: probability("loss"), duplicate: probability("duplicate"), reorder: probability("reorder") },
     stalls: spans("stall", 2),
     absence,
+    forgets,
     mayLoseWrites: (forgets || isOnlyCopy) && durability !== "replicated"
   }
 }

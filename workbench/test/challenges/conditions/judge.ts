@@ -23,19 +23,19 @@ const anomalies = ({
   history,
   subject: { challenge, claims, strategy }
 }: Outcome): ReadonlyArray<string> => {
-  const { mayLoseWrites } = conditions.trouble
+  const { forgets, mayLoseWrites } = conditions.trouble
   const workload: AnyWorkload = workloads[challenge.workload]
   const official = challenge.flags.consistencyModels ?? "strict-serializable"
   const verdict = workload.check(history, {
     concurrency: concurrencyOf(conditions),
     nodeCount: conditions.nodes.length,
     availability: null,
-    consistencyModels: mayLoseWrites ? [official] : (strategy.consistencyModels ?? [official])
+    consistencyModels: forgets || mayLoseWrites ? [official] : (strategy.consistencyModels ?? [official])
   })
   return [...verdict.anomalies, ...verdict.warnings]
     .filter(({ name }) => name !== claims.flaw)
     .filter((anomaly) => !(mayLoseWrites && (losses.has(anomaly.name) || isGoneEverywhere(anomaly, history))))
-    .filter((anomaly) => !(conditions.durability !== "synced" && isErasedByRestart(anomaly, history)))
+    .filter((anomaly) => !(forgets && isErasedByRestart(anomaly, history)))
     .map(({ message, name }) => `${name}: ${message}`)
 }
 
