@@ -7,6 +7,7 @@
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
+import * as EarlyEntries from "./EarlyEntries.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
@@ -158,6 +159,7 @@ export const onAppendEntries = (server: Server, from: NodeId, message: RaftMessa
     return respond({ isRefused: true, index: 0, round: 0 })
   }
   if (!RaftLog.has(server.log, previous)) {
+    EarlyEntries.keep(server, message)
     return respond({ isRefused: true, index: lastPossibleMatch(server, previous.index), round })
   }
   // Only a conflict removes entries: a delayed message may be shorter than the log, and still agree with it.
@@ -169,6 +171,10 @@ export const onAppendEntries = (server: Server, from: NodeId, message: RaftMessa
   const index = previous.index + entries.length
   server.commit = Math.max(server.commit, Math.min(commit, index))
   respond({ isRefused: false, index, round })
+  const next = EarlyEntries.takeAfter(server, index)
+  if (next !== undefined) {
+    onAppendEntries(server, from, next)
+  }
 }
 
 /** The last entry before `index` that the leader may have too. Skips all entries of a conflicting term at once. */

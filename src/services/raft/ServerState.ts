@@ -14,7 +14,7 @@ import type { Persistent, Snapshot } from "./Persistent.ts"
 import type { Progress } from "./Progress.ts"
 import type { Action, Timer } from "./RaftEvent.ts"
 import * as RaftLog from "./RaftLog.ts"
-import type { Proposal, RaftMessage, ReadAnswer } from "./RaftMessage.ts"
+import type { Of, Proposal, RaftMessage, ReadAnswer } from "./RaftMessage.ts"
 import * as Sessions from "./Sessions.ts"
 
 /** Every change of the persistent fields is accompanied by an action that stores it. */
@@ -40,6 +40,8 @@ export interface Server extends Persistent {
   appliedCharacters: number
   /** The part of a snapshot that has been received so far. */
   incoming: Snapshot | undefined
+  /** The messages that wait for a gap in the log to be filled. See `EarlyEntries.ts`. */
+  early: ReadonlyArray<Of<"AppendEntries">>
 
   role: Role
   /** The leader of the current term, if it is known. */
@@ -146,6 +148,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   snapshotCharacters: MessageBudget.lengthOf(persistent.snapshot.elements),
   appliedCharacters: 0,
   incoming: undefined,
+  early: [],
   role: { _tag: "Follower" },
   leader: undefined,
   leaderSeenAt: Number.NEGATIVE_INFINITY,

@@ -7,7 +7,7 @@ import * as RaftLog from "../../../src/services/raft/RaftLog.ts"
 import type { Of, RaftMessage } from "../../../src/services/raft/RaftMessage.ts"
 import { step } from "../../../src/services/raft/Server.ts"
 import * as ServerState from "../../../src/services/raft/ServerState.ts"
-import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
+import { defaultLimits, makeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const [n0, n1, n2] = [NodeId.make("n0"), NodeId.make("n1"), NodeId.make("n2")]
 const nodeIds = [n0, n1, n2]
@@ -233,6 +233,40 @@ describe("a follower", () => {
     const server = follower()
     assert.deepStrictEqual(sent(receive(server, NodeId.make("n7"), append({ term: 9 }))), [])
     assert.strictEqual(server.term, 0)
+  })
+})
+
+describe("entries that have overtaken earlier ones", () => {
+  const after = (index: number, term = 1) =>
+    append({ term, previous: { index, term: index === 0 ? 0 : 1 }, entries: [entry(term, index + 1)] })
+
+  it("are refused at first, and appended without a repetition once the gap is filled", () => {
+    const server = follower()
+    assert.deepInclude(sent(receive(server, n1, after(2)))[0], { isRefused: true })
+    assert.deepInclude(sent(receive(server, n1, after(1)))[0], { isRefused: true })
+    assert.deepInclude(sent(receive(server, n1, after(0))).at(-1), { isRefused: false, index: 3 })
+    assert.deepStrictEqual(RaftLog.from(server.log, 1), [entry(1, 1), entry(1, 2), entry(1, 3)])
+  })
+
+  it("are dropped if a later leader fills the gap", () => {
+    const server = follower()
+    receive(server, n1, after(1))
+    assert.lengthOf(sent(receive(server, n2, append({ term: 2, entries: [entry(1, 1)] }))), 1)
+    assert.strictEqual(RaftLog.lastIndex(server.log), 1)
+  })
+
+  it.each([
+    { limit: "number", changed: { maxItems: 2 } },
+    {
+      limit: "size",
+      changed: { limits: makeLimits({ raftWindowCharacters: RaftLog.charactersOf([entry(1, 1), entry(1, 2)]) }) }
+    }
+  ])("are kept up to a limit of their $limit, to which copies do not count", ({ changed }) => {
+    const server = follower({}, changed)
+    for (const index of [1, 1, 2, 3, 4, 0]) {
+      receive(server, n1, after(index))
+    }
+    assert.strictEqual(RaftLog.lastIndex(server.log), 3)
   })
 })
 

@@ -9,7 +9,7 @@ export const found: Seeds = {
   "5b leader": ["7103"],
   "5b sharded": ["8", "18", "5003"],
   "5c raft": ["13", "4026", "6012"],
-  "append raft": ["10", "17"],
+  "append raft": ["10", "17", "8011"],
   "append-available leaderless": ["26"],
   "lin-kv raft": ["3", "29"],
   "pn-counter shared-totals": ["5028", "7104"]

@@ -1,0 +1,39 @@
+/**
+ * The messages with entries that have reached a follower before the entries that precede them.
+ *
+ * The follower refuses such a message, because the gap may be a loss, but also keeps it. Otherwise one late message
+ * would cost the whole window behind it, and on a network that reorders, a follower that is behind might never catch
+ * up. Handling a kept message later is safe, because the network could deliver a duplicate of it just as late.
+ */
+import * as RaftLog from "./RaftLog.ts"
+import type * as RaftMessage from "./RaftMessage.ts"
+import type { Server } from "./ServerState.ts"
+
+type AppendEntries = RaftMessage.Of<"AppendEntries">
+
+/** Keeps a message that begins after the end of the log, unless a whole window is kept already. */
+export const keep = (server: Server, message: AppendEntries): void => {
+  const { log, settings } = server
+  if (message.entries.length === 0 || message.previous.index <= RaftLog.lastIndex(log)) {
+    return
+  }
+  const others = current(server).filter(({ previous }) => previous.index !== message.previous.index)
+  const characters = others.reduce((sum, { entries }) => sum + RaftLog.charactersOf(entries), 0)
+  if (others.length < settings.maxItems && !settings.limits.isReached("raftWindowCharacters", characters)) {
+    server.early = [...others, message]
+  }
+}
+
+/** Removes and returns a kept message that continues the log after `index`. Drops those that end before it. */
+export const takeAfter = (server: Server, index: number): AppendEntries | undefined => {
+  if (server.early.length === 0) {
+    return undefined
+  }
+  const useful = current(server).filter(({ entries, previous }) => previous.index + entries.length > index)
+  const next = useful.find(({ previous }) => previous.index <= index)
+  server.early = useful.filter((message) => message !== next)
+  return next
+}
+
+const current = ({ early, term }: Server): ReadonlyArray<AppendEntries> =>
+  early.filter((message) => message.term === term)
