@@ -43,7 +43,7 @@ export const open = Effect.fnUntraced(function* (
   )
   const storage: StableStorage = {
     isRestarted: recovered.length > 0,
-    store: (change) => Effect.sync(() => journal.appendUnsafe(change)),
+    store: (change) => Effect.sync(() => toRecords(change, budget).forEach((record) => journal.appendUnsafe(record))),
     checkpoint: (changes) =>
       Effect.sync(() =>
         journal.checkpointUnsafe(
@@ -63,7 +63,7 @@ export const open = Effect.fnUntraced(function* (
   return [storage, state]
 })
 
-/** A change in a checkpoint, as records of bounded size. The journal stores the elements of the snapshot separately. */
+/** A change as records of bounded size. The journal stores the elements of the snapshot separately. */
 const toRecords = (
   change: Persistent.Change,
   budget: MessageBudget.MessageBudget
