@@ -17,6 +17,11 @@ export interface FallBack {
    * even if it refuses the request: a second writer would slow it down, so that it never got over its backlog.
    */
   readonly write: AskOrFallBack
+  /**
+   * Notes that a peer reaches the store, but is slowed down by other writers. Writes then wait for it for two seconds.
+   * Otherwise its slowness would make more nodes fall back, and they would keep it slow.
+   */
+  giveTime(peer: NodeId): Effect.Effect<void>
 }
 
 type AskOrFallBack = <A>(
@@ -32,18 +37,22 @@ export const make = Effect.fnUntraced(function* (
   const duration = yield* Policy.DurableTimeout
   /** The unanswered pings. */
   const silent = yield* FiberMap.make<NodeId>()
-  /** When each peer has last acknowledged a record. */
-  const storedAt = yield* Ref.make(HashMap.empty<NodeId, number>())
+  /** Until when each peer counts as busy and not as stalled, because it has shown that it reaches the store. */
+  const busyUntil = yield* Ref.make(HashMap.empty<NodeId, number>())
+
+  const markBusy = Effect.fnUntraced(function* (peer: NodeId, millis: number) {
+    const left = Math.max(millis, yield* timeLeft(peer))
+    yield* Ref.update(busyUntil, HashMap.set(peer, left + (yield* nowMillis)))
+  })
 
   const markSilent = (peer: NodeId) =>
     FiberMap.run(silent, peer, Effect.ignore(Policy.retryForever(ping(peer))), { onlyIfMissing: true })
 
   const wait = (peer: NodeId, millis: number = timeoutMillis) => sleep(timers, `fall back from ${peer}`, millis)
 
-  /** The milliseconds until a peer has stored nothing for too long. */
+  /** The milliseconds until a peer counts as stalled. */
   const timeLeft = Effect.fnUntraced(function* (peer: NodeId) {
-    const last = Option.getOrElse(HashMap.get(yield* Ref.get(storedAt), peer), () => -Infinity)
-    return last + timeoutMillis - (yield* nowMillis)
+    return Option.getOrElse(HashMap.get(yield* Ref.get(busyUntil), peer), () => -Infinity) - (yield* nowMillis)
   })
 
   const waitUntilStalled = Effect.fnUntraced(function* (peer: NodeId) {
@@ -78,6 +87,7 @@ export const make = Effect.fnUntraced(function* (
   })
 
   return {
+    giveTime: (peer) => markBusy(peer, contendedMillis),
     read: (peer, ask, fallback) =>
       race(
         peer,
@@ -87,7 +97,7 @@ export const make = Effect.fnUntraced(function* (
       ),
     write: (peer, ask, fallback) => {
       const asked = ask.pipe(
-        Effect.tap(Effect.flatMap(nowMillis, (now) => Ref.update(storedAt, HashMap.set(peer, now)))),
+        Effect.tap(markBusy(peer, timeoutMillis)),
         Effect.catch((error) => onWriteError(peer, error))
       )
       return race(peer, asked, waitUntilStalled(peer), fallback)
@@ -96,5 +106,8 @@ export const make = Effect.fnUntraced(function* (
 })
 
 const timeoutMillis = 1_000
+
+/** Long enough for the other writers to finish their batches, and for the owner to store its own after them. */
+const contendedMillis = 2_000
 
 const nowMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)

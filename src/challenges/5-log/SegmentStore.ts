@@ -20,7 +20,7 @@
  *
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
-import { Array, Chunk, Effect, Option, Ref, Schema, Stream } from "effect"
+import { Array, Chunk, Effect, Latch, Option, Ref, Schema, Stream } from "effect"
 import { isLongerThan, type Offsets, type RpcError } from "../../protocol/index.ts"
 import {
   idGenerator,
@@ -52,6 +52,8 @@ export interface SegmentStore {
   ): Effect.Effect<void, RpcError>
   /** Stores all complete blocks of the copy. A block that is too long is skipped: a replay then reads its segments. */
   readonly mergeBlocks: Effect.Effect<void>
+  /** Completes when this node next finds that another node has taken its segment. */
+  readonly nextLostRace: Effect.Effect<void>
 }
 
 /** Opens the log of this name. Nothing is replayed yet. */
@@ -65,6 +67,7 @@ export const make = Effect.fnUntraced(function* (
   const connection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
   const copy = yield* Ref.make(emptyCopy(undefined))
+  const lostRace = yield* Latch.make(false)
 
   const segmentKey = (number: number): string => `segment ${number} of ${name}`
   const blockKey = (number: number): string => `block ${number} of ${name}`
@@ -127,7 +130,9 @@ export const make = Effect.fnUntraced(function* (
       }
     )
     const wereFree = !created.includes(false)
-    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, fromNear)
+    yield* wereFree
+      ? Ref.update(copy, (current) => segments.reduce(withSegment, current))
+      : Effect.andThen(lostRace.release, replay(known, fromNear))
     return wereFree
   })
 
@@ -161,6 +166,7 @@ export const make = Effect.fnUntraced(function* (
       return (yield* isValid(known)) && Option.isNone(Topics.uncommitted(known.state.topics, offsets))
     }),
     store,
+    nextLostRace: lostRace.await,
     mergeBlocks: Effect.gen(function* () {
       const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks(blockSize))
       const first = (known.length - known.unmerged.length) / blockSize

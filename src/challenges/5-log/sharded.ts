@@ -17,7 +17,16 @@
  * idle owner may take two seconds to show a record that another node has appended.
  */
 import { Array, Effect, Layer, Record, Schema } from "effect"
-import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError, type RpcServer } from "../../protocol/index.ts"
+import {
+  Kafka,
+  type NodeId,
+  Offset,
+  Offsets,
+  OneWay,
+  Rpc,
+  type RpcError,
+  type RpcServer
+} from "../../protocol/index.ts"
 import { idGenerator, type LinKv, Node, NodeLimits, resendIfLost, type Timers } from "../../services/index.ts"
 import * as FallBack from "./FallBack.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
@@ -40,6 +49,10 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
     /** Reads the state of a node: this node's from memory, and a peer's by asking it or by replaying its log. */
     const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
       id === node.id ? Effect.map(own.topics, read) : fallBack.read(id, ask, Effect.map(replay(logOf(id)), read))
+
+    const tellPeers = Effect.forEach(node.peers, (peer) => node.send(StillWriting, peer, {}), { discard: true })
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(own.nextLostRace, tellPeers)))
+    yield* node.receive(StillWriting, (_, { src }) => (node.peers.includes(src) ? fallBack.giveTime(src) : Effect.void))
 
     yield* node.handle(Forward, ({ record }) => Effect.map(own.appendForwarded(record), (offset) => ({ offset })))
     yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
@@ -92,6 +105,9 @@ export const layer: Layer.Layer<never, RpcError, RpcServer | Node | LinKv | Time
 
 /** A send that is forwarded to the owner of its log. */
 const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset } })
+
+/** An owner that has lost a race for its log tells its peers that it reaches the store, so they stop competing. */
+const StillWriting = OneWay.make("still_writing", {})
 
 /** Asks a node for the commits that it has received. */
 const ListOwnCommits = Rpc.make("list_own_commits", {

@@ -98,6 +98,21 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect("leaves the log to its owner again after five nodes have fallen back at once", () =>
+    Effect.gen(function* () {
+      const settings = withLimits({ messageCharacters: 1_000, readAhead: 8 })
+      const cluster = yield* TestCluster.start(sharded.layer, { nodes: 6, latency: "100 millis", settings })
+      const request = { type: "send", key: keyOf("n0", cluster.nodeIds), msg: 0 }
+      yield* cluster.cut("n0", "lin-kv")
+      yield* Effect.forkChild(Effect.delay(cluster.heal, "2 seconds"))
+      const replies = yield* atRate(350, "30 millis", (index) => cluster.node(`n${index % 6}`).ask(request))
+      assert.isEmpty(failures(replies.slice(250)))
+      const writers = cluster.sent.filter(({ body }) => body.type === "cas").map(({ src }) => src)
+      assert.sameMembers(Array.dedupe(writers), [...cluster.nodeIds])
+      assert.deepStrictEqual(Array.dedupe(writers.slice(-10)), ["n0"])
+    })
+  )
+
   it.effect("is replayed from the blocks that follow a block which was too long", () =>
     Effect.gen(function* () {
       const settings = withLimits({ messageCharacters: 1_000, blockSegments: 4, readAhead: 2 })
