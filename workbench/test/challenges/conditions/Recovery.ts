@@ -26,8 +26,10 @@ export const isOver = (load: Load, now: number): boolean => {
   if (since < provingSeconds) {
     return since >= 0 && isCalm(conditions)
   }
+  // A request that has waited for ten hops may still fail, and then the load must not have ended.
+  const usualSeconds = Math.max(0.25, conditions.latencyMillis / 100)
   const isDoubtful = ({ outcome, seconds }: Request) =>
-    outcome === "pending" ? seconds < now - 1 : outcome !== "answered" && seconds > now - provingSeconds
+    outcome === "pending" ? seconds < now - usualSeconds : outcome !== "answered" && seconds > now - provingSeconds
   return since >= succeedWithinSeconds + provingSeconds || !promised(load).some(isDoubtful)
 }
 
