@@ -31,8 +31,9 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   defaultValue: () =>
     Schedule.spaced("300 millis").pipe(
-      Schedule.upTo({ times: 14 }),
-      Schedule.concat(Schedule.min([Schedule.exponential("600 millis"), Schedule.spaced("1200 millis")])),
+      Schedule.modifyDelay(({ attempt, duration }) =>
+        Effect.succeed(attempt < 15 ? duration : Duration.times(duration, attempt === 15 ? 2 : 4))
+      ),
       Schedule.jittered
     )
 })

@@ -40,10 +40,10 @@ export const make = Effect.fnUntraced(function* (
   /** Until when each peer counts as busy and not as stalled, because it has shown that it reaches the store. */
   const busyUntil = yield* Ref.make(HashMap.empty<NodeId, number>())
 
-  const markBusy = Effect.fnUntraced(function* (peer: NodeId, millis: number) {
-    const left = Math.max(millis, yield* timeLeft(peer))
-    yield* Ref.update(busyUntil, HashMap.set(peer, left + (yield* nowMillis)))
-  })
+  const markBusy = (peer: NodeId, millis: number) =>
+    Effect.flatMap(nowMillis, (now) =>
+      Ref.update(busyUntil, (all) => HashMap.set(all, peer, Math.max(timeOf(all, peer), now + millis)))
+    )
 
   const markSilent = (peer: NodeId) =>
     FiberMap.run(silent, peer, Effect.ignore(Policy.retryForever(ping(peer))), { onlyIfMissing: true })
@@ -51,9 +51,8 @@ export const make = Effect.fnUntraced(function* (
   const wait = (peer: NodeId, millis: number = timeoutMillis) => sleep(timers, `fall back from ${peer}`, millis)
 
   /** The milliseconds until a peer counts as stalled. */
-  const timeLeft = Effect.fnUntraced(function* (peer: NodeId) {
-    return Option.getOrElse(HashMap.get(yield* Ref.get(busyUntil), peer), () => -Infinity) - (yield* nowMillis)
-  })
+  const timeLeft = (peer: NodeId) =>
+    Effect.zipWith(Ref.get(busyUntil), nowMillis, (all, now) => timeOf(all, peer) - now)
 
   const waitUntilStalled = Effect.fnUntraced(function* (peer: NodeId) {
     for (let left = timeoutMillis; left >= 1; left = yield* timeLeft(peer)) {
@@ -109,5 +108,8 @@ const timeoutMillis = 1_000
 
 /** Long enough for the other writers to finish their batches, and for the owner to store its own after them. */
 const contendedMillis = 2_000
+
+const timeOf = (times: HashMap.HashMap<NodeId, number>, peer: NodeId): number =>
+  Option.getOrElse(HashMap.get(times, peer), () => Number.NEGATIVE_INFINITY)
 
 const nowMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
