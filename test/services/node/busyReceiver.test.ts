@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Clock, Context, Effect, Schedule, Schema } from "effect"
+import { Array, Clock, Context, Effect, Fiber, Schedule, Schema } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { withTime } from "../settle.ts"
+import { settle, withTime } from "../settle.ts"
 import * as TestNode from "../TestNode.ts"
 
 const Ping = Rpc.make("ping", { request: { number: Schema.Int } })
@@ -26,12 +26,12 @@ const repetitions = Effect.fnUntraced(function* ({ lost, options }: { lost?: num
   })
   const { context } = yield* TestNode.services({ nodeIds: ["n0", "n1"], peers: { n0 } })
   const call = (number: number) => Context.get(context, Node).call(Ping, NodeId.make("n0"), { number }, options)
-  yield* Effect.forEach(Array.range(1, 10), call, { concurrency: "unbounded" }).pipe(
-    Policy.idempotent,
-    Effect.provideService(Policy.Resend, Schedule.spaced("270 millis")),
-    withTime
-  )
-  return copies.slice(10)
+  // Each request arrives before the next call begins, so the peer gets them in order, as over a link.
+  const calls = yield* Effect.forEach(Array.range(1, 10), (number) =>
+    Effect.tap(Effect.forkChild(call(number)), settle)
+  ).pipe(Policy.idempotent, Effect.provideService(Policy.Resend, Schedule.spaced("270 millis")))
+  yield* withTime(Fiber.joinAll(calls))
+  return copies.slice(10).toSorted(([one, at], [other, otherAt]) => at - otherAt || one - other)
 })
 
 describe("an idempotent call to a busy receiver", () => {
