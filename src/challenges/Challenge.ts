@@ -1,6 +1,7 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
 import type { NodeLayer } from "../services/index.ts"
 import type { Official } from "./Official.ts"
+import type { Promises } from "./Promises.ts"
 
 /** Elle's names of the consistency models that a strategy can promise. */
 export type ConsistencyModel =
@@ -12,15 +13,11 @@ export type ConsistencyModel =
   | "serializable"
   | "strict-serializable"
 
-/** One way to solve a challenge. */
-export interface Strategy {
+/** One way to solve a challenge, and what it promises under faults. */
+export interface Strategy extends Promises {
   /** One line that describes the design, for `glomers doc` and the workshop. */
   readonly summary: string
   readonly layer: NodeLayer
-  /** Whether all acknowledged writes survive a crash that clears the memory of the nodes. */
-  readonly survivesCrash?: true
-  /** Whether the nodes acknowledge from memory, whatever `--durability` says. */
-  readonly ignoresDurability?: true
   /** The consistency models that the strategy promises, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether it keeps the flaws of another author's design. A comparison does not fail if it is invalid. */

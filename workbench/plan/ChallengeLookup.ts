@@ -3,7 +3,7 @@ import { Effect, Option } from "effect"
 import type { Challenge, Strategy } from "../../src/challenges/Challenge.ts"
 import { defaultStrategy, findStrategy, offered } from "../../src/challenges/Challenge.ts"
 import { challenges, find, ids } from "../../src/challenges/registry.ts"
-import { officialChallenges, usesDurability } from "./Challenges.ts"
+import { officialChallenges } from "./Challenges.ts"
 import type { DurabilityLevel } from "../../src/services/storage/Storage.ts"
 import { type CannotRun, cannotRun } from "./CannotRun.ts"
 
@@ -76,14 +76,17 @@ export const choose = Effect.fnUntraced(function* (
   )
 })
 
-/** Remarks on a strategy that other flags have replaced, and on a `--durability` that has no effect on it. */
+/** Remarks on a strategy that other flags have replaced, and on a `--durability` that it does not implement. */
 export const remarks = (
   { id }: Challenge,
   strategy: NamedStrategy,
   durability: Option.Option<DurabilityLevel>
 ): ReadonlyArray<string> => [
   ...(strategy.replacement === undefined ? [] : [`${id} --strategy ${strategy.name} is now ${strategy.replacement}`]),
-  ...(Option.exists(durability, (level) => level !== "memory") && !usesDurability(strategy)
-    ? [`without effect on ${id} ${strategy.name}: --durability`]
-    : [])
+  ...Option.toArray(durability)
+    .filter((level) => !(strategy.levels ?? ["memory"]).includes(level))
+    .map((level) => {
+      const detail = strategy.levels === undefined ? "" : ` ${level} (it implements ${strategy.levels.join(" and ")})`
+      return `without effect on ${id} ${strategy.name}: --durability${detail}`
+    })
 ]

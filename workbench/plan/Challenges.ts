@@ -46,8 +46,7 @@ export const withSamples = ({
   })
 
 /** Whether `Durability` decides when the strategy acknowledges. A strategy over a store relies on the store instead. */
-export const usesDurability = ({ ignoresDurability, survivesCrash }: Strategy): boolean =>
-  survivesCrash !== true && ignoresDurability !== true
+export const usesDurability = ({ levels }: Strategy): boolean => levels !== undefined
 
 /**
  * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. On a single

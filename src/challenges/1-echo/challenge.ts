@@ -1,6 +1,7 @@
 /** Challenge 1: answer every request with its own payload. */
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
+import * as Promises from "../Promises.ts"
 import * as echo from "./echo.ts"
 
 /** 1: a single node that returns each request's payload. */
@@ -8,5 +9,7 @@ export const challenge1: Challenge = {
   id: "1",
   title: "Echo",
   ...official["1"],
-  strategies: { echo: { summary: "answers with what was sent", layer: echo.layer, ignoresDurability: true } }
+  strategies: {
+    echo: { summary: "answers with what was sent", layer: echo.layer, ...Promises.upToDate(), ignoresDurability: true }
+  }
 }

@@ -1,11 +1,16 @@
 /** Challenge 2: unique ids, even during partitions. */
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
+import * as Promises from "../Promises.ts"
 import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
 import * as sequential from "./published/sequential.ts"
 import * as snowflake from "./published/snowflake.ts"
 import * as uuid from "./published/uuid.ts"
+
+const independent: Promises.Promises = { ...Promises.upToDate(), survivesCrash: true }
+
+const byClock = Promises.except(independent, { faults: ["clock"], onlyWith: "restart", consequence: "Ids can repeat." })
 
 /** 2: three nodes, totally available during partitions. */
 export const challenge2: Challenge = {
@@ -16,15 +21,15 @@ export const challenge2: Challenge = {
     counter: {
       summary: "node id, incarnation and a counter, no messages",
       layer: counter.layer,
-      survivesCrash: true
+      ...independent
     },
-    simple: { summary: "node id, start time and a counter, no messages", layer: simple.layer, survivesCrash: true },
+    simple: { summary: "node id, start time and a counter, no messages", layer: simple.layer, ...byClock },
     snowflake: {
       summary: "time-ordered 63-bit ids, no messages, unique over crashes unless the clock steps back",
       layer: snowflake.layer,
-      survivesCrash: true
+      ...byClock
     },
-    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, survivesCrash: true },
-    uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, survivesCrash: true, isPublished: true }
+    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, ...Promises.racing },
+    uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, ...independent, isPublished: true }
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
+import * as Promises from "../Promises.ts"
 import type { Kind } from "./Delta.ts"
 import * as broadcastCas from "./further/broadcastCas.ts"
 import * as cas from "./published/cas.ts"
@@ -14,38 +15,73 @@ import * as sharedCas from "./published/sharedCas.ts"
 import * as sharedTotals from "./published/sharedTotals.ts"
 import * as simple from "./simple.ts"
 
+const flawsOfSharedCas: ReadonlyArray<Promises.Exception> = [
+  Promises.forgets,
+  {
+    faults: ["partition", "loss", "duplicate", "reorder", "pause", "cut", "oneWay"],
+    consequence: "An addition is counted once for each copy that arrives, which can be many times."
+  },
+  {
+    faults: ["loss", "storeCut", "gone"],
+    consequence: "Once no node's sum matches the store, the stored sum never changes again."
+  },
+  { faults: ["stale"], consequence: "A read can lack the last additions, even when nothing has failed." }
+]
+
 const strategies = (kind: Kind): Challenge["strategies"] => ({
   "per-node": {
     summary: "every node keeps its own total in seq-kv, by compare-and-set, and reads the others'",
     layer: perNode.layer(kind),
-    survivesCrash: true
+    ...Promises.stored,
+    needs: { read: [], write: ["the store"] },
+    readAge: { seconds: 4, through: ["the store"] }
   },
   simple: {
     summary: "every node writes its total to seq-kv once a second, and reads the others'",
     layer: simple.layer(kind),
+    ...Promises.except(Promises.eventual(4, "the store"), Promises.forgets),
     ignoresDurability: true
   },
-  crdt: { summary: "every node sends its total to the others, no store", layer: crdt.layer(kind) },
-  deltas: { summary: "every addition is sent to every node, in batches, no store", layer: deltas.layer(kind) },
+  crdt: {
+    summary: "every node sends its total to the others, no store",
+    layer: crdt.layer(kind),
+    ...Promises.replicated
+  },
+  deltas: {
+    summary: "every addition is sent to every node, in batches, no store",
+    layer: deltas.layer(kind),
+    ...Promises.replicated
+  },
   cas: {
     summary: "one key in seq-kv, by compare-and-set; reads need the store as well",
     layer: cas.layer(kind),
-    survivesCrash: true
+    ...Promises.racing
   },
   "broadcast-cas": {
     summary: "every addition is sent to every node, and each adds it to its own key in seq-kv by compare-and-set",
-    layer: broadcastCas.layer(kind)
+    layer: broadcastCas.layer(kind),
+    ...Promises.replicated,
+    needs: Promises.stored.needs,
+    readAge: { seconds: 10, through: ["a peer", "the store"] }
   },
   "shared-cas": {
     summary: "every addition is sent to every node, and each tries the same compare-and-set of one key in seq-kv",
     layer: sharedCas.layer(kind),
+    needs: Promises.stored.needs,
+    readAge: { seconds: 10, through: ["every node", "the store"] },
+    exceptions: flawsOfSharedCas,
+    races: true,
     ignoresDurability: true,
     isPublished: true
   },
   "shared-totals": {
     summary: "every node keeps its total in seq-kv and sends it to the others every second; a read merges both",
     layer: sharedTotals.layer(kind),
-    survivesCrash: true
+    ...Promises.except(Promises.stored, {
+      faults: ["gone"],
+      consequence: "The store may show an old total of that node for ever, so reads can lack its last additions."
+    }),
+    readAge: { seconds: 2, through: ["a peer"] }
   }
 })
 

@@ -6,6 +6,7 @@ import { Layer } from "effect"
 import { Durability, LinKv, SeqKv } from "../../services/index.ts"
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
+import * as Promises from "../Promises.ts"
 import * as cas from "./published/cas.ts"
 import * as leaderless from "./leaderless.ts"
 import * as leader from "./published/leader.ts"
@@ -17,12 +18,28 @@ import * as simple from "./simple.ts"
 import * as inMemory from "./inMemory.ts"
 import * as sharded from "./sharded.ts"
 
+const owned: Promises.Promises = { ...Promises.stored, readAge: { seconds: 3, through: ["the store"] } }
+
+const onFirstNode = Promises.except(
+  { ...Promises.upToDate("the first node"), ignoresDurability: true },
+  Promises.forgets,
+  Promises.appliesTwice
+)
+
+const withPrimary = Promises.except(
+  { ...Promises.racing, needs: { read: ["the store"], write: ["the first node", "the store"] } },
+  Promises.appliesTwice
+)
+
+/** A send needs the owner of its log, which may be any node. */
+const ofOwners: Promises.Promises["needs"] = { read: [], write: ["every node"] }
+
 /** 5a: one node. */
 export const challenge5a: Challenge = {
   id: "5a",
   title: "Single-node log",
   ...official["5a"],
-  strategies: { "in-memory": { summary: "keeps records in memory", layer: inMemory.layer } }
+  strategies: { "in-memory": { summary: "keeps records in memory", layer: inMemory.layer, ...Promises.local } }
 }
 
 /** 5b: two nodes over `lin-kv`. */
@@ -34,32 +51,35 @@ export const challenge5b: Challenge = {
     sharded: {
       summary: "each log has an owner, by rendezvous hashing, which stores segments in lin-kv",
       layer: sharded.layer,
-      survivesCrash: true
+      ...owned
     },
     simple: {
       summary: "the first node keeps all logs in memory, the others forward requests to it",
       layer: simple.layer,
-      ignoresDurability: true
+      ...onFirstNode
     },
     "read-replicas": {
       summary: "the first node makes all changes, and every node reads from its copy, which may be stale",
       layer: readReplicas.layer,
-      ignoresDurability: true
+      ...onFirstNode,
+      needs: { read: [], write: ["the first node"] },
+      readAge: { seconds: 2, through: ["the first node"] },
+      batchMillis: 300
     },
     leader: {
       summary: "the first node owns all logs and stores segments in lin-kv",
       layer: leader.layer,
-      survivesCrash: true
+      ...owned
     },
     cas: {
       summary: "logs have no owner; nodes write segments to lin-kv by compare-and-set",
       layer: cas.layer,
-      survivesCrash: true
+      ...Promises.racing
     },
     primary: {
       summary: "the first node writes all logs to lin-kv, every node reads them there",
       layer: primary.layer(LinKv),
-      survivesCrash: true,
+      ...withPrimary,
       isPublished: true
     }
   }
@@ -73,17 +93,33 @@ export const challenge5c: Challenge = {
   strategies: {
     leaderless: {
       summary: "logs have no owner; nodes derive offsets from Lamport clocks and replicate in batches",
-      layer: leaderless.layer
+      layer: leaderless.layer,
+      ...Promises.leaderless
     },
     replicated: {
       summary: "each log has an owner, which acknowledges at once and replicates in batches",
-      layer: replicated.layer
+      layer: replicated.layer,
+      ...Promises.replicated,
+      needs: ofOwners
     },
-    raft: { summary: "one log of records for all keys, by Raft", layer: raft.layer },
+    raft: {
+      summary: "one log of records for all keys, by Raft",
+      layer: raft.layer,
+      ...Promises.except(Promises.raft, {
+        faults: ["cut", "oneWay"],
+        onlyWith: "restart",
+        consequence: "Polls at the restarted node get error 11 until it has reached a leader."
+      }),
+      needs: { read: [], write: ["a majority"] },
+      readAge: { seconds: 2, through: ["a majority"] }
+    },
     "primary-seq": {
       summary: "5b's primary, with committed offsets in seq-kv",
       layer: primary.layer(SeqKv),
-      survivesCrash: true,
+      ...Promises.except(withPrimary, {
+        faults: ["stale"],
+        consequence: "The other nodes may list old committed offsets for ever."
+      }),
       isPublished: true
     }
   },
@@ -92,6 +128,8 @@ export const challenge5c: Challenge = {
       summary: "acknowledges once a second node has the records",
       replacement: "--strategy replicated --durability replicated",
       layer: Layer.provide(replicated.layer, Layer.succeed(Durability, "replicated")),
+      needs: ofOwners,
+      readAge: Promises.replicated.readAge,
       ignoresDurability: true
     }
   }

@@ -1,5 +1,6 @@
 /** The transactional lists of Maelstrom's guide, which builds them like Datomic. */
 import type { Challenge } from "../Challenge.ts"
+import * as Promises from "../Promises.ts"
 import * as datomic from "./datomic.ts"
 import * as leaderless from "./leaderless.ts"
 import * as raft from "./raft.ts"
@@ -12,13 +13,23 @@ export const append: Challenge = {
   workload: "txn-list-append",
   flags: { nodeCount: 3, concurrency: "10n", rate: 100, timeLimit: 30 },
   strategies: {
-    raft: { summary: "commands of one log by Raft, which all nodes run in the same order", layer: raft.layer },
+    raft: {
+      summary: "commands of one log by Raft, which all nodes run in the same order",
+      layer: raft.layer,
+      ...Promises.raft
+    },
     datomic: {
       summary: "a tree of immutable nodes in lww-kv, and its root in lin-kv by compare-and-set",
       layer: datomic.layer,
-      survivesCrash: true
+      ...Promises.racing
     },
-    single: { summary: "one after another on the first node, to which others pass them on", layer: single.layer }
+    single: {
+      summary: "one after another on the first node, to which others pass them on",
+      layer: single.layer,
+      ...Promises.local,
+      ...Promises.upToDate("the first node"),
+      exceptions: [{ ...Promises.forgets, onlyAt: "memory" }, Promises.appliesTwice]
+    }
   }
 }
 
@@ -36,7 +47,8 @@ export const availableAppend: Challenge = {
   strategies: {
     leaderless: {
       summary: "on each node's copy, ordered without a leader; an append is visible once all nodes have confirmed it",
-      layer: leaderless.layer
+      layer: leaderless.layer,
+      ...Promises.leaderless
     }
   }
 }

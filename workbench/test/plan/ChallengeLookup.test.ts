@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { official } from "../../../src/challenges/Official.ts"
 import { ids } from "../../../src/challenges/registry.ts"
 import * as ChallengeLookup from "../../plan/ChallengeLookup.ts"
@@ -50,6 +50,26 @@ describe("the lookup of challenges and strategies by name", () => {
       assert.strictEqual(
         text,
         `challenge 2 has no strategy ${name}, expected one of: counter, simple, snowflake, sequential, uuid`
+      )
+    })
+  )
+})
+
+describe("the remarks on --durability", () => {
+  it.effect.each([
+    ["append", "single", "replicated", "--durability replicated (it implements memory and synced)"],
+    ["6c", "no-replication", "replicated", "--durability replicated (it implements memory and synced)"],
+    ["lin-kv", "raft", "replicated", "--durability replicated (it implements memory and synced)"],
+    ["4", "per-node", "synced", "--durability"],
+    ["4", "per-node", "memory", undefined],
+    ["append", "single", "synced", undefined],
+    ["6c", "replicated", "replicated", undefined]
+  ] as const)("name a level only if the strategy does not implement it: %s %s, %s", ([id, name, level, ignored]) =>
+    Effect.gen(function* () {
+      const challenge = yield* ChallengeLookup.challenge(id)
+      assert.deepStrictEqual(
+        ChallengeLookup.remarks(challenge, yield* ChallengeLookup.strategy(challenge, name), Option.some(level)),
+        ignored === undefined ? [] : [`without effect on ${id} ${name}: ${ignored}`]
       )
     })
   )
