@@ -1,6 +1,6 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem, Layer, Logger } from "effect"
+import { Array, Effect, FileSystem, Layer, Logger } from "effect"
 import { challenges } from "../../src/challenges/registry.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
 import { Storage, StorageOfNode } from "../../src/services/storage/Storage.ts"
@@ -12,7 +12,7 @@ const askWith = Effect.fnUntraced(function* (stored: string, body: TestBody) {
   const fileSystem = yield* FileSystem.FileSystem
   const folder = yield* fileSystem.makeTempDirectoryScoped()
   yield* fileSystem.copy(`test/challenges/journals/${stored}`, folder)
-  const challenge = challenges.find(({ id }) => id === stored.replace(/^adcdf1da\/|-restarted$/, ""))!
+  const challenge = challenges.find(({ id }) => id === stored.replace(/^\w+\/|-(restarted|checkpoint)$/g, ""))!
   const [strategy] = Object.values(challenge.strategies)
   const storage = Layer.provide(Storage.layer(folder), Layer.succeed(FileSystem.FileSystem, fileSystem))
   const node = yield* TestNode.start(strategy!.layer, {
@@ -66,21 +66,33 @@ layer(NodeFileSystem.layer, { excludeTestServices: true })(
   }
 )
 
-layer(NodeFileSystem.layer, { excludeTestServices: true })("a node that starts with the files of adcdf1da", (it) => {
-  it.effect.each([
-    { id: "3b", request: { type: "read" }, reply: { messages: [1, 2, 3] } },
-    {
-      id: "5c",
-      request: { type: "poll", offsets: { k: 0 } },
-      reply: { msgs: { k: [7, 8].map((record, offset) => [offset, record]) } }
-    },
-    {
-      id: "6c",
-      request: { type: "txn", txn: [1, 2].map((key) => ["r", key, null]) },
-      reply: { txn: [1, 2].map((key) => ["r", key, key]) }
-    },
-    { id: "lin-kv", request: { type: "read", key: "k" }, reply: { value: 5 } }
-  ])("recovers all that $id has stored", ({ id, reply, request }) =>
-    Effect.map(askWith(`adcdf1da/${id}`, request), (answer) => assert.deepInclude(answer, reply))
-  )
-})
+layer(NodeFileSystem.layer, { excludeTestServices: true })(
+  "a node that starts with the files of a later release",
+  (it) => {
+    const inBoth = [
+      { id: "3b", request: { type: "read" }, reply: { messages: [1, 2, 3] } },
+      {
+        id: "5c",
+        request: { type: "poll", offsets: { k: 0 } },
+        reply: { msgs: { k: [7, 8].map((record, offset) => [offset, record]) } }
+      },
+      {
+        id: "6c",
+        request: { type: "txn", txn: [1, 2].map((key) => ["r", key, null]) },
+        reply: { txn: [1, 2].map((key) => ["r", key, key]) }
+      },
+      { id: "lin-kv", request: { type: "read", key: "k" }, reply: { value: 5 } }
+    ]
+    const onlyInVersion2 = [
+      { id: "append", request: { type: "txn", txn: [["r", "k", null]] }, reply: { txn: [["r", "k", [1, 2]]] } },
+      { id: "3b-checkpoint", request: { type: "read" }, reply: { messages: Array.range(1, 1100) } },
+      ...[1, 1100].map((key) => ({ id: "lin-kv-checkpoint", request: { type: "read", key }, reply: { value: key } }))
+    ]
+    it.effect.each([
+      ...inBoth.map((sample) => ({ commit: "adcdf1da", sample })),
+      ...[...inBoth, ...onlyInVersion2].map((sample) => ({ commit: "76f6f855", sample }))
+    ])("recovers all that $sample.id of $commit has stored", ({ commit, sample: { id, reply, request } }) =>
+      Effect.map(askWith(`${commit}/${id}`, request as TestBody), (answer) => assert.deepInclude(answer, reply))
+    )
+  }
+)

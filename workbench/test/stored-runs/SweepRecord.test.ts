@@ -13,7 +13,7 @@ describe("the record of a sweep", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect.each(["e12a08c5", "adcdf1da"])(
+  it.effect.each(["e12a08c5", "adcdf1da", "76f6f855"])(
     "that %s stored in version 2 opens whole, and is written again with all its keys",
     (commit) =>
       Effect.gen(function* () {

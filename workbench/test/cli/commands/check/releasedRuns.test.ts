@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../../Printed.ts"
 import { run } from "../../Process.ts"
 
 /** Runs that earlier commits stored. The first two are of release 0.1.0; 07a3ef0 stored neither flags nor nodes. */
-const released = (commit: "07a3ef0" | "638ccb9" | "2b49091a" | "e12a08c5" | "adcdf1da", workload: string) =>
+const released = (commit: string, workload: string) =>
   new URL(`../../../fixtures/released/runs/${commit}/${workload}`, import.meta.url).pathname
 
 /** The summary in the report page of a run. */
@@ -79,24 +79,28 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
     )
 
     it.effect.each([
-      { workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
-      { workload: "txn-rw-register", code: 1, has: ["smallest"] },
-      { workload: "kafka", code: 0, has: [] }
-    ])("in the format run 3 opens whole, and keeps its verdict: $workload", ({ code, has, workload }) =>
-      Effect.gen(function* () {
-        const fs = yield* FileSystem.FileSystem
-        const folder = `${yield* temporaryDirectory}/run`
-        yield* fs.copy(released("adcdf1da", workload), folder)
-        const stored = JSON.parse(yield* fs.readFileString(`${folder}/results.json`))
-        assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
-        const summary = yield* summaryIn(folder)
-        assert.deepStrictEqual(summary.anomalies, stored.anomalies)
-        assert.includeMembers(Object.keys(summary), has)
+      { commit: "adcdf1da", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+      { commit: "adcdf1da", workload: "txn-rw-register", code: 1, has: ["smallest"] },
+      { commit: "adcdf1da", workload: "kafka", code: 0, has: [] },
+      { commit: "76f6f855", workload: "broadcast", code: 1, has: ["smallest", "pinpoint"] },
+      { commit: "76f6f855", workload: "unique-ids", code: 1, has: ["smallest"] }
+    ])(
+      "in the format run 3 opens whole, and keeps its verdict: $workload of $commit",
+      ({ code, commit, has, workload }) =>
+        Effect.gen(function* () {
+          const fs = yield* FileSystem.FileSystem
+          const folder = `${yield* temporaryDirectory}/run`
+          yield* fs.copy(released(commit, workload), folder)
+          const stored = JSON.parse(yield* fs.readFileString(`${folder}/results.json`))
+          assert.strictEqual((yield* run(["open", folder], { PATH: "" })).code, 0)
+          const summary = yield* summaryIn(folder)
+          assert.deepStrictEqual(summary.anomalies, stored.anomalies)
+          assert.includeMembers(Object.keys(summary), has)
 
-        const checked = yield* invoke(["check", folder, "--json"])
-        assert.strictEqual(checked.code, code)
-        assert.deepStrictEqual(JSON.parse(checked.stdout).results, stored.results)
-      })
+          const checked = yield* invoke(["check", folder, "--json"])
+          assert.strictEqual(checked.code, code)
+          assert.deepStrictEqual(JSON.parse(checked.stdout).results, stored.results)
+        })
     )
 
     it.effect.each(["638ccb9", "2b49091a", "e12a08c5"] as const)(
