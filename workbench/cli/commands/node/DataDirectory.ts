@@ -103,6 +103,9 @@ const reporting = (storage: Storage["Service"]): Storage["Service"] => {
           replace: (records) => watched(log.replace(records)),
           get length() {
             return log.length
+          },
+          get size() {
+            return log.size ?? 0
           }
         }
       }))

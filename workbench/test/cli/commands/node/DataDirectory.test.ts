@@ -36,6 +36,17 @@ layer(NodeServices.layer)("--data-dir", (it) => {
     })
   )
 
+  it.effect("reports the size of a log, by which checkpoints are scheduled and writes refused", () =>
+    Effect.gen(function* () {
+      const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
+      const storageOf = yield* Effect.provide(StorageOfNode, DataDirectory.layer(folder))
+      const storage = Context.get(yield* Layer.build(storageOf(NodeId.make("n0"))), Storage)
+      const { log } = yield* storage.open("items", Schema.Int)
+      log.append(12345)
+      assert.strictEqual(log.size, 5)
+    })
+  )
+
   it.effect("says that a node continues with the data of an earlier cluster", () =>
     Effect.gen(function* () {
       const folder = yield* FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
