@@ -201,7 +201,7 @@ const problemOf =
     new HistoryError({ file, problem: messageOf(cause) })
 
 const messageOf = (cause: unknown): string =>
-  Files.wordsOf(cause instanceof PlatformError.PlatformError ? cause.reason.cause : cause) ??
+  Files.describeErrno(cause instanceof PlatformError.PlatformError ? cause.reason.cause : cause) ??
   (cause instanceof Error ? cause.message : String(cause))
 
 /** The problem of a text that cannot be parsed, and its line within that text, if known. */

@@ -13,7 +13,7 @@ import * as Compaction from "./Compaction.ts"
 import { Storage } from "./Storage.ts"
 import { StorageError } from "./StorageError.ts"
 
-/** It is written within the machine's steps, so its writes are functions. */
+/** A state machine writes its journal within a step, so the writes are plain functions and not effects. */
 export interface CheckpointedJournal<A> {
   /** Appends a record, without I/O. */
   appendUnsafe(record: A): void
@@ -44,7 +44,7 @@ export interface Opened<A> {
 }
 
 /**
- * Opens the journal called `name` until the scope closes. Fails if the disk fails, or if `isOurs` finds a record of
+ * Opens the journal called `name` until the scope closes. Fails if the disk fails, or if `isOurs` finds a record from
  * another cluster. After a checkpoint has failed, `renew` must start another with the current state.
  */
 export const open = Effect.fn("CheckpointedJournal.open")(function* <A>(
@@ -55,9 +55,9 @@ export const open = Effect.fn("CheckpointedJournal.open")(function* <A>(
 ): Effect.fn.Return<Opened<A>, StorageError, Storage | Scope.Scope> {
   const limits = yield* NodeLimits
   const { log, recovered: stored } = yield* (yield* Storage).open<A | Part>(name, Schema.Union([record, Part]))
-  const recovered = stored.filter((one): one is A => !isPart(one))
+  const recovered = stored.filter((entry): entry is A => !isPart(entry))
   if (!recovered.every(isOurs)) {
-    return yield* new StorageError({ text: `the log "${name}" on this disk is of a cluster of other nodes` })
+    return yield* new StorageError({ text: `the log "${name}" on this disk belongs to a cluster of other nodes` })
   }
 
   // Not a `Ref`: a state machine starts a checkpoint within its step.
@@ -103,12 +103,12 @@ export const open = Effect.fn("CheckpointedJournal.open")(function* <A>(
     hasRoomUnsafe: backpressure.hasRoomUnsafe,
     sync: backpressure.sync
   }
-  return { journal, recovered, elements: stored.flatMap((one) => (isPart(one) ? one.part : [])) }
+  return { journal, recovered, elements: stored.flatMap((entry) => (isPart(entry) ? entry.part : [])) }
 })
 
 type LastCheckpoint =
   | { readonly _tag: "Writing" }
-  /** `size` is that of the journal at the time. */
+  /** `size` is the journal's size just after the checkpoint. */
   | { readonly _tag: "Written"; readonly size: number }
   | { readonly _tag: "Failed"; readonly cause: Cause.Cause<StorageError> }
 

@@ -4,9 +4,9 @@ import type { NodeLimits } from "../shared/NodeLimits.ts"
 import type { StorageLog } from "./LogFile.ts"
 import type { StorageError } from "./StorageError.ts"
 
-/** What the last checkpoint has left. */
+/** The thresholds that the last checkpoint has set. */
 export interface Compacted {
-  /** The number of records above which the journal is too long. */
+  /** A journal with more records is too long. */
   readonly maxLength: number
   /** The journal's `size` after the checkpoint. */
   readonly size: number

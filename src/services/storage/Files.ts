@@ -23,20 +23,20 @@ export const textOf = (file: string): Effect.Effect<Option.Option<string>, never
 
 /** Describes an error in one line, with its file if there is one: `notes/a.log: no space left on device (ENOSPC)`. */
 export const describe = ({ message, reason }: PlatformError.PlatformError): string => {
-  const words = wordsOf(reason.cause)
+  const meaning = describeErrno(reason.cause)
   const path = "pathOrDescriptor" in reason ? reason.pathOrDescriptor : undefined
-  return words === undefined ? message : Predicate.isString(path) ? `${path}: ${words}` : words
+  return meaning === undefined ? message : Predicate.isString(path) ? `${path}: ${meaning}` : meaning
 }
 
 /**
  * The meaning and the code of an error of the operating system: from its number, or from its message if Node's list of
  * errors is unavailable, such as in browsers. `undefined` for any other error.
  */
-export const wordsOf = (error: unknown): string | undefined => {
+export const describeErrno = (error: unknown): string | undefined => {
   const number = Predicate.hasProperty(error, "errno") && Predicate.isNumber(error.errno) ? error.errno : 0
   const known = globalThis.process?.getBuiltinModule?.("node:util").getSystemErrorMap().get(number)
-  const [, code, words] = /^([A-Z][A-Z\d]+): (.+?), \w+/.exec(error instanceof Error ? error.message : "") ?? []
-  const [name, meaning] = known ?? [code, words]
+  const [, code, text] = /^([A-Z][A-Z\d]+): (.+?), \w+/.exec(error instanceof Error ? error.message : "") ?? []
+  const [name, meaning] = known ?? [code, text]
   return meaning === undefined ? undefined : `${meaning} (${name})`
 }
 

@@ -12,7 +12,7 @@ import * as StateJournal from "./StateJournal.ts"
 import type { Storage } from "./Storage.ts"
 import type { StorageError } from "./StorageError.ts"
 
-/** Like a `Ref` that is changed by items. Its operations return once what they saw is as safe as `Durability` asks. */
+/** Like a `Ref` that is changed by items. An operation returns once the state that it read meets `Durability`. */
 export interface Replicated<State, Item> {
   readonly get: Effect.Effect<State, RpcError>
   /**
@@ -26,11 +26,11 @@ export interface Replicated<State, Item> {
   ): Effect.Effect<A, E | RpcError>
   /** The state, without waiting. A crash may undo its latest items, so do not show it to a client. */
   readonly peek: Effect.Effect<State>
-  /** Fails while the disk is too far behind for a further item. */
+  /** Fails while the disk is too far behind to accept another item. */
   readonly admit: Effect.Effect<void, TemporarilyUnavailable>
   /** Like `modify`, but it neither refuses nor waits. A client's request needs `admit` before, and `durable` after. */
   submit<A>(decide: (state: State, log: OwnLog) => Decision<A, Item>): Effect.Effect<A>
-  /** Completes once the items so far are as safe as `Durability` asks. */
+  /** Completes once the items so far are as durable as `Durability` requires. */
   readonly durable: Effect.Effect<void, RpcError>
 }
 
@@ -84,7 +84,7 @@ export const local = Effect.fnUntraced(function* <State, Item>(
   return operations(state, submit, journal)
 })
 
-/** The operations of a state whose items are appended by `submit`, and made safe by `journal`. */
+/** The operations of a state whose items are appended by `submit`, and made durable by `journal`. */
 export const operations = <State, Item>(
   state: MutableRef.MutableRef<State>,
   submit: Replicated<State, Item>["submit"],

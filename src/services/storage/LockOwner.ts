@@ -3,7 +3,7 @@
  *
  * The owner's entry is a Unix socket on which it listens. Unlike a process id, a socket also works between containers.
  * But the kernel finds a socket by its inode, so it refuses a connection through another mount (NFS, FUSE, an overlay)
- * even while the owner listens. The entry's name therefore says where a refusal, and where the id, proves anything.
+ * even while the owner listens. The entry's name therefore identifies the owner's mount and its namespace of ids.
  *
  * Without sockets (simulated disks, systems other than Linux, Node before 20.16) the entry is a file, and only the id
  * is compared. Node's modules are looked up on use, because browsers load this file too.
@@ -21,7 +21,7 @@ export interface LockOwner {
   readonly socketSpace: string
 }
 
-/** What is known about an owner. `IdExists` may also mean that another program has got its id. */
+/** The status of an owner's process. `IdExists` may also mean that another program has reused its id. */
 export type Status = "Listens" | "IdExists" | "Ended" | "Unknown"
 
 /** This process, as an owner of the folder. */
@@ -100,7 +100,7 @@ export const isRunning = (pid: number): Effect.Effect<boolean> =>
     Effect.catch(({ cause }) => Effect.succeed(codeOf(cause) === "EPERM"))
   )
 
-/** An owner that does not name its space is taken to share a local file system. */
+/** An owner that does not name its space is assumed to share a local file system. */
 const sharesSockets = (owner: LockOwner, self: LockOwner): boolean =>
   owner.socketSpace === ""
     ? [...localFileSystems.values()].includes(self.socketSpace)

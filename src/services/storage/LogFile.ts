@@ -21,19 +21,20 @@ export interface StorageLog<A> {
   readonly sync: Effect.Effect<void, StorageError>
 
   /**
-   * Replaces the whole log by these records: a checkpoint. The replacement begins with the call, whether or not the
-   * returned effect is run, so records that are appended later follow it. After a crash, either the old or the new log
-   * is on the disk.
+   * Writes a checkpoint: these records replace all that were appended before this call, and later records follow them.
+   * The call only fixes that position. The disk changes when the effect runs, unless the checkpoint of a later call has
+   * been written by then. After a crash, either the old or the new log is on the disk.
    *
    * The effect completes and fails like {@link sync}. After a failure the old log is still valid, and the next sync
-   * writes the records appended to it. Running the effect again repeats the failed replacement.
+   * writes the records appended to it. Running the effect again repeats the failed replacement. Later records stay in
+   * memory for as long as the effect is referenced.
    */
   replace(records: Iterable<A>): Effect.Effect<void, StorageError>
 
   /** The number of records, including those that are not on the disk yet. Used to schedule checkpoints. */
   readonly length: number
 
-  /** The approximate characters in the JSON of those records. Without it, only `length` schedules checkpoints. */
+  /** The approximate length of those records as JSON. Without it, only `length` schedules checkpoints. */
   readonly size?: number
 }
 
@@ -44,7 +45,7 @@ export interface Opened<A> {
 }
 
 /**
- * Opens the log `<folder>/<name>.log` until the scope closes, or creates it. Removes a torn write. Fails with
+ * Opens the log `<folder>/<name>.log` until the scope closes, or creates it. Sets a torn write aside. Fails with
  * `StorageError` if the file is damaged in another way, has records of another schema, or cannot be read or written.
  */
 export const open = Effect.fn("LogFile.open")(function* <A>(
@@ -62,16 +63,20 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   const newest = MutableRef.make<Appended>({ number: 0, total: 0, text: "", next: undefined })
   const disk = yield* Ref.make<OnDisk>({ upTo: newest.current, length: recovered.length, size: bytes, isDurable: true })
 
-  const replace = Effect.fnUntraced(function* ({ covers, texts }: Replacement) {
+  // The numbers of the last replacement that was created, and of the last that was written.
+  const [created, written] = [MutableRef.make(0), yield* Ref.make(0)]
+
+  const replace = Effect.fnUntraced(function* ({ covers, number, texts }: Replacement) {
     const { upTo } = yield* Ref.get(disk)
     // Later records that are in the old file may have been acknowledged, so the new file must have them too.
     const records = [...texts, ...textsBetween(covers, upTo)]
     yield* writer.replace(writesOf(limits, records))
     const size = records.reduce((sum, text) => sum + text.length, 0)
     yield* Ref.set(disk, { upTo: later(covers, upTo), length: records.length, size, isDurable: false })
+    yield* Ref.set(written, number)
   })
 
-  /** Each write is synced before the next begins, so a failure or a crash leaves the first of the records. */
+  /** Each write is synced before the next begins, so a failure or a crash leaves a prefix of the records. */
   const append = Effect.fnUntraced(function* (end: Appended) {
     for (const texts of writesOf(limits, textsBetween((yield* Ref.get(disk)).upTo, end))) {
       yield* writer.append(texts)
@@ -86,9 +91,10 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
   const commits = yield* GroupCommit.make({
     run: Effect.fnUntraced(function* (batch: ReadonlyArray<Request>) {
       MutableRef.set(queued, undefined)
-      const replacement = batch.findLast((request) => request.replacement !== undefined)?.replacement
-      if (replacement !== undefined) {
-        yield* replace(replacement)
+      const replacements = batch.flatMap(({ replacement }) => replacement ?? [])
+      const latest = replacements.length === 0 ? undefined : replacements.reduce(later)
+      if (latest !== undefined && latest.number > (yield* Ref.get(written))) {
+        yield* replace(latest)
       }
       yield* append(batch.map(({ end }) => end).reduce(later))
       return batch.map(() => undefined)
@@ -113,12 +119,11 @@ export const open = Effect.fn("LogFile.open")(function* <A>(
       upTo === newest.current && isDurable ? Effect.void : syncUpTo(newest.current)
     ),
     replace: (values) => {
-      const request = {
-        end: newest.current,
-        replacement: { texts: Array.from(values, encode), covers: newest.current }
-      }
-      const attempt = Ref.makeUnsafe(commits.submitUnsafe(request))
-      return Effect.tapError(Effect.flatten(Ref.get(attempt)), () => Ref.set(attempt, commits.submit(request)))
+      const [covers, texts] = [newest.current, Array.from(values, encode)]
+      return commits.submit({
+        end: covers,
+        replacement: { number: MutableRef.incrementAndGet(created), texts, covers }
+      })
     },
     get length() {
       const { length, upTo } = Ref.getUnsafe(disk)
@@ -167,13 +172,14 @@ interface QueuedSync {
   readonly done: Effect.Effect<void, StorageError>
 }
 
-/** The records that take the place of all up to `covers`. */
+/** The records that replace all records up to `covers`. Replacements are numbered in the order of their calls. */
 interface Replacement {
+  readonly number: number
   readonly texts: ReadonlyArray<string>
   readonly covers: Appended
 }
 
-const later = (one: Appended, other: Appended): Appended => (one.number < other.number ? other : one)
+const later = <A extends { readonly number: number }>(one: A, other: A): A => (one.number < other.number ? other : one)
 
 /** The records after `start`, up to and including `end`. */
 const textsBetween = (start: Appended, end: Appended): ReadonlyArray<string> => {
@@ -216,7 +222,7 @@ const decode = <A>(
   const decodeRecord = Schema.decodeUnknownResult(schema)
   const decoded = records.map((json, index) =>
     Result.mapError(decodeRecord(json), (error) => {
-      const text = `${path}: record ${index + 1} is none of this node's: ${explain(error)}`
+      const text = `${path}: record ${index + 1} does not match this node's schema: ${explain(error)}`
       return new StorageError({ text })
     })
   )

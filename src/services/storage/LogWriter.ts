@@ -1,5 +1,5 @@
 /** The file of a log, in the format of `LogFormat`: reads it once, then appends frames to it, or replaces it. */
-import { Effect, Exit, FileSystem, type PlatformError, Ref, Result, type Schema, Scope } from "effect"
+import { Bytes, Effect, Exit, FileSystem, Iterable, type PlatformError, Ref, Result, type Schema, Scope } from "effect"
 import { refusal } from "./StoredFormat.ts"
 import * as LogFormat from "./LogFormat.ts"
 import { StorageError } from "./StorageError.ts"
@@ -20,7 +20,7 @@ interface State {
   readonly file: OpenFile
   /** The length that is certainly on the disk, without a seal at its end. */
   readonly syncedBytes: number
-  /** What follows the synced part. After a failed write it may be anything. */
+  /** The bytes after the synced part. After a failed write they may be anything. */
   readonly tail: "Nothing" | "Seal" | "Unknown"
   /** Whether the folder has been synced since the file got its name. Only then does the name survive a crash. */
   readonly isListed: boolean
@@ -28,7 +28,7 @@ interface State {
 
 /**
  * Opens a file until the scope closes, or creates it, and returns its records as `decode` makes them, and its length.
- * Removes a torn write, but only from a file that `decode` accepts.
+ * Moves a torn write to `<path>.torn` and upgrades an older format, but only if `decode` accepts the records.
  */
 export const open = Effect.fnUntraced(
   function* <A>(
@@ -46,14 +46,16 @@ export const open = Effect.fnUntraced(
 
     const file = yield* openFile(fileSystem, scope, path)
     const bytes = yield* fileSystem.readFile(path)
-    const { goodBytes, isSealed, records } = yield* contentsOf(path, bytes)
-    const recovered = yield* decode(records)
+    const contents = yield* contentsOf(path, bytes)
+    const { format, goodBytes, isSealed } = contents
+    const recovered = yield* decode(contents.records)
     if (goodBytes < bytes.length) {
-      yield* Effect.logWarning("Cut off a torn write at the end of a log", { path, bytes: bytes.length - goodBytes })
+      // Damage that erases the end of a file looks like a torn write, so the bytes are saved before they are cut off.
+      const [torn, keptIn] = [bytes.subarray(goodBytes), `${path}.torn`]
+      yield* Effect.andThen(appendLine(fileSystem, keptIn, torn), syncFolder)
+      yield* Effect.logWarning("Cut off a torn write at the end of a log", { path, bytes: torn.length, keptIn })
       yield* file.handle.truncate(goodBytes)
     }
-    // The recovered records may be only in the page cache, and all later records depend on them.
-    yield* Effect.andThen(file.handle.sync, syncFolder)
 
     const state = yield* Ref.make<State>({
       file,
@@ -61,6 +63,31 @@ export const open = Effect.fnUntraced(
       tail: isSealed ? "Seal" : "Nothing",
       isListed: true
     })
+
+    /** Replaces the file atomically. The last part must end with a seal. */
+    const rewrite = Effect.fnUntraced(function* (parts: Iterable<Uint8Array>) {
+      const next = yield* openFile(fileSystem, scope, `${path}.new`)
+      const syncedBytes = yield* Effect.gen(function* () {
+        yield* next.handle.truncate(0)
+        let length = 0
+        for (const part of parts) {
+          yield* next.handle.writeAll(part)
+          length += part.length
+        }
+        yield* next.handle.sync
+        yield* fileSystem.rename(`${path}.new`, path)
+        return length - LogFormat.seal.length
+      }).pipe(Effect.onError(() => next.close))
+      const old = (yield* Ref.get(state)).file
+      yield* patch(state, { file: next, syncedBytes, tail: "Seal", isListed: false })
+      yield* old.close
+    })
+
+    // Under an older header, an older release would accept the file and skip the records that it does not know.
+    const isOutdated = goodBytes > 0 && format?.version !== LogFormat.format.version
+    // The recovered records may be only in the page cache, and all later records depend on them.
+    yield* isOutdated ? rewrite([LogFormat.upgraded(bytes, contents)]) : file.handle.sync
+    yield* syncFolder
     yield* seal(state)
     // Seals a write that was interrupted after its sync. The exit is ignored: a simulated crash interrupts this too.
     yield* Effect.addFinalizer(() => Effect.exit(seal(state)))
@@ -74,31 +101,15 @@ export const open = Effect.fnUntraced(
           yield* Effect.andThen(writeFrame(state, records), seal(state))
         }
       }),
-      replace: Effect.fnUntraced(function* ([first = [], ...others]) {
-        const next = yield* openFile(fileSystem, scope, `${path}.new`)
-        const syncedBytes = yield* Effect.gen(function* () {
-          yield* next.handle.truncate(0)
-          let length = 0
-          for (const records of [[LogFormat.header, ...first], ...others]) {
-            const part = LogFormat.file(records)
-            yield* next.handle.writeAll(part)
-            length += part.length
-          }
-          yield* next.handle.sync
-          yield* fileSystem.rename(`${path}.new`, path)
-          return length - LogFormat.seal.length
-        }).pipe(Effect.onError(() => next.close))
-        const old = (yield* Ref.get(state)).file
-        yield* patch(state, { file: next, syncedBytes, tail: "Seal", isListed: false })
-        yield* old.close
-      })
+      replace: ([first = [], ...others]) =>
+        rewrite(Iterable.map([[LogFormat.header, ...first], ...others], LogFormat.file))
     }
     return [writer, recovered, goodBytes]
   },
   Effect.catchTag("PlatformError", (error) => Effect.fail(StorageError.because(error)))
 )
 
-/** Decodes the bytes of a file. Fails if it is damaged, or of a format that this release does not know. */
+/** Decodes the bytes of a file. Fails if it is damaged, or has a format that this release does not know. */
 export const contentsOf = (path: string, bytes: Uint8Array): Effect.Effect<LogFormat.Contents, StorageError> =>
   Result.match(LogFormat.read(bytes), {
     onSuccess: (contents) => {
@@ -107,13 +118,20 @@ export const contentsOf = (path: string, bytes: Uint8Array): Effect.Effect<LogFo
         ? Effect.succeed(contents)
         : Effect.fail(new StorageError({ text: `${path}: ${problem}` }))
     },
-    onFailure: ({ byte, record }) =>
-      Effect.fail(
-        new StorageError({
-          text: `${path} is damaged: record ${record}, at byte ${byte}, is bad, and it is no torn write`
-        })
+    onFailure: ({ byte, cause, record }) => {
+      const problem = cause === undefined ? "is corrupt, and not from a torn write" : `is unreadable, because ${cause}`
+      return Effect.fail(
+        new StorageError({ text: `${path} is damaged: record ${record}, at byte ${byte}, ${problem}` })
       )
+    }
   })
+
+/** Appends a line to a file, and syncs it. */
+const appendLine = Effect.fnUntraced(function* (fileSystem: FileSystem.FileSystem, path: string, line: Uint8Array) {
+  const handle = yield* fileSystem.open(path, { flag: "a" })
+  yield* handle.writeAll(Bytes.concat([line, new TextEncoder().encode("\n")]))
+  yield* handle.sync
+}, Effect.scoped)
 
 const writeFrame = Effect.fnUntraced(function* (state: Ref.Ref<State>, records: ReadonlyArray<string>) {
   const { file, syncedBytes, tail } = yield* Ref.get(state)

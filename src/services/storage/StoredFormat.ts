@@ -22,7 +22,7 @@ const decode = Schema.decodeUnknownOption(Schema.Struct({ format: StoredFormat }
 /** The format in the field of stored data, given as JSON. None if it has no such field. */
 export const of = (stored: unknown): Option.Option<StoredFormat> => Option.map(decode(stored), ({ format }) => format)
 
-/** Why data of the format `found` cannot be read as `expected`. Undefined if it can. */
+/** Returns the reason if data in the format `found` cannot be read as `expected`. */
 export const refusal = (expected: StoredFormat, found: StoredFormat): string | undefined => {
   if (found.name !== expected.name) {
     return `its format is ${found.name}, expected ${expected.name}`

@@ -33,12 +33,12 @@ export const lock = Effect.fn("Storage.lock")(
     yield* LockOwner.makeEntry(own, name)
 
     const take = Effect.andThen(removeDeadOwner(folder, owners, self), fileSystem.rename(own, owners))
-    // The lock is another's if someone has removed this entry by hand.
+    // If this entry was removed by hand, the lock may belong to another process.
     const release = Effect.when(
       Effect.andThen(fileSystem.remove(pidFile, { force: true }), fileSystem.rename(owners, own)),
       fileSystem.exists(`${owners}/${name}`)
     )
-    yield* Effect.acquireRelease(Effect.retry(take, whileOthersAreFaster), () => Effect.ignore(release))
+    yield* Effect.acquireRelease(Effect.retry(take, whileContended), () => Effect.ignore(release))
     yield* fileSystem.writeFileString(pidFile, `+${self.pid}`)
   },
   // A failed attempt leaves nothing behind, even while the caller's scope stays open.
@@ -72,7 +72,7 @@ const removeDeadOwner = Effect.fnUntraced(
 )
 
 /** A rename fails if another process has just taken the lock. The next attempt then finds that owner. */
-const whileOthersAreFaster = Schedule.recurs(100).pipe(
+const whileContended = Schedule.recurs(100).pipe(
   Schedule.setInputType<PlatformError.PlatformError | FolderInUse>(),
   Schedule.while(
     ({ input }) => input._tag === "PlatformError" && ["ENOTEMPTY", "EEXIST"].includes(codeOf(input.reason.cause))

@@ -345,7 +345,7 @@ describe("a node's disk", () => {
       yield* withTime(submit("n0", "a"))
       for (const id of ["n0", "n2"]) {
         const reply = yield* cluster.restart(id, { nodeIds: [id] })
-        assert.include(String(reply.text), "is of a cluster of other nodes")
+        assert.include(String(reply.text), "belongs to a cluster of other nodes")
         assert.strictEqual((yield* cluster.restart(id)).type, "init_ok")
       }
       assert.strictEqual(yield* withTime(submit("n2", "b")), 2)

@@ -130,7 +130,7 @@ describe("the journal of a replica", () => {
         { node: "n3", incarnation: 5, first: 0, items: [1] }
       ]) {
         const error = yield* Effect.flip(open([entry]))
-        assert.match(error.text, /the log "log" on this disk is of a cluster of other nodes/)
+        assert.match(error.text, /the log "log" on this disk belongs to a cluster of other nodes/)
       }
     })
   )

@@ -61,7 +61,7 @@ describe("LogFormat", () => {
   )
 
   it.prop(
-    "refuses a file with a corrupt byte, except in the last write, which it drops",
+    "refuses a file with a corrupt byte, unless its last write looks incomplete, which it then drops",
     [Writes, Position, Difference],
     ([all, at, difference]) => {
       const writes = all.map((records) => [0, ...records])
@@ -70,8 +70,9 @@ describe("LogFormat", () => {
       const position = at % bytes.length
       bytes[position]! ^= difference
       const isLast = position >= bytes.length - parts.at(-1)!.length
-      assert.strictEqual(isDamaged(bytes), !isLast)
-      if (isLast) {
+      const looksIncomplete = isLast && (bytes[position] === 0 || position === bytes.length - 1)
+      if (!isDamaged(bytes)) {
+        assert.isTrue(looksIncomplete)
         assert.deepStrictEqual(recordsOf(bytes), json(writes.slice(0, -1).flat()))
       }
     },
@@ -138,7 +139,11 @@ describe("LogFormat", () => {
     const parts = frames([[1, 2], [3], [4]])
     const bytes = concat(parts)
     bytes[parts[0]!.length + 10]! ^= 1
-    assert.deepStrictEqual(LogFormat.read(bytes), Result.fail({ record: 3, byte: parts[0]!.length }))
+    assert.deepStrictEqual(LogFormat.read(bytes), Result.fail({ record: 3, byte: parts[0]!.length, cause: undefined }))
+  })
+
+  it("does not skip a damaged frame that is as short as a seal", () => {
+    assert.isTrue(isDamaged(concat([LogFormat.frame(["1"]).subarray(0, -1), LogFormat.seal])))
   })
 
   it("does not mistake text inside a torn record for a write", () => {

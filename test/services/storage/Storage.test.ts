@@ -219,18 +219,28 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
     })
   )
 
-  it.effect("begins a replacement with the call, and does not repeat it when its effect runs", () =>
+  it.effect("changes nothing until the effect of a replacement runs, which keeps the records since its call", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const { log } = yield* open(folder)
       log.append(1)
       const replaced = log.replace(["1"])
       log.append(2)
+      yield* Effect.when(log.replace([]), Effect.succeed(false))
       yield* log.sync
+      assert.deepStrictEqual(yield* recoveredOf(folder), [1, 2])
+      yield* replaced
       assert.deepStrictEqual(yield* recoveredOf(folder), ["1", 2])
-      yield* log.replace(["1 and 2"])
-      yield* Effect.replicateEffect(replaced, 2)
-      assert.deepStrictEqual(yield* recoveredOf(folder), ["1 and 2"])
+    })
+  )
+
+  it.effect.each([1, 2])("does not undo a replacement by an earlier one, with a concurrency of %i", (concurrency) =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const { log } = yield* open(folder)
+      const [earlier, later] = [log.replace(["earlier"]), log.replace(["later"])]
+      yield* Effect.all([later, earlier], { concurrency })
+      assert.deepStrictEqual(yield* recoveredOf(folder), ["later"])
     })
   )
 
@@ -354,9 +364,10 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       yield* fileSystem.writeFile(`${folder}/items.log`, whole.subarray(0, torn))
       const { entries, layer } = LogRecorder.make()
       yield* Effect.provide(append(folder, 4), layer)
+      const details = { path: `${folder}/items.log`, bytes: 12, keptIn: `${folder}/items.log.torn` }
       assert.deepStrictEqual(
         entries.map(({ level, text }) => [level, text]),
-        [["Warn", `[["Cut off a torn write at the end of a log",{"path":"${folder}/items.log","bytes":12}],[]]`]]
+        [["Warn", `[["Cut off a torn write at the end of a log",${JSON.stringify(details)}],[]]`]]
       )
       assert.deepStrictEqual(yield* recoveredOf(folder), [1, 4])
     })
@@ -394,7 +405,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       const { text } = yield* Effect.flip(recoveredOf(folder))
       assert.strictEqual(
         text,
-        `${folder}/items.log is damaged: record 2, at byte ${end}, is bad, and it is no torn write`
+        `${folder}/items.log is damaged: record 2, at byte ${end}, is corrupt, and not from a torn write`
       )
       assert.deepStrictEqual(yield* fileSystem.readFile(`${folder}/items.log`), bytes)
     })
@@ -439,7 +450,7 @@ layer(NodeFileSystem.layer)("Storage", (it) => {
       yield* append(folder, 1, "two")
       const storage = Context.get(yield* Layer.build(Storage.layer(folder)), Storage)
       const { text } = yield* Effect.flip(storage.open("items", Schema.Int))
-      assert.strictEqual(text, `${folder}/items.log: record 2 is none of this node's: Expected number`)
+      assert.strictEqual(text, `${folder}/items.log: record 2 does not match this node's schema: Expected number`)
     })
   )
 

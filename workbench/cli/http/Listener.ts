@@ -4,7 +4,7 @@ import { Effect, Layer, Predicate } from "effect"
 import { HttpRouter, HttpServer, HttpServerRequest, HttpServerResponse, type Headers } from "effect/http"
 import { createServer } from "node:http"
 import * as Net from "node:net"
-import { wordsOf } from "../../../src/services/storage/Files.ts"
+import { describeErrno } from "../../../src/services/storage/Files.ts"
 import { type CannotRun, cannotRun } from "../../plan/CannotRun.ts"
 import type { HttpAddress } from "../command-flags/CommonFlags.ts"
 
@@ -46,7 +46,7 @@ const listen = (host: string, port: number, free: string) =>
       const isTaken = Predicate.hasProperty(cause, "code") && cause.code === "EADDRINUSE"
       const problem = isTaken
         ? `is in use; ${free} picks a free port`
-        : `cannot be used: ${wordsOf(cause) ?? String(cause)}`
+        : `cannot be used: ${describeErrno(cause) ?? String(cause)}`
       return Layer.effectContext<unknown, CannotRun, never>(cannotRun(`port ${port} of ${host} ${problem}`))
     })
   )

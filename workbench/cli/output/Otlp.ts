@@ -5,7 +5,7 @@ import { Array, Clock, Console, Effect, Option, Random, Schedule, Schema } from 
 import { FetchHttpClient, HttpClient, type HttpClientError, HttpClientRequest } from "effect/http"
 import { OtlpResource, OtlpSerialization, type OtlpTracer } from "effect/observability"
 import { excerpt } from "../../../src/protocol/Text.ts"
-import { wordsOf } from "../../../src/services/storage/Files.ts"
+import { describeErrno } from "../../../src/services/storage/Files.ts"
 import { truncate } from "../../data/DisplayText.ts"
 import * as Spans from "../../record/Spans.ts"
 import type { Journal } from "../../record/Journal.ts"
@@ -158,5 +158,5 @@ const describe = ({ message, reason }: HttpClientError.HttpClientError): string 
   const first = refused.flatMap((cause) =>
     cause instanceof AggregateError ? (cause.errors as Array<unknown>) : [cause]
   )
-  return first.map(wordsOf).find((words) => words !== undefined) ?? message
+  return first.map(describeErrno).find((words) => words !== undefined) ?? message
 }

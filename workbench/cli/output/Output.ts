@@ -48,7 +48,7 @@ export const prepareFolder = Effect.fn("Output.prepareFolder")(
   Effect.scoped,
   (effect, folder) =>
     Effect.mapError(effect, (error) => {
-      const reason = Files.wordsOf(error.reason.cause) ?? error.message
+      const reason = Files.describeErrno(error.reason.cause) ?? error.message
       return cannotRun(`cannot write the results to ${folder}: ${reason}; choose another folder with --out`)
     })
 )

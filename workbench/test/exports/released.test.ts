@@ -4,8 +4,8 @@ import { records } from "./released/checkpoint.ts"
 import { outcome } from "./released/raftDelays.ts"
 
 describe("a program of an earlier release", () => {
-  it.effect("writes a checkpoint without running the effect that `replace` returns", () =>
-    Effect.map(records, (recovered) => assert.deepStrictEqual(recovered, { records: [100, 3] }))
+  it.effect("keeps all its records if it never runs the effect that `replace` returns", () =>
+    Effect.map(records, (recovered) => assert.deepStrictEqual(recovered, { records: [1, 2, 3] }))
   )
 
   it.effect("keeps Raft from electing a leader by stretching the delays of its step", () =>

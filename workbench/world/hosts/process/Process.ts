@@ -136,7 +136,7 @@ export const make = Effect.fnUntraced(function* (
           Effect.mapError((error) => whyNot(bin, error)),
           // `spawn` reports some errors as events and throws others.
           Effect.catchDefect((defect) => {
-            const problem = Files.wordsOf(defect)
+            const problem = Files.describeErrno(defect)
             return problem === undefined ? Effect.die(defect) : Effect.fail(notExecutable(bin, problem))
           }),
           Effect.mapError((text) => failure(`could not be started: ${text}`))
@@ -175,7 +175,8 @@ const whyNot = (bin: string, error: PlatformError.PlatformError): string => {
       : `a file that is not executable; run chmod +x ${bin}${isScript.test(bin) ? ", or add --simulated" : ""}${advice}`
   }
   return (
-    misuse(bin) ?? notExecutable(bin, found[error.reason._tag] ?? Files.wordsOf(error.reason.cause) ?? error.message)
+    misuse(bin) ??
+    notExecutable(bin, found[error.reason._tag] ?? Files.describeErrno(error.reason.cause) ?? error.message)
   )
 }
 

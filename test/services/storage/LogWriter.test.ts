@@ -1,0 +1,135 @@
+import { gzipSync } from "node:zlib"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Record, Result, Schema } from "effect"
+import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
+import { Storage } from "../../../src/services/storage/Storage.ts"
+import * as LogRecorder from "../LogRecorder.ts"
+import * as TestDisk from "../TestDisk.ts"
+
+/** Opens a log with this content. Returns its records or the refusal, the disk afterwards, and the warnings. */
+const openWith = Effect.fnUntraced(function* (content: string | Uint8Array, disk: TestDisk.TestDisk = TestDisk.make()) {
+  const { entries, layer } = LogRecorder.make()
+  disk.write("items.log", content)
+  const outcome = yield* Storage.use((storage) => storage.open("items", Schema.Json)).pipe(
+    Effect.mapBoth({ onSuccess: ({ recovered }) => recovered, onFailure: ({ text }) => text }),
+    Effect.scoped,
+    Effect.result,
+    Effect.provide([disk.storage(), layer])
+  )
+  return { disk, outcome, warnings: entries }
+})
+
+const textOf = (...parts: ReadonlyArray<Uint8Array>): string => Buffer.concat(parts).toString()
+
+/** A log in which each record was written and acknowledged separately. */
+const logOf = (records: ReadonlyArray<Schema.Json>): string =>
+  textOf(...records.map((record, at) => LogFormat.file([...(at ? [] : [LogFormat.header]), JSON.stringify(record)])))
+
+/** The ways in which people and disks change a text. `at` is a position in it. */
+const changes = {
+  crlf: (text) => text.replaceAll("\n", "\r\n"),
+  crlfInPart: (text, at) => text.slice(0, at) + text.slice(at).replaceAll("\n", "\r\n"),
+  cr: (text) => text.replaceAll("\n", "\r"),
+  joinedLines: (text) => text.replaceAll("\n", " "),
+  trailingSpaces: (text) => text.replaceAll("\n", " \n"),
+  blankLines: (text) => text.replaceAll("\n", "\n\n"),
+  indented: (text) => text.replaceAll(/^/gm, "  "),
+  tabs: (text) => text.replaceAll(" ", "\t"),
+  noLastNewline: (text) => text.trimEnd(),
+  upperCase: (text) => text.toUpperCase(),
+  byteOrderMark: (text) => `\uFEFF${text}`,
+  utf16: (text) => Buffer.from(text, "utf16le"),
+  utf16BigEndian: (text) => Buffer.from(text, "utf16le").swap16(),
+  latin1: (text) => Buffer.from(text, "latin1"),
+  base64: (text) => Buffer.from(text).toString("base64"),
+  gzip: (text) => gzipSync(text),
+  typedCharacter: (text, at) => `${text.slice(0, at)}x${text.slice(at)}`,
+  deletedCharacter: (text, at) => text.slice(0, at) + text.slice(at + 1),
+  flippedBit: (text, at) => Buffer.from(text).map((byte, index) => (index === at ? byte ^ (1 << (at % 8)) : byte)),
+  erasedEnd: (text, at) => Buffer.from(text).fill(0xff, at),
+  zerosInside: (text, at) => Buffer.from(text).fill(0, at >> 2, at >> 1)
+} satisfies Record<string, (text: string, at: number) => string | Uint8Array>
+
+const Records = Schema.Array(Schema.Union([Schema.Literals([1, 22, "grüß"]), Schema.String])).check(
+  Schema.isMinLength(1),
+  Schema.isMaxLength(4)
+)
+const Position = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 1_000_000 }))
+
+describe("a damaged log", () => {
+  it.effect.prop(
+    "opens with all its records, or is refused and left untouched",
+    [Records, Schema.Literals(Record.keys(changes)), Position],
+    Effect.fnUntraced(function* ([records, change, position]) {
+      const text = logOf(records)
+      const damaged = changes[change](text, position % text.length)
+      const { disk, outcome } = yield* openWith(damaged)
+      if (Result.isSuccess(outcome)) {
+        assert.deepStrictEqual(outcome.success, records)
+      } else {
+        assert.include(outcome.failure, "items.log is damaged")
+        assert.strictEqual(disk.readAll(), Buffer.from(damaged).toString())
+      }
+    }),
+    { arbitrary: { runs: 500 } }
+  )
+
+  it.effect.each([
+    ["crlf", /line ends were changed/],
+    ["cr", /line ends were changed/],
+    ["utf16", /another encoding/],
+    ["byteOrderMark", /another encoding/],
+    ["blankLines", /spaces or blank lines/],
+    ["trailingSpaces", /spaces or blank lines/]
+  ] as const)("is refused with the cause: %s", ([change, cause]) =>
+    Effect.map(openWith(changes[change](logOf([1, 2]))), ({ outcome }) =>
+      assert.match(Result.getOrThrow(Result.flip(outcome)), cause)
+    )
+  )
+
+  it.effect("keeps every torn write in a file beside it, which survives a crash", () =>
+    Effect.gen(function* () {
+      const [kept, next] = [logOf([1]), textOf(LogFormat.frame([`"unacknowledged"`]))]
+      const torn = [next.slice(0, 20), next.replace("ack", "\0\0\0")] as const
+      const { disk } = yield* openWith(kept + torn[0])
+      const { outcome, warnings } = yield* openWith(kept + torn[1], disk)
+      disk.crash()
+      assert.deepStrictEqual([outcome, warnings.length], [Result.succeed([1]), 1])
+      assert.deepStrictEqual([disk.read("items.log"), disk.read("items.log.torn")], [kept, `${torn.join("\n")}\n`])
+    })
+  )
+
+  it.effect("is not cut if its torn write cannot be kept", () =>
+    Effect.gen(function* () {
+      const [disk, torn] = [TestDisk.make(), logOf([1, "unacknowledged"]).slice(0, -20)]
+      disk.letSyncs("fail")
+      assert.isTrue(Result.isFailure((yield* openWith(torn, disk)).outcome))
+      assert.strictEqual(disk.read("items.log"), torn)
+    })
+  )
+})
+
+describe.each([
+  { version: "without a header", header: [] },
+  { version: "of version 1", header: [`{"format":{"name":"log","version":1,"since":"0.2.0"}}`] }
+])("a log $version", ({ header }) => {
+  const old = textOf(LogFormat.file([...header, `{"a":{}}`]), LogFormat.frame(["2"]))
+
+  it.effect("has the current header on the disk before anything is appended", () =>
+    Effect.gen(function* () {
+      const { disk } = yield* openWith(`${old}4c2f`)
+      disk.crash()
+      const { format, records } = Result.getOrThrow(LogFormat.read(Buffer.from(disk.read("items.log"))))
+      assert.deepStrictEqual([format, records], [LogFormat.format, [{ a: {} }, 2]])
+    })
+  )
+
+  it.effect("stays as it was if its new version does not reach the disk", () =>
+    Effect.gen(function* () {
+      const disk = TestDisk.make()
+      disk.letSyncs("fail")
+      assert.isTrue(Result.isFailure((yield* openWith(old, disk)).outcome))
+      assert.strictEqual(disk.read("items.log"), old)
+    })
+  )
+})
