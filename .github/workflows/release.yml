@@ -32,7 +32,8 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci --no-audit --no-fund
       # A provenance statement counts only where the package names the repository that it comes from: this one, wherever
-      # it is hosted.
+      # it is hosted. Git ignores that edit, or else the build would call its commit "changed".
+      - run: git update-index --assume-unchanged package.json
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - name: Publish, unless the registry has this version
         run: |

@@ -63,7 +63,10 @@ nix flake show "${standIn[@]}" "${quiet[@]}" --json "$flake" >"$home/outputs.jso
 "$node" workbench/test/nix/everyChallenge.ts "$home/outputs.json"
 
 say "nix flake check evaluates every output"
-nix flake check "${standIn[@]}" "${quiet[@]}" --no-build "$flake"
+# Older versions of Nix always check every system, and lack the flag for it.
+check=(--no-build)
+if nix flake check --all-systems --version >/dev/null 2>&1; then check+=(--all-systems); fi
+nix flake check "${standIn[@]}" "${quiet[@]}" "${check[@]}" "$flake"
 
 say "nix build installs a glomers that runs without a PATH"
 nix build "${standIn[@]}" --out-link "$home/built" "$flake"
