@@ -19,7 +19,8 @@ export interface Settings extends TestOptions.Settings {
   readonly workload: WorkloadName | AnyWorkload
   /**
    * Looks harder, as `--strict` does: warnings make the test invalid, and it has final reads and only faults with an
-   * effect. Unless they are set, there are four clients for each node and a latency of 2 ms. False by default.
+   * effect. Unless they are set, a workload of Maelstrom gets four clients for each node and a latency of 2 ms. False
+   * by default.
    */
   readonly strict?: boolean
   /** Limits on the messages and latencies of a broadcast, as challenges 3d and 3e have them. None by default. */
@@ -46,9 +47,12 @@ export const run = Effect.fn("JudgedTest.run")(function* (
   }
   const workload: AnyWorkload = typeof chosen === "string" ? workloads[chosen] : chosen
   const { nodeCount = TestOptions.defaults.nodeCount } = settings
+  const isCustom = !Object.values<unknown>(workloads).includes(workload)
   const options = TestOptions.make({
     concurrency: nodeCount,
     ...(strict && TestOptions.strictDefaults(nodeCount, limits !== undefined)),
+    // A custom workload may be correct only with the default clients and latency.
+    ...(isCustom && { concurrency: nodeCount, latency: TestOptions.defaults.latency }),
     ...settings
   })
   const record = yield* InProcessTest.run(nodes, workload, options)

@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { find } from "../../../src/challenges/registry.ts"
 import { fromArguments } from "../../plan/Scenario.ts"
 import { planOf } from "../../plan/ScenarioPlan.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
+import { workloads } from "../../workloads/Workloads.ts"
 
 const layerOf = (id: string, strategy: string) => find(id)!.strategies[strategy]!.layer
 
@@ -34,6 +35,15 @@ describe("a test with strict: true", () => {
       const { options } = yield* JudgedTest.run(layerOf("1", "echo"), { ...usual, ...settings })
       assert.deepStrictEqual(options, plan.options)
       assert.deepInclude(options, { nemesisAlwaysStrikes: true, finalReads: true })
+    })
+  )
+
+  it.effect("keeps one client for each node and no latency if its workload is a custom one", () =>
+    Effect.gen(function* () {
+      const workload = { ...workloads.echo, name: "custom" }
+      const settings = { workload, nodeCount: 3, timeLimit: "1 second", strict: true } as const
+      const { options } = yield* JudgedTest.run(layerOf("1", "echo"), settings)
+      assert.deepInclude(options, { concurrency: 3, latency: Duration.zero })
     })
   )
 
