@@ -48,7 +48,7 @@ describe("a client's request", () => {
       const ask = (count: number) => node.ask(`{"type":"txn","txn":[${`["r",1,null],`.repeat(count).slice(0, -1)}]}`)
       assert.strictEqual((yield* ask(Limits.maxOperations)).type, "txn_ok")
       isError(yield* ask(Limits.maxOperations + 1), 12, "at most 100000 operations")
-      isError(yield* ask(Limits.maxRequestValues / 4), 12, "at most 100000 operations.*larger than 1000000 values")
+      isError(yield* ask(Limits.maxRequestValues / 4), 12, "larger than 1000000 values.*at most 100000 operations")
     })
   )
 

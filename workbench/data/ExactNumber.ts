@@ -8,7 +8,7 @@
  *
  * Nodes parse messages with `parseJson` of `protocol/Json.ts`, which keeps only long integers: to a node `3.0` is 3.
  */
-import { Effect, Predicate, Schema, SchemaGetter, SchemaIssue } from "effect"
+import { Effect, Predicate, Result, Schema, SchemaGetter, SchemaIssue } from "effect"
 import type { RawNumber } from "../../src/protocol/Json.ts"
 
 /**
@@ -29,6 +29,10 @@ declare global {
 }
 
 export const isExactNumber = (value: unknown): value is ExactNumber => JSON.isRawJSON(value)
+
+/** Converts a number like `3.0` to an integer, and returns any other value unchanged. */
+export const toInteger = (value: unknown): unknown =>
+  isExactNumber(value) && Number.isSafeInteger(Number(value.rawJSON)) ? Number(value.rawJSON) : value
 
 /** `JSON.parse` with exact numbers. Throws a `SyntaxError` like `JSON.parse`. */
 export const parse = (text: string): unknown =>
@@ -64,6 +68,13 @@ const Text = Schema.String.pipe(
   })
 )
 
+/** Rewrites each number like `3.0` in a JSON text as an integer. Other texts stay as they are. */
+export const withIntegers = (text: string): string =>
+  Result.getOrElse(
+    Result.try(() => JSON.stringify(parse(text), (_key, value) => toInteger(value))),
+    () => text
+  )
+
 /** A schema for the JSON text of another schema, with exact numbers. */
 export const fromText = <A, I>(schema: Schema.Codec<A, I>): Schema.Codec<A, string> =>
   Text.pipe(Schema.decodeTo(schema as Schema.Codec<A, unknown>))
@@ -75,11 +86,11 @@ export const fromText = <A, I>(schema: Schema.Codec<A, I>): Schema.Codec<A, stri
 export const maxDepth = 1000
 
 /**
- * Whether a text in JSON or EDN is nested deeper than {@link maxDepth}. A regular expression takes ten times as long
+ * Whether a text in JSON or EDN is nested deeper than a limit. A regular expression takes ten times as long
  * for nested lists.
  */
-export const isDeep = (line: string): boolean => {
-  if (line.length <= 2 * maxDepth) {
+export const isDeep = (line: string, limit: number = maxDepth): boolean => {
+  if (line.length <= 2 * limit) {
     return false
   }
   let depth = 0
@@ -95,7 +106,7 @@ export const isDeep = (line: string): boolean => {
     } else if (character === "]" || character === "}") {
       depth--
     }
-    if (depth > maxDepth) {
+    if (depth > limit) {
       return true
     }
   }

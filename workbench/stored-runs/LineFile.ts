@@ -87,16 +87,25 @@ type Line = string | Buffer
 /** Whether a line is valid UTF-8. */
 export const isText = (line: Line): boolean => typeof line === "string" || isUtf8(line)
 
-/** For each piece, the lines that end in it. The rest after the last newline is a line too. */
-export const lines = <E, R>(pieces: Stream.Stream<Uint8Array, E, R>): Stream.Stream<ReadonlyArray<Line>, E, R> =>
+/**
+ * For each piece, the lines that end in it. The rest after the last newline is a line too. Fails as soon as an
+ * unfinished line has more than `maxBytes`.
+ */
+export const lines = <E, R>(
+  pieces: Stream.Stream<Uint8Array, E, R>,
+  maxBytes: number,
+  tooLong: () => E
+): Stream.Stream<ReadonlyArray<Line>, E, R> =>
   Stream.suspend(() => {
     /** The bytes since the last newline. */
     let begun: Array<Uint8Array> = []
-    return Stream.map(Stream.concat(pieces, Stream.succeed<Uint8Array>(Uint8Array.of(newline))), (piece) => {
+    return Stream.mapEffect(Stream.concat(pieces, Stream.succeed<Uint8Array>(Uint8Array.of(newline))), (piece) => {
       const end = piece.lastIndexOf(newline)
       const whole = end === -1 ? [] : split(Buffer.concat([...begun, piece.subarray(0, end)]))
       begun = end === -1 ? [...begun, piece] : [piece.subarray(end + 1)]
-      return whole
+      return begun.reduce((sum, { length }) => sum + length, 0) > maxBytes
+        ? Effect.failSync(tooLong)
+        : Effect.succeed(whole)
     })
   })
 

@@ -1,6 +1,5 @@
 /** Reads Maelstrom's verdict from `results.edn`. */
 import { Effect, type FileSystem, Option, Predicate, Result, Schema } from "effect"
-import { textOf } from "../../src/services/storage/Files.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { Validity } from "../checkers/Verdict.ts"
 import * as Edn from "../data/Edn.ts"
@@ -8,6 +7,7 @@ import type { Evidence } from "../explain/Evidence.ts"
 import { resultsOf, type RunResults } from "../run/Figures.ts"
 import type { WorkloadName } from "../workloads/Workloads.ts"
 import type { VerdictWord } from "../plan/TestReport.ts"
+import * as TextFile from "./TextFile.ts"
 
 /** Maelstrom's verdict, and each checker's results by the checker's name, under Maelstrom's keys. */
 export const Results = Schema.StructWithRest(Schema.Struct({ "valid?": Validity }), [
@@ -19,7 +19,7 @@ export type MaelstromResults = typeof Results.Type
 
 /** Reads the `results.edn` of a folder; none if it is missing or unreadable. */
 export const load = (folder: string): Effect.Effect<Option.Option<MaelstromResults>, never, FileSystem.FileSystem> =>
-  Effect.map(textOf(`${folder}/results.edn`), Option.flatMap(decode))
+  Effect.map(TextFile.readOptional(`${folder}/results.edn`), Option.flatMap(decode))
 
 export const decode = (text: string): Option.Option<MaelstromResults> =>
   Option.flatMap(Result.getSuccess(Result.try(() => Edn.parse(text))), Schema.decodeUnknownOption(Results))

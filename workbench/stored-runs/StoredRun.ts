@@ -8,9 +8,10 @@ import type { Command } from "effect/cli"
 import { find as findChallenge } from "../../src/challenges/registry.ts"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as StoredFormat from "../../src/services/storage/StoredFormat.ts"
+import { withIntegers } from "../data/ExactNumber.ts"
 import { refusalOfText } from "../data/versioned.ts"
 import { CannotRun, cannotRun, orMissing } from "../plan/CannotRun.ts"
-import { historyOptions, type UsualFlags } from "../plan/test-flags/TestFlags.ts"
+import { excessOfCluster, excessOfRun, historyOptions, type UsualFlags } from "../plan/test-flags/TestFlags.ts"
 import type { TestPlan } from "../plan/TestPlan.ts"
 import * as TestReport from "../plan/TestReport.ts"
 import type { History } from "../record/History.ts"
@@ -19,6 +20,7 @@ import * as HistoryFile from "./HistoryFile.ts"
 import * as JepsenLog from "./JepsenLog.ts"
 import * as JournalFile from "./JournalFile.ts"
 import * as MaelstromJournal from "./MaelstromJournal.ts"
+import * as TextFile from "./TextFile.ts"
 
 export interface StoredRun {
   /** The path as it was given: the folder of the run, a file in it, or a single file of any name. */
@@ -32,8 +34,8 @@ export interface StoredRun {
 }
 
 /**
- * Opens a run by its folder or by a file. Fails with `CannotRun` if there is no such path, or if a newer release or a
- * test of `glomers/vitest` without a workload stored the run.
+ * Opens a run by its folder or by a file. Fails with `CannotRun` if there is no such path, if its report or its
+ * cluster is too large, or if a newer release or a test of `glomers/vitest` without a workload stored the run.
  */
 export const open = Effect.fn("StoredRun.open")(function* (
   given: string
@@ -48,10 +50,11 @@ export const open = Effect.fn("StoredRun.open")(function* (
   }
   const names = yield* Effect.mapError(fileSystem.readDirectory(folder), CannotRun.because)
   const file = path.join(folder, resultsName)
-  const text = yield* Effect.option(textIn(file))
+  const text = yield* Effect.catchTag(Effect.asSome(TextFile.read(file)), "PlatformError", () => Effect.succeedNone)
   const report = Option.isNone(text)
     ? undefined
     : yield* Effect.catchTag(parse(file, text.value), "SchemaError", () => Effect.undefined)
+  yield* refuse(file, report?.options && excessOfCluster(report.options))
   return { path: given, folder, names, isSingleFile: false, report }
 })
 
@@ -71,20 +74,18 @@ const isPartOfRun = (name: string): boolean =>
   historyName.test(name) ||
   /^(history\.txt|results\.(json|edn)|messages\.(jsonl(\.zst)?|svg)|jepsen\.log|test\.jepsen)$/.test(name)
 
-/** The text of a file, also if an editor or a shell has saved it as UTF-16 or with a byte-order mark. */
-export const textIn = (file: string) =>
-  FileSystem.FileSystem.use((fileSystem) =>
-    Effect.map(fileSystem.readFile(file), (bytes) => new TextDecoder(HistoryFile.encodingOf(bytes)).decode(bytes))
-  )
-
 /** Parses the report in a file. Fails with `CannotRun` if a newer release wrote it, or a test of `glomers/vitest`. */
 const parse = (file: string, text: string): Effect.Effect<TestReport.TestReport, CannotRun | Schema.SchemaError> => {
   const problem = Option.match(decodeTest(text), {
     onNone: () => refusalOfText(TestReport.format, text),
     onSome: ({ test }) => `it belongs to the test "${test}", which only Vitest can run and check`
   })
-  return problem === undefined ? decode(text) : Effect.fail(cannotRun(`${file}: ${problem}`))
+  // Some tools write integers as `12.0`. The exact form is tried first, because a node's values may have that form too.
+  return Effect.andThen(refuse(file, problem), () => Effect.catch(decode(text), () => decode(withIntegers(text))))
 }
+
+const refuse = (file: string, problem: string | undefined): Effect.Effect<void, CannotRun> =>
+  problem === undefined ? Effect.void : Effect.fail(cannotRun(`${file}: ${problem}`))
 
 const decode = Schema.decodeEffect(TestReport.Line)
 const decodeTest = Schema.decodeOption(Schema.fromJsonString(Schema.Struct({ test: Schema.String })))
@@ -96,7 +97,7 @@ export interface Repeatable {
   readonly report: TestReport.TestReport
 }
 
-/** The plan of a run. A single file is read as its `results.json`. Fails with `CannotRun` if there is no plan. */
+/** The plan of a run. A single file is read as its `results.json`. Fails with `CannotRun` without a valid plan. */
 export const repeatable = Effect.fn("StoredRun.repeatable")(function* (
   run: StoredRun
 ): Effect.fn.Return<Repeatable, CannotRun, FileSystem.FileSystem | Path.Path> {
@@ -111,13 +112,14 @@ export const repeatable = Effect.fn("StoredRun.repeatable")(function* (
         : `${file} is from a release that did not store flags: run the test again with glomers test ${challenge}`
     )
   }
+  yield* refuse(file, excessOfRun(plan.options))
   return { file, plan, report }
 })
 
 /** The report in a file. Fails with the reason why there is none. */
 const requireReport = Effect.fnUntraced(function* (file: string) {
   const missing = `${file}: there is no such file; expected the folder of one run, such as store/latest`
-  const text = yield* Effect.mapError(textIn(file), orMissing(missing))
+  const text = yield* Effect.catchTag(TextFile.read(file), "PlatformError", orMissing(missing))
   return yield* Effect.catchTag(parse(file, text), "SchemaError", ({ message }) =>
     Effect.fail(CannotRun.because({ message: `${file} is not a results.json of glomers: ${message}` }))
   )
@@ -149,17 +151,16 @@ export const history = Effect.fn("StoredRun.history")(function* (run: StoredRun)
 })
 
 /** The messages of a run, in the time of its history; undefined if they were not stored. */
-export const messages = Effect.fn("StoredRun.messages")(function* (
-  { folder, isSingleFile }: StoredRun,
-  history: History
-) {
+export const messages = Effect.fn("StoredRun.messages")(function* ({ folder, names }: StoredRun, history: History) {
   const path = yield* Path.Path
-  return isSingleFile
-    ? undefined
-    : yield* JournalFile.load(path.join(folder, "messages.jsonl")).pipe(
-        Effect.catch(() => MaelstromJournal.load(folder, history)),
-        Effect.orElseSucceed(() => undefined)
-      )
+  const own = names.filter((name) => /^messages\.jsonl(\.gz|\.zst)?$/.test(name)).toSorted()[0]
+  const journal = own === undefined ? [] : yield* JournalFile.load(path.join(folder, own))
+  if (journal.length > 0) {
+    return journal
+  }
+  return names.includes("net-journal")
+    ? yield* Effect.orElseSucceed(MaelstromJournal.load(folder, history), () => undefined)
+    : undefined
 })
 
 /** About how many bytes of memory the history and the messages of a run take. */
@@ -238,7 +239,7 @@ const settingsOfWhole = Effect.fnUntraced(function* ({
 
 /** Whether a file names one of our formats, or is not JSON. */
 const isOursOrInvalid = Effect.fnUntraced(function* (file: string) {
-  const json = Option.map(yield* Effect.option(textIn(file)), (text) => Result.try((): unknown => JSON.parse(text)))
+  const json = Option.map(yield* TextFile.readOptional(file), (text) => Result.try((): unknown => JSON.parse(text)))
   return Option.exists(json, (json) => Result.isFailure(json) || Option.isSome(StoredFormat.of(json.success)))
 })
 

@@ -5,7 +5,6 @@
  * in `failing.jsonl`.
  */
 import { Effect, FileSystem, Option, Order, Path, Schema, Stream } from "effect"
-import { textOf } from "../../src/services/storage/Files.ts"
 import type { StoredFormat } from "../../src/services/storage/StoredFormat.ts"
 import { refusalOfText, versioned } from "../data/versioned.ts"
 import { fromText } from "../data/ExactNumber.ts"
@@ -14,6 +13,7 @@ import { Build } from "../plan/Version.ts"
 import * as SeedSet from "../plan/SeedSet.ts"
 import * as Tally from "../search/Tally.ts"
 import { makeUnique } from "./RunFolder.ts"
+import * as TextFile from "./TextFile.ts"
 
 /**
  * - `id`: a unique name.
@@ -104,12 +104,12 @@ export const forgetUncounted = Effect.fn("SweepRecord.forgetUncounted")(function
 const decodeFailing = Schema.decodeOption(Schema.fromJsonString(Tally.Failing))
 
 export const load = Effect.fn("SweepRecord.load")(function* (folder: string) {
-  return Option.flatMap(yield* textOf(`${folder}/${fileName}`), Schema.decodeOption(Line))
+  return Option.flatMap(yield* TextFile.readOptional(`${folder}/${fileName}`), Schema.decodeOption(Line))
 })
 
 /** Says why {@link load} cannot read a folder's record, as the end of a sentence. Undefined without a record. */
 export const problem = Effect.fn("SweepRecord.problem")(function* (folder: string) {
-  const text = yield* textOf(`${folder}/${fileName}`)
+  const text = yield* TextFile.readOptional(`${folder}/${fileName}`)
   if (Option.isNone(text)) {
     return undefined
   }

@@ -176,7 +176,7 @@ const decoding = <P, A, E, Env>(
     const payload = decode(message.body)
     if (Exit.isFailure(payload)) {
       const [problem, excess] = [explain(Cause.squash(payload.cause)), Line.excessOf(message.body)]
-      const text = excess === undefined ? problem : `${problem}; the request is ${excess}`
+      const text = excess === undefined ? problem : `the request is ${excess}, so a field was not read: ${problem}`
       return Effect.fail(new MalformedRequest({ text }))
     }
     try {

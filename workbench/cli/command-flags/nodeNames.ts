@@ -1,8 +1,8 @@
 /** Reads the names of a test's nodes from the command line or from a file. */
-import { Effect, FileSystem, Option } from "effect"
+import { Effect, Option } from "effect"
 import { cannotRun, orMissing } from "../../plan/CannotRun.ts"
 import * as NodeFlags from "../../plan/test-flags/NodeFlags.ts"
-import { encodingOf } from "../../stored-runs/HistoryFile.ts"
+import * as TextFile from "../../stored-runs/TextFile.ts"
 
 /** See `NodeFlags.names`. Also fails with `CannotRun` if the file cannot be read. */
 export const nodeNames = Effect.fn("nodeNames")(function* (
@@ -12,15 +12,12 @@ export const nodeNames = Effect.fn("nodeNames")(function* (
 })
 
 const linesOf = Effect.fnUntraced(function* (file: string) {
-  const fileSystem = yield* FileSystem.FileSystem
-  const bytes = yield* fileSystem
-    .readFile(file)
-    .pipe(Effect.mapError(orMissing(`--nodes-file ${file}: there is no such file`)))
-  const text = yield* Effect.try({
-    try: () => new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes),
-    catch: () => cannotRun(`--nodes-file ${file} is in an unknown encoding: save it as UTF-8`)
-  })
-  const lines = text.split("\n").map((line) => line.trim())
-  const found = lines.filter((line) => line !== "")
+  const missing = orMissing(`--nodes-file ${file}: there is no such file`)
+  const text = yield* Effect.catchTag(TextFile.read(file), "PlatformError", missing)
+  if (text.includes("\uFFFD")) {
+    return yield* cannotRun(`--nodes-file ${file} is in an unknown encoding: save it as UTF-8`)
+  }
+  // Matches each line that is not blank, without the spaces around it.
+  const found = text.match(/\S(?:.*\S)?/g) ?? []
   return found.length > 0 ? found : yield* cannotRun(`--nodes-file ${file} names no node`)
 })

@@ -1,6 +1,5 @@
 /** Makes the report page of a stored run from its files. */
 import { Effect, FileSystem, Option } from "effect"
-import { textOf } from "../../../src/services/storage/Files.ts"
 import * as PageData from "../../pages/data/PageData.ts"
 import * as ReportPage from "../../pages/data/ReportPage.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
@@ -12,6 +11,7 @@ import * as TurningPoint from "../../search/TurningPoint.ts"
 import * as JepsenLog from "../../stored-runs/JepsenLog.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import { judgeStored } from "./judgeStored.ts"
+import * as TextFile from "../../stored-runs/TextFile.ts"
 
 /**
  * The page of a run; none if this program was built without pages. A run of Maelstrom is judged for it. `name` is the
@@ -23,7 +23,10 @@ export const make = Effect.fn("RunPage.make")(function* (run: StoredRun.StoredRu
   if (own?.options !== undefined) {
     const history = yield* StoredRun.history(run)
     const record = { history, journal: (yield* StoredRun.messages(run, history)) ?? [], originNanos: 0 }
-    const point = Option.flatMap(yield* textOf(`${folder}/${TurningPoint.fileName}`), TurningPoint.decode)
+    const point = Option.flatMap(
+      yield* TextFile.readOptional(`${folder}/${TurningPoint.fileName}`),
+      TurningPoint.decode
+    )
     const report = withFacts(own, { ...record, logs: {} })
     const summary = ReportPage.summary(report, {
       ...ReportPage.example(report, record),

@@ -4,7 +4,7 @@ import { Cause, Config, Console, Deferred, Effect, Exit, Logger, Predicate, Refe
 import * as Tracing from "../../../src/services/Tracing.ts"
 import { printable } from "../../data/DisplayText.ts"
 import { isNode } from "../../plan/test-flags/Arguments.ts"
-import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../plan/CannotRun.ts"
+import { CannotRun, cannotRun, exitCode, Invalid, OutputClosed } from "../../plan/CannotRun.ts"
 
 /**
  * Runs a command until it ends or is stopped by SIGINT, SIGTERM, SIGHUP or SIGQUIT. Logs and the reason of a failure go
@@ -13,6 +13,12 @@ import { CannotRun, cannotRun, exitCode, OutputClosed } from "../../plan/CannotR
 export const runMain = <E>(command: Effect.Effect<unknown, E>): void => {
   // A closed stderr does not end the command.
   process.stderr.on("error", () => {})
+  // Node ends with code 1 after an exception that no listener handles, but here that code is a verdict.
+  process.on("uncaughtExceptionMonitor", () => {
+    if (process.listenerCount("uncaughtException") === 0 && !isNode(process.argv.slice(2))) {
+      process.once("exit", () => (process.exitCode = exitCode))
+    }
+  })
   for (const signal of ["SIGHUP", "SIGQUIT"]) {
     process.once(signal, () => process.emit("SIGTERM"))
   }
@@ -125,5 +131,7 @@ const failureCode = (cause: Cause.Cause<unknown>): number => {
   }
   const error = Cause.squash(cause)
   const code = Runtime.getErrorExitCode(error)
-  return Predicate.isTagged(error, "ShowHelp") && code !== 0 ? exitCode : code
+  // Effect gives 1 for any error, but here that code is a verdict. A node has no verdict, and crashes with 1.
+  const isCrashOfNode = isNode(process.argv.slice(2)) && !Predicate.isTagged(error, "ShowHelp")
+  return code !== 1 || error instanceof Invalid || isCrashOfNode ? code : exitCode
 }

@@ -6,6 +6,7 @@ import { isClient } from "../../record/isClient.ts"
 import * as Services from "../../world/stores/Services.ts"
 import { nodeIds } from "../../run/TestOptions.ts"
 import { type CannotRun, cannotRun } from "../CannotRun.ts"
+import * as Flags from "./Flags.ts"
 
 export const nodeFlags = {
   node: Flag.String("node").pipe(
@@ -32,7 +33,7 @@ export interface NodeFlags extends Pick<Command.Command.Config.Infer<typeof node
 /**
  * Returns the given names: those `listed` in a file, then those of `--nodes` (or default names, if `--node-count` is
  * given), then each `--node`. Returns none if only `--node-count` is given. Fails with `CannotRun` if a name is
- * invalid.
+ * invalid, or if there are too many.
  */
 export const names = (
   { node, nodeCount, nodes }: NodeFlags,
@@ -44,12 +45,17 @@ export const names = (
   const usual = Option.match(nodeCount, { onNone: () => Option.getOrElse(nodes, () => []), onSome: nodeIds })
   const all = [...listed, ...usual, ...node]
   const problem =
+    excessOfNames(all) ??
     all.map(problemOf).find((text) => text !== undefined) ??
     all.filter((name, index) => all.indexOf(name) !== index).map((name) => `two nodes are named ${name}`)[0]
   return problem === undefined
     ? Effect.succeedSome(all.map((name) => NodeId.make(name)))
     : Effect.fail(cannotRun(problem))
 }
+
+/** Returns the reason if there are more names than `--node-count` allows. */
+export const excessOfNames = ({ length }: ReadonlyArray<string>): string | undefined =>
+  length > Flags.nodeCount.max ? `${length} nodes are named, expected at most ${Flags.nodeCount.max}` : undefined
 
 /** Why a name is invalid for a node; undefined if it is valid. */
 const problemOf = (name: string): string | undefined => {

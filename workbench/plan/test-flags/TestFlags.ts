@@ -28,6 +28,7 @@ import * as Services from "../../world/stores/Services.ts"
 import * as FiberOrder from "../../world/time/FiberOrder.ts"
 import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
 import { type Bound, checked, count, describeBound, isWithin, nodeCount, toggle } from "./Flags.ts"
+import { excessOfNames } from "./NodeFlags.ts"
 
 /** The name of a flag from its key: `time-limit` for `timeLimit`. */
 export const nameOf = (key: string): string => key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
@@ -43,9 +44,11 @@ interface Row<A> {
   /** Converts an option back into the text of the flag; undefined if the flag must be omitted. */
   readonly print?: (option: any, options: TestOptions) => string | undefined
   readonly bound?: Bound
+  /** The values that a numeric flag accepts. */
+  readonly accepts?: { readonly expected: string; readonly isRight: (value: number) => boolean }
 }
 
-type Conversion<A> = Omit<Row<A>, "bound" | "flag">
+type Conversion<A> = Omit<Row<A>, "accepts" | "bound" | "flag">
 
 const row = <A>(make: (name: string) => Flag.Flag<A>, description: string, conversion: Conversion<A> = {}): Row<A> => ({
   ...conversion,
@@ -57,7 +60,10 @@ const number = (
   isRight: (value: number) => boolean,
   description: string,
   conversion?: Conversion<number>
-): Row<number> => row((name) => checked(Flag.Finite(name), expected, isRight), description, conversion)
+): Row<number> => ({
+  ...row((name) => checked(Flag.Finite(name), expected, isRight), description, conversion),
+  accepts: { expected, isRight }
+})
 
 const within = (bound: Bound, description: string, conversion?: Conversion<number>): Row<number> => ({
   ...number(describeBound(bound), (value) => isWithin(bound, value), description, conversion),
@@ -362,6 +368,27 @@ export const flagsOfOptions = (options: TestOptions): { readonly [name: string]:
   ]),
   search: options.changePoints === undefined ? undefined : "pct"
 })
+
+/** Returns the reason if stored options have more nodes or clients than the flags allow. */
+export const excessOfCluster = (options: TestOptions): string | undefined =>
+  excessOf("--node-count", nodeCount, options.nodeCount) ??
+  excessOf("--concurrency", clients, options.concurrency) ??
+  excessOfNames(options.nodeNames ?? [])
+
+/** Returns the reason if any number in stored options is beyond the bounds of its flag. */
+export const excessOfRun = (options: TestOptions): string | undefined => {
+  const texts = flagsOfOptions(options)
+  const [ofFlag] = Object.entries(rows).flatMap(([key, { accepts }]) => {
+    const text = texts[nameOf(key)]
+    return accepts === undefined || text === undefined || accepts.isRight(Number(text))
+      ? []
+      : [`--${nameOf(key)} is ${text}, expected ${accepts.expected}`]
+  })
+  return excessOfCluster(options) ?? ofFlag ?? excessOf("changePoints", range(0, 1_000_000), options.changePoints ?? 0)
+}
+
+const excessOf = (name: string, bound: Bound, value: number): string | undefined =>
+  isWithin(bound, value) ? undefined : `${name} is ${value}, expected ${describeBound(bound)}`
 
 /** A scenario of a running cluster: without its nodes, and without flags that only apply to simulated networks. */
 export const forCluster = ({ challenge, flags }: Scenario): Scenario => ({

@@ -343,7 +343,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     Effect.gen(function* () {
       const file = yield* written("history.jsonl", `${first}\n${line}\n`)
       const error = yield* Effect.flip(HistoryFile.load(file))
-      assert.strictEqual(error._tag, "HistoryError")
+      assert.strictEqual(error._tag, "EntryFileError")
       assert.strictEqual(error.file, file)
       assert.strictEqual(error.line, 2)
       assert.include(error.problem, problem)
@@ -358,7 +358,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     Effect.gen(function* () {
       const file = yield* content === undefined ? temporaryFile(name) : written(name, content)
       const error = yield* Effect.flip(HistoryFile.load(file))
-      assert.strictEqual(error._tag, "HistoryError")
+      assert.strictEqual(error._tag, "EntryFileError")
       assert.strictEqual(error.file, file)
       assert.isUndefined(error.line)
     })

@@ -1,6 +1,7 @@
 import { NodeFileSystem } from "@effect/platform-node"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
+import { TestConsole } from "effect/testing"
 import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as LineFile from "../../stored-runs/LineFile.ts"
@@ -24,7 +25,41 @@ describe("a line of messages.jsonl", () => {
   })
 })
 
+const lines = upTo(3).map((id) =>
+  lineOf(0)({ timeNanos: id, event: "send", message: new SentMessage(id, src, dest, text), size: 0 })
+)
+
+/** The ids of the messages that are read from a file with this content, and the notes on stderr. */
+const loadFrom = Effect.fnUntraced(
+  function* (content: string | Buffer) {
+    const fileSystem = yield* FileSystem.FileSystem
+    const file = `${yield* fileSystem.makeTempDirectoryScoped()}/messages.jsonl`
+    yield* fileSystem.writeFile(file, Buffer.from(content))
+    const ids = (yield* JournalFile.load(file)).map(({ message }) => message.id)
+    return { ids, notes: (yield* TestConsole.errorLines).join("\n") }
+  },
+  Effect.provide(TestConsole.layer, { local: true })
+)
+
 layer(NodeFileSystem.layer)("JournalFile.load", (it) => {
+  it.effect.each([
+    { form: "blank lines", content: lines.join("\n \n") },
+    { form: "CR", content: lines.join("\r") },
+    { form: "UTF-16", content: Buffer.from(`\uFEFF${lines.join("\r\n")}`, "utf16le") },
+    { form: "indented entries", content: lines.map((line) => JSON.stringify(parse(line), null, 2)).join("\n") },
+    { form: "one list", content: `[${lines.join(",\n")}]` },
+    { form: "points in whole numbers", content: lines.join("\n").replaceAll(/"(time|id)":\d+/g, "$&.0") }
+  ])("reads all messages of a file with $form", ({ content }) =>
+    Effect.map(loadFrom(content), (found) => assert.deepStrictEqual(found, { ids: [0, 1, 2], notes: "" }))
+  )
+
+  it.effect.each([`{"time":1}\n${lines[2]}`, `{"time":1,"ev`])("names the line at which it stops, case %#", (rest) =>
+    Effect.map(loadFrom(`${lines[0]}\n${rest}`), ({ ids, notes }) => {
+      assert.deepStrictEqual(ids, [0])
+      assert.match(notes, /^[^\n]*messages.jsonl:2: [^\n]*after 1 entry/)
+    })
+  )
+
   it.effect("reads back replies with repeated lists, and replies that only resemble them", () =>
     Effect.gen(function* () {
       const [node, client] = [NodeId.make("n1"), NodeId.make("c2")]

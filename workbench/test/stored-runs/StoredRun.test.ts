@@ -8,6 +8,7 @@ import { fromArguments } from "../../plan/Scenario.ts"
 import { planOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
+import * as TextFile from "../../stored-runs/TextFile.ts"
 import { temporaryDirectory } from "../cli/Printed.ts"
 
 const released = `${import.meta.dirname}/../fixtures/released/runs/e12a08c5/broadcast`
@@ -47,6 +48,42 @@ layer(NodeServices.layer, { excludeTestServices: true })("a stored run", (it) =>
       const { report } = yield* repeatable(released)
       const { format, ...after } = JSON.parse(TestReport.encode(report))
       assert.deepStrictEqual([format.version, after], [3, before])
+    })
+  )
+
+  it.effect.each([
+    [{ nodeCount: 50_000_000 }, "--node-count is 50000000, expected a whole number from 1 to 10000"],
+    [{ concurrency: 0 }, "--concurrency is 0"],
+    [{ nodeNames: Array.from({ length: 10_001 }, (_, index) => `n${index}`) }, "10001 nodes are named"],
+    [{ timeLimitMillis: 1e12 }, "--time-limit is 1000000000"],
+    [{ nemesisIntervalMillis: 0 }, "--nemesis-interval is 0"],
+    [{ faults: { loss: 2, duplicate: 0, reorder: 0 } }, "--loss is 2"],
+    [{ changePoints: 1e9 }, "changePoints is 1000000000"]
+  ] as const)("is not repeated with an option beyond the bounds of its flag, case %#", ([options, problem]) =>
+    Effect.gen(function* () {
+      const json = yield* jsonIn(released)
+      const folder = yield* folderWith(
+        Buffer.from(JSON.stringify({ ...json, options: { ...json.options, ...options } }))
+      )
+      assert.include((yield* Effect.flip(repeatable(folder))).text, problem)
+    })
+  )
+
+  it.effect("is refused if its report is too large to be read", () =>
+    Effect.gen(function* () {
+      const folder = yield* folderWith(Buffer.from("{ "))
+      yield* (yield* FileSystem.FileSystem).truncate(`${folder}/results.json`, 600 * 2 ** 20)
+      assert.match((yield* Effect.flip(StoredRun.open(folder))).text, /results.json is larger than \d+ MiB/)
+      const dense = yield* folderWith(Buffer.alloc(TextFile.limitFor(32).bytes / 8, "{},"))
+      assert.match((yield* Effect.flip(StoredRun.open(dense))).text, /results.json has more than \d+ values/)
+    })
+  )
+
+  it.effect("opens if a tool has written its whole numbers with a point", () =>
+    Effect.gen(function* () {
+      const text = JSON.stringify(yield* jsonIn(released)).replaceAll(/("(?:version|nodeCount|count)":\d+),/g, "$1.0,")
+      const { report } = yield* repeatable(yield* folderWith(Buffer.from(text)))
+      assert.deepStrictEqual(report, (yield* repeatable(released)).report)
     })
   )
 

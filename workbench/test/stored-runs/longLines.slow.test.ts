@@ -13,7 +13,7 @@ layer(NodeServices.layer)("a history file", (it) => {
       const piece = Zlib.gzipSync(Buffer.alloc(2 ** 26, "x"))
       yield* fileSystem.writeFile(file, Buffer.concat(Array.from({ length: 9 }, () => piece)))
       const error = yield* Effect.flip(load(file))
-      assert.match(error.message, /history\.jsonl\.gz: [^\n]*string[^\n]*$/)
+      assert.match(error.message, /history\.jsonl\.gz:1: this line is longer than \d+ MiB[^\n]*$/)
     })
   )
 })

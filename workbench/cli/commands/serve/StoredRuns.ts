@@ -17,6 +17,7 @@ import * as TestReport from "../../../plan/TestReport.ts"
 import * as Figures from "../../../run/Figures.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
 import * as StoredRun from "../../../stored-runs/StoredRun.ts"
+import * as TextFile from "../../../stored-runs/TextFile.ts"
 import * as MaelstromResults from "../../../stored-runs/MaelstromResults.ts"
 import { queriedPath, Refusal, Store } from "./Store.ts"
 import { pathInStore } from "../../output/Output.ts"
@@ -94,7 +95,7 @@ const read = Effect.fnUntraced(function* (
     figures: []
   }
   const own = Option.flatMap(
-    yield* Effect.option(StoredRun.textIn(`${folder}/results.json`)),
+    yield* Effect.option(TextFile.read(`${folder}/results.json`)),
     Schema.decodeOption(Summary)
   )
   if (Option.isSome(own)) {

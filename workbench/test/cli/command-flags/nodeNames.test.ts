@@ -60,6 +60,16 @@ layer(NodeServices.layer)("the names of nodes", (it) => {
     })
   )
 
+  it.effect("are as limited in number as --node-count, whatever ends their lines", () =>
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const file = yield* fileSystem.makeTempFileScoped()
+      yield* fileSystem.writeFileString(file, Array.from({ length: 10_000 }, (_, index) => `n${index}\r`).join(""))
+      assert.lengthOf(Option.getOrThrow(yield* names(`--nodes-file ${file}`)), 10_000)
+      assert.include((yield* Effect.flip(names(`--nodes-file ${file} --node x`))).message, "expected at most 10000")
+    })
+  )
+
   it.effect.each([
     ["--node c1", "c1 cannot be the name of a node: names that begin with c are those of clients"],
     ["--nodes a,lin-kv", "lin-kv cannot be the name of a node: it is that of a service"],

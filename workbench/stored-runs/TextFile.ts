@@ -1,0 +1,58 @@
+/** Reads whole text files that a user may have edited or replaced: in UTF-8 or UTF-16, and of a bounded size. */
+import { Console, Effect, FileSystem, Option, type PlatformError, Stream } from "effect"
+import { constants } from "node:buffer"
+import { getHeapStatistics } from "node:v8"
+import { type CannotRun, cannotRun } from "../plan/CannotRun.ts"
+
+/** The text of a file. Invalid bytes become U+FFFD. Fails with `CannotRun` if the file is too large. */
+export const read = Effect.fn("TextFile.read")(function* (
+  file: string
+): Effect.fn.Return<string, CannotRun | PlatformError.PlatformError, FileSystem.FileSystem> {
+  const fileSystem = yield* FileSystem.FileSystem
+  // Parsed and decoded JSON takes many times the memory of its text.
+  const limit = limitFor(32)
+  const tooLarge = cannotRun(`${file} is larger than ${limit.description}`)
+  if (Number((yield* fileSystem.stat(file)).size) > limit.bytes) {
+    return yield* tooLarge
+  }
+  // A pipe has no size.
+  const bytes = Buffer.concat(yield* Stream.runCollect(fileSystem.stream(file, { bytesToRead: limit.bytes + 1 })))
+  if (bytes.length > limit.bytes) {
+    return yield* tooLarge
+  }
+  // Tiny values such as `{}` take far more memory than their text suggests.
+  const maxValues = limit.bytes / 16
+  if (bytes.length > maxValues && bytes.reduce((sum, byte) => sum + Number(beforeValue.has(byte)), 0) > maxValues) {
+    return yield* cannotRun(`${file} has more than ${maxValues} values, ${limitOfHeap}`)
+  }
+  return new TextDecoder(encodingOf(bytes)).decode(bytes)
+})
+
+const beforeValue: ReadonlySet<number> = new Set(Buffer.from("[{,"))
+
+const limitOfHeap = "the limit for this heap (NODE_OPTIONS=--max-old-space-size=<MiB> raises it)"
+
+/** Like {@link read}, for a file that a command can do without. A file that is too large gets a note on stderr. */
+export const readOptional = (file: string): Effect.Effect<Option.Option<string>, never, FileSystem.FileSystem> =>
+  read(file).pipe(
+    Effect.tapErrorTag("CannotRun", ({ text }) => Console.error(`${text}; it is ignored`)),
+    Effect.option
+  )
+
+/** The maximum size of a text whose reader needs `factor` times as much heap. It also fits into a string. */
+export const limitFor = (factor: number): { readonly bytes: number; readonly description: string } => {
+  const ofHeap = Math.floor(getHeapStatistics().heap_size_limit / factor / 2 ** 20)
+  const ofString = Math.floor(constants.MAX_STRING_LENGTH / 2 ** 20)
+  return {
+    bytes: Math.min(ofHeap, ofString) * 2 ** 20,
+    description: ofHeap < ofString ? `${ofHeap} MiB, ${limitOfHeap}` : `${ofString} MiB`
+  }
+}
+
+/** The encoding of a text that begins with a byte-order mark or an ASCII character. */
+export const encodingOf = ([first, second]: Uint8Array): string => {
+  if ((first === 0xff && second === 0xfe) || second === 0) {
+    return "utf-16le"
+  }
+  return (first === 0xfe && second === 0xff) || first === 0 ? "utf-16be" : "utf-8"
+}
