@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { challenge3b } from "../../../src/challenges/3-broadcast/challenge.ts"
 import { layer } from "../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { frame } from "../../../src/services/storage/LogFormat.ts"
@@ -80,6 +81,18 @@ describe("replicated broadcast", () => {
       yield* pass("10 seconds")
       yield* cluster.ask("n1", '{"type":"broadcast","message":1e16}')
       assert.deepStrictEqual(yield* read(cluster, "n1"), [1, 1e16, 2])
+    })
+  )
+})
+
+describe("a broadcast that follows Maelstrom's topology", () => {
+  it.effect.each(["replicated", "flood"])("sends to all peers until a topology arrives: %s", (name) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(challenge3b.strategies[name]!.layer, { nodes: 3, latency: "10 millis" })
+      yield* pass("5 seconds")
+      yield* cluster.call("n0", Broadcast.broadcast, { message: 1 })
+      yield* pass("10 millis")
+      assert.deepStrictEqual([yield* read(cluster, "n1"), yield* read(cluster, "n2")], [[1], [1]])
     })
   )
 })
