@@ -1,9 +1,9 @@
 /** A bucket of JetStream: a key-value store on the server, whose revisions allow compare-and-set. */
 import type { StreamAPI } from "@nats-io/jetstream"
-import { Context, Duration, Effect, Option, Schedule, Schema, Stream } from "effect"
+import { Context, Duration, Effect, Option, Predicate, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused } from "./Nats.ts"
+import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused, tooLong } from "./Nats.ts"
 
 /** Definite: the key is not at the expected revision, or exists though it was to be created. */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
@@ -16,33 +16,20 @@ export interface BucketOptions {
   readonly timeToLive?: Duration.Duration
   /** Lets any replica answer reads, so they may be stale. Otherwise the leader answers reads. */
   readonly readsAnywhere?: boolean
-  /** Records the newest entry that this process has read or written, for {@link fallenBack}. */
-  readonly seen?: Seen | undefined
+  readonly observer?: Observer | undefined
 }
 
-/** The entry with the highest revision that a process has read or written, by bucket. */
-export type Seen = Map<string, { readonly key: string; readonly revision: number; readonly text: string }>
+/** Is called when an operation begins. The returned function gets its entry, and may withhold the result. */
+export type Observer = (bucket: string, operation: "read" | "write") => (entry: Entry) => Effect.Effect<void, NoAnswer>
 
-/**
- * The buckets that have lost an entry in `seen`: the server has returned with an older state, from a backup or after a
- * power failure. Other processes may have used the lost revisions again since then, so this compares the contents.
- */
-export const fallenBack = (seen: Seen): Effect.Effect<ReadonlyArray<string>, NatsError, Nats> =>
-  Effect.filter([...seen.keys()], (name) => Effect.catchTag(isLost(name, seen), "Refused", () => Effect.succeed(true)))
+/** One revision of a key. */
+export interface Entry {
+  readonly key: string
+  readonly revision: number
+  readonly text: string
+}
 
-const isLost = Effect.fnUntraced(function* (name: string, seen: Seen) {
-  const { key, revision, text } = seen.get(name)!
-  const subject = `$KV.${name}.${key}`
-  const stored = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { seq: revision }))
-  if (stored !== null) {
-    return stored.subject !== subject || stored.string() !== text
-  }
-  // A bucket keeps only the last revision of a key, so the entry may have been overwritten.
-  const last = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { last_by_subj: subject }))
-  return last === null || last.seq < revision
-})
-
-/** The number of servers of a NATS cluster that store a new bucket: 1, 3 or 5. */
+/** The number of servers that store a bucket: 1, 3 or 5. Opening a bucket that has fewer replicas adds the others. */
 export const Replicas = Context.Reference<number>("glomers/nats/Bucket/Replicas", { defaultValue: () => 1 })
 
 /**
@@ -53,9 +40,9 @@ export const Replicas = Context.Reference<number>("glomers/nats/Bucket/Replicas"
 export const open = Effect.fn("Bucket.open")(function* <A>(
   name: string,
   schema: Schema.Codec<A, Schema.Json>,
-  { readsAnywhere = false, seen, timeToLive }: BucketOptions = {}
+  { observer = () => () => Effect.void, readsAnywhere = false, timeToLive }: BucketOptions = {}
 ) {
-  const { request } = yield* Nats
+  const { hasOtherServers, request } = yield* Nats
   const buckets = yield* client
   const replicas = yield* Replicas
   const kv = yield* untilAnswered(
@@ -67,6 +54,7 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
       })
     )
   )
+  yield* replicas > 1 ? replicate(name, replicas) : Effect.void
   yield* untilAnswered(request(() => kv.get("any")))
   const encodeValue = Schema.encodeSync(schema)
   const decodeValue = Schema.decodeUnknownEffect(schema)
@@ -78,34 +66,48 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
       )
     )
 
-  const note = (key: string, revision: number, text: string): number => {
-    if (revision > (seen?.get(name)?.revision ?? 0)) {
-      seen?.set(name, { key, revision, text })
-    }
-    return revision
-  }
-  const set = (key: string, value: A, send: (text: string) => Promise<number>) =>
-    request(() => {
+  const set = Effect.fnUntraced(function* (key: string, value: A, options?: { readonly previousSeq: number }) {
+    const observe = observer(name, "write")
+    const entry = yield* request(() => {
       const text = JSON.stringify(encodeValue(value))
-      return send(text).then((revision) => note(key, revision, text))
+      return kv.put(key, text, options).then(
+        (revision) => ({ key, revision, text }),
+        (error: unknown) => Promise.reject(hasOtherServers() ? ofReplicatedWrite(error) : error)
+      )
     })
+    return yield* Effect.as(observe(entry), entry.revision)
+  })
+  const setAt = (key: string, value: A, previousSeq: number) => conflicts(set(key, value, { previousSeq }))
+
+  /** The client's own `create` also reads after a timeout, and then reports the read's error, which may be definite. */
+  const create = (key: string, value: A) =>
+    Effect.catchTag(
+      setAt(key, value, 0),
+      "Conflict",
+      Effect.fnUntraced(function* (conflict) {
+        // A removed key is at the revision of its removal.
+        const last = yield* conflicts(request(() => kv.get(key)))
+        return yield* last === null || last.operation === "PUT" ? conflict : setAt(key, value, last.revision)
+      })
+    )
 
   return {
     /** The value of a key, if it has one, with its revision. */
     read: Effect.fnUntraced(function* (key: string) {
+      const observe = observer(name, "read")
       const entry = yield* request(() => kv.get(key))
       if (entry === null || entry.operation !== "PUT") {
         return Option.none<{ readonly key: string; readonly value: A; readonly revision: number }>()
       }
       const text = entry.string()
-      return Option.some({ key, revision: note(key, entry.revision, text), value: yield* decode(key, text) })
+      yield* observe({ key, revision: entry.revision, text })
+      return Option.some({ key, revision: entry.revision, value: yield* decode(key, text) })
     }),
     /** Sets the value of a key, and returns its revision. */
-    write: (key: string, value: A) => set(key, value, (text) => kv.put(key, text)),
+    write: (key: string, value: A) => set(key, value),
     /** Sets the value of a key that is at `revision`. 0 stands for a key that does not exist. */
     update: (key: string, value: A, revision: number) =>
-      // A removed key is at the revision of its removal, which `create` looks up.
-      conflicts(set(key, value, (text) => (revision === 0 ? kv.create(key, text) : kv.update(key, text, revision)))),
+      revision === 0 ? create(key, value) : setAt(key, value, revision),
     /** Removes a key that is at `revision`. */
     remove: (key: string, revision: number) => conflicts(request(() => kv.delete(key, { previousSeq: revision }))),
     keys: Effect.flatMap(
@@ -117,11 +119,36 @@ export const open = Effect.fn("Bucket.open")(function* <A>(
   }
 })
 
-/** The names of all buckets. */
+/**
+ * Writes a key that has no other use. Only a leader with a majority can do that, and it has then applied all earlier
+ * writes. JetStream checks neither before it answers a read.
+ */
+export const fence = Effect.fnUntraced(function* (name: string) {
+  const api = yield* jetStream
+  yield* (yield* Nats).request(() => api.publish(`$KV.${name}.=fence`, "null"))
+})
+
+/** Whether a bucket has an entry, or has overwritten it. A lost revision may be reused, so contents are compared. */
+export const hasStored = Effect.fnUntraced(function* (name: string, { key, revision, text }: Entry) {
+  const subject = `$KV.${name}.${key}`
+  const stored = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { seq: revision }))
+  if (stored !== null) {
+    return stored.subject === subject && stored.string() === text
+  }
+  // A bucket keeps only the last revision of a key.
+  const last = yield* requestStream(name, (streams, stream) => streams.getMessage(stream, { last_by_subj: subject }))
+  return last !== null && last.seq >= revision
+})
+
+/** Whether a request failed because its bucket does not exist. */
+export const isMissing = (error: NatsError): boolean => error._tag === "Refused" && error.code === 10059
+
+/** The names of all buckets. The client's own list would leave out those whose servers are down. */
 export const names = Effect.gen(function* () {
-  const buckets = yield* client
-  const found = yield* Stream.runCollect(Stream.fromAsyncIterable(buckets.list(), fromClient))
-  return found.map(({ bucket }) => bucket)
+  const api = yield* jetStream
+  const { streams } = yield* (yield* Nats).request(() => api.jetstreamManager(false))
+  const found = yield* Stream.runCollect(Stream.fromAsyncIterable(streams.names(), fromClient))
+  return found.flatMap((stream) => (stream.startsWith("KV_") ? [stream.slice("KV_".length)] : []))
 })
 
 /** When an existing bucket was created, as text. */
@@ -132,15 +159,27 @@ export const createdAt = (name: string): Effect.Effect<string, NatsError, Nats> 
 export const destroy = (name: string): Effect.Effect<void, NatsError, Nats> =>
   Effect.asVoid(requestStream(name, (streams, stream) => streams.delete(stream)))
 
+/** Adds replicas to a bucket that was created before their number was known, as by `glomers services`. */
+const replicate = Effect.fnUntraced(function* (name: string, replicas: number) {
+  const { config } = yield* untilAnswered(requestStream(name, (streams, stream) => streams.info(stream)))
+  if (config.num_replicas < replicas) {
+    yield* Effect.logInfo(`Copying ${name} to ${replicas} servers`)
+    yield* requestStream(name, (streams, stream) => streams.update(stream, { num_replicas: replicas }))
+  }
+})
+
 /**
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
  * Until then they report that there is no responder, or do not respond at all.
  */
-const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError>) {
+const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError, Nats>) {
   const { isConnected } = yield* Nats
   const longest = Duration.toMillis(yield* Policy.RpcTimeout)
   const attempt = Schedule.CurrentMetadata.use(({ attempt }) =>
-    Effect.timeoutOrElse(ask, { duration: patience(attempt), orElse: () => new NoAnswer({ text: "timeout" }) })
+    Effect.timeoutOrElse(ask, {
+      duration: patience(attempt),
+      orElse: () => new NoAnswer({ text: "NATS gave no answer in time" })
+    })
   )
   const retries = Schedule.exponential("50 millis").pipe(
     Schedule.setInputType<NatsError>(),
@@ -169,6 +208,18 @@ const requestStream = Effect.fnUntraced(function* <A>(name: string, ask: (api: S
  * answer 10164 while another write to a replicated key is in flight.
  */
 const outdated: ReadonlySet<number> = new Set([10071, 10164])
+
+/**
+ * Makes JetStream's error for a write indefinite, unless every replica refuses that write. A leader whose storage is
+ * full, for instance, may report so after the other replicas have stored the value.
+ */
+const ofReplicatedWrite = (error: unknown): unknown =>
+  Predicate.hasProperty(error, "code") &&
+  Predicate.isNumber(error.code) &&
+  !outdated.has(error.code) &&
+  error.code !== tooLong
+    ? new Error(fromClient(error).text)
+    : error
 
 const conflicts = <A>(update: Effect.Effect<A, NatsError>): Effect.Effect<A, NatsError | Conflict> =>
   Effect.mapError(update, (error) =>

@@ -7,10 +7,12 @@
  *
  * 1. It writes its id to the key of the node in two buckets: `leases`, from which the server removes keys that are not
  *    renewed, and `record`, which keeps the id of the last owner.
- * 2. It waits for its predecessor, which reacts to a request on the lease's subject by renewing its own lease. The
+ * 2. It waits for its predecessor, which answers a request on the lease's subject and renews its own lease. The
  *    renewal fails, and the predecessor exits. The server reports when no process subscribes to that subject. A
  *    predecessor that is paused or cut off cannot end, but stops acting as the node before its lease expires.
  * 3. It subscribes to the subject of the lease, and then renews its own lease for the first time.
+ *
+ * A lease also expires while JetStream elects a leader. So a name is only free if its holder does not answer either.
  *
  * Messages that a process sent before it lost its lease may still arrive later, as after a crash.
  */
@@ -18,7 +20,8 @@ import { Clock, Context, Duration, Effect, Fiber, Option, Queue, Schedule, Schem
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Bucket from "./Bucket.ts"
 import { bucket, type ClusterName, nodesUp, subject } from "./NatsCluster.ts"
-import { Nats } from "./Nats.ts"
+import { Nats, retryWhileAway } from "./Nats.ts"
+import * as Rollbacks from "./Rollbacks.ts"
 
 /** How long a process keeps a node's name without renewing its lease. It renews it three times as often. */
 export const LeaseTime = Context.Reference<Duration.Duration>("glomers/nats/Lease/LeaseTime", {
@@ -38,7 +41,7 @@ export interface Lease extends Effect.Success<ReturnType<typeof take>> {}
  * current holder. Completes when no other process acts as the node.
  *
  * A server that was away may have returned with an older state. So the lease is only renewed after a reconnection if
- * the stores still have the entries in `seen`. A node that continued would build on values that no other node can read.
+ * the stores still have the entries that `observer` has seen.
  */
 export const take = Effect.fn("Lease.take")(function* (
   cluster: ClusterName,
@@ -52,15 +55,33 @@ export const take = Effect.fn("Lease.take")(function* (
   const owners = yield* Bucket.open(bucket(cluster, "record"), Schema.String)
   // Not from the seeded `Random`: the id must differ between processes.
   const owner = globalThis.crypto.randomUUID()
-  const seen: Bucket.Seen = new Map()
+  const rollbacks = yield* Rollbacks.make
 
   const logOnce = yield* Effect.cached(
     Effect.logInfo(`All nodes of ${cluster} are up: waiting to take the place of one that ends`)
   )
-  const free = Effect.firstSuccessOf(names.map((node) => Effect.as(leases.update(node, owner, 0), node))).pipe(
-    Effect.tapErrorTag("Conflict", () => logOnce),
-    Effect.retry(Schedule.spaced(leaseMillis / 3))
-  )
+  /** Takes a name whose holder stays silent. After an outage, a holder may need a moment longer to reconnect. */
+  const claim = Effect.fnUntraced(function* (node: NodeId, hasWaited: boolean) {
+    const answers = isAnswering(cluster, node)
+    if (Option.isSome(yield* leases.read(node)) || (yield* answers)) {
+      return false
+    }
+    if (hasWaited && (yield* Effect.delay(answers, leaseMillis / 3))) {
+      return false
+    }
+    return yield* Effect.catchTag(Effect.as(leases.update(node, owner, 0), true), "Conflict", () =>
+      Effect.succeed(false)
+    )
+  })
+  const free = Effect.gen(function* () {
+    for (let hasWaited = false; ; hasWaited = true) {
+      const found = yield* retryWhileAway(Effect.findFirst(names, (node) => claim(node, hasWaited)))
+      if (Option.isSome(found)) {
+        return found.value
+      }
+      yield* Effect.andThen(logOnce, Effect.sleep(leaseMillis / 6))
+    }
+  })
   const node = yield* wanted === undefined ? free : Effect.as(leases.write(wanted, owner), wanted)
   const release = Effect.gen(function* () {
     const current = yield* leases.read(node)
@@ -73,6 +94,14 @@ export const take = Effect.fn("Lease.take")(function* (
   /** Whether the previous process has ended. If it is paused or cut off, it may still have its folder and its port. */
   const isPredecessorGone = yield* predecessorEnded(subject(cluster, "lease", node), leaseMillis)
   const questions = yield* subscribe(subject(cluster, "lease", node))
+  const wasAsked = yield* Queue.dropping<void>(1)
+  // A fiber of its own answers, because a renewal may be waiting for JetStream.
+  yield* Queue.take(questions).pipe(
+    Effect.flatMap((question) => Effect.ignore(Effect.try(() => question.respond()))),
+    Effect.andThen(Queue.offer(wasAsked, undefined)),
+    Effect.forever,
+    Effect.forkScoped
+  )
 
   // A paused process cannot notice that time passes, and the monotonic clock stops while the machine sleeps.
   const now = () => ({
@@ -98,14 +127,7 @@ export const take = Effect.fn("Lease.take")(function* (
       return yield* new LeaseLost({ text: `another process is ${node} of ${cluster} now` })
     }
     yield* leases.update(node, owner, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
-    const fallen = started.reconnections === renewed.reconnections ? [] : yield* Bucket.fallenBack(seen)
-    if (fallen.length > 0) {
-      return yield* new LeaseLost({
-        text:
-          `the server has lost data that ${node} has read or written (${fallen.join(", ")}): it has an older state, ` +
-          `from a backup or after a power failure. Start ${node} again to continue from there`
-      })
-    }
+    yield* started.reconnections === renewed.reconnections ? Effect.void : rollbacks.check
     renewed = started
   })
 
@@ -126,7 +148,7 @@ export const take = Effect.fn("Lease.take")(function* (
         ? Effect.logWarning(`${node} handles no messages until it can renew its lease: ${reason}`)
         : Effect.logInfo(`${node} handles messages again`)
     })
-  const renewing = yield* Effect.timeoutOption(Queue.takeAll(questions), "100 millis").pipe(
+  const renewing = yield* Effect.timeoutOption(Queue.take(wasAsked), "100 millis").pipe(
     Effect.flatMap((asked) => (Option.isSome(asked) || age() > leaseMillis / 3 ? renew : Effect.void)),
     Effect.andThen(report("the server is slow")),
     // The next renewal detects a conflict, and tries again after any other error.
@@ -137,9 +159,33 @@ export const take = Effect.fn("Lease.take")(function* (
     Effect.forever,
     Effect.forkScoped
   )
+  // This is no part of a renewal, so the node keeps its lease while only a store's server is down.
+  yield* Effect.ignore(rollbacks.check).pipe(Effect.delay(leaseMillis / 3), Effect.forever, Effect.forkScoped)
+  const rolledBack = Effect.flatMap(
+    rollbacks.noticed,
+    (store) =>
+      new LeaseLost({
+        text:
+          `the server has lost data that ${node} has read or written (${store}): it has an older state, ` +
+          `from a backup or after a power failure. Start ${node} again to continue from there`
+      })
+  )
   /** Fails when this process must end. */
-  const lost: Effect.Effect<never, LeaseLost> = Fiber.join(renewing)
-  return { node, isHeld, isPredecessorGone, seen, lost }
+  const lost: Effect.Effect<never, LeaseLost> = Effect.raceFirst(Fiber.join(renewing), rolledBack)
+  return { node, isHeld, isPredecessorGone, observer: rollbacks.observer, lost }
+})
+
+/** Whether a running process has the name of a node, even if its lease has expired. This does not need JetStream. */
+export const isAnswering = Effect.fnUntraced(function* (cluster: ClusterName, node: NodeId) {
+  const { isConnected, request } = yield* Nats
+  const timeout = Duration.toMillis(yield* LeaseTime) / 3
+  return yield* request((connection) => connection.request(subject(cluster, "lease", node), "", { timeout })).pipe(
+    Effect.as(true),
+    Effect.catchIf(
+      (error) => error._tag !== "Refused" && isConnected(),
+      () => Effect.succeed(false)
+    )
+  )
 })
 
 /** Whether a process has the name of a node, or had it a few seconds ago. */

@@ -1,9 +1,11 @@
 /** A connection to a NATS server, which carries messages between machines and keeps stores and queues for them. */
 import type { Msg, NatsConnection, NodeConnectionOptions } from "@nats-io/transport-node"
 import {
+  Clock,
   Context,
   Duration,
   Effect,
+  Exit,
   Fiber,
   FileSystem,
   Layer,
@@ -12,7 +14,7 @@ import {
   Redacted,
   Schedule,
   Schema,
-  type Scope,
+  Scope,
   Stream
 } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
@@ -32,6 +34,9 @@ export const Heartbeat = Context.Reference<Duration.Duration>("glomers/nats/Nats
 export const ConnectTimeout = Context.Reference<Duration.Duration>("glomers/nats/Nats/ConnectTimeout", {
   defaultValue: () => Duration.seconds(5)
 })
+
+/** The most that waits for one subscriber. It is more than one read of the socket, and than the longest message. */
+const maxWaiting = { messages: 50_000, bytes: 64 << 20 }
 
 /** A connection that is restored with all its subscriptions whenever it is lost, until its scope closes. */
 export class Nats extends Context.Service<Nats, Effect.Success<ReturnType<typeof make>>>()("glomers/nats/Nats") {
@@ -53,6 +58,7 @@ const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
   let isAway = false
   let reconnections = 0
   let hasReported = false
+  const remindedMillis = new Map<string, number>()
   const isConnected = (): boolean => !isAway && !connection.isClosed()
 
   yield* Stream.fromAsyncIterable(connection.status(), fromClient).pipe(
@@ -78,6 +84,15 @@ const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
     Effect.forkScoped
   )
 
+  /** Logs a warning about a lasting condition, but the same one only once in half a minute. */
+  const remind = Effect.fnUntraced(function* (condition: string, reason: string) {
+    const nowMillis = yield* Clock.currentTimeMillis
+    if (nowMillis - (remindedMillis.get(condition) ?? -Infinity) >= 30_000) {
+      remindedMillis.set(condition, nowMillis)
+      yield* Effect.logWarning(`${condition}: ${reason}`)
+    }
+  })
+
   /** Sends a request to the server. Fails at once, with `Disconnected`, while there is no connection. */
   const request = <A>(ask: (connection: NatsConnection) => Promise<A>): Effect.Effect<A, NatsError> =>
     Effect.suspend(() =>
@@ -89,15 +104,26 @@ const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
   /**
    * The messages published on a subject from now on, in the order of each sender, until the scope closes. If several
    * subscribers name the same `group`, each message is delivered to one of them. Fails if the server forbids it.
+   * Messages beyond {@link maxWaiting} are dropped until the subscriber has caught up.
    */
   const subscribe = Effect.fnUntraced(function* (subject: string, group?: string) {
-    const messages = yield* Queue.unbounded<Msg>()
+    const messages = yield* Queue.dropping<Msg>(maxWaiting.messages)
+    const drops = yield* Queue.dropping<void>(1)
+    yield* Queue.take(drops).pipe(
+      Effect.andThen(remind(`Dropping messages on ${subject}`, "too many are waiting")),
+      Effect.forever,
+      Effect.forkScoped
+    )
+    let bytesSinceEmpty = 0
     let refusal: Error | undefined
     const callback = (error: Error | null, message: Msg) => {
-      if (error === null) {
-        Queue.offerUnsafe(messages, message)
-      } else {
+      if (error !== null) {
         refusal = error
+        return
+      }
+      bytesSinceEmpty = (Queue.sizeUnsafe(messages) === 0 ? 0 : bytesSinceEmpty) + message.data.length
+      if (bytesSinceEmpty > maxWaiting.bytes || !Queue.offerUnsafe(messages, message)) {
+        Queue.offerUnsafe(drops, undefined)
       }
     }
     const options = { callback, ...(group !== undefined && { queue: group }) }
@@ -115,7 +141,10 @@ const make = Effect.fnUntraced(function* (settings: Settings.Settings) {
     connection,
     request,
     subscribe,
+    remind,
     isConnected,
+    /** Whether buckets may be on other servers, which can fail while this connection lasts. */
+    hasOtherServers: (): boolean => connection.info?.cluster !== undefined || connection.info?.jetstream !== true,
     /** The number of reconnections. If it has not changed, and there is a connection, no message was lost. */
     reconnections: (): number => reconnections,
     /** Fails when the connection will not be restored, for instance because the server rejects the login. */
@@ -132,16 +161,35 @@ export const jetStream = Effect.gen(function* () {
 })
 
 /**
- * Runs `attempt` in a scope of its own, and again after a pause as long as it fails with an error that `isAway`,
- * meaning that the server is temporarily down. Fails when the connection will not be restored.
+ * Repeats `attempt` while the server is down or JetStream has no leader, and logs that it waits. Fails on any other
+ * error, and when the connection will not be restored.
  */
-export const retryWhileAway = <A, E, R>(
-  attempt: Effect.Effect<A, E, R>,
-  isAway: (error: E) => boolean,
-  pause: Schedule.Schedule<unknown> = Schedule.spaced("500 millis")
-): Effect.Effect<A, E | NatsError, Exclude<R, Scope.Scope> | Nats> =>
-  Nats.use(({ closed }) =>
-    Effect.scoped(attempt).pipe(Effect.retry({ while: isAway, schedule: pause }), Effect.raceFirst(closed))
+export const retryWhileAway = Effect.fnUntraced(function* <A, E, R>(
+  attempt: Effect.Effect<A, E, R>
+): Effect.fn.Return<A, E | NatsError, R | Nats> {
+  const { closed, connection, isConnected, reconnections, remind } = yield* Nats
+  // A single server that was started without JetStream fails with `Disconnected` too, and always will.
+  const mayReturn = () =>
+    !isConnected() ||
+    reconnections() > 0 ||
+    connection.info?.jetstream === true ||
+    connection.info?.cluster !== undefined
+  const isAway = (error: unknown): error is NoAnswer | Disconnected =>
+    error instanceof NoAnswer || (error instanceof Disconnected && mayReturn())
+  return yield* attempt.pipe(
+    Effect.tapError((error) => (isAway(error) ? remind("Waiting for JetStream", error.text) : Effect.void)),
+    Effect.retry(Schedule.spaced("500 millis").pipe(Schedule.while(({ input }) => isAway(input)))),
+    Effect.raceFirst(closed)
+  )
+})
+
+/** Like {@link retryWhileAway}, for an attempt that acquires resources. A failed attempt releases them at once. */
+export const acquireWhenReady = <A, E, R>(attempt: Effect.Effect<A, E, R>) =>
+  retryWhileAway(
+    Effect.gen(function* () {
+      const scope = yield* Scope.fork(yield* Effect.scope)
+      return yield* Effect.onError(Scope.provide(attempt, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
+    })
   )
 
 const connect = Effect.fnUntraced(function* (settings: Settings.Settings) {
@@ -211,7 +259,7 @@ export type NatsError = Disconnected | Refused | NoAnswer
 export const fromClient = (cause: unknown, server?: string): NatsError => {
   const { message, name } = cause instanceof Error ? cause : new Error(String(cause))
   // The client wraps the server's refusals in another error.
-  if (Predicate.hasProperty(cause, "cause") && Predicate.hasProperty(cause.cause, "operation")) {
+  if (Predicate.hasProperty(cause, "cause") && isRefusal(cause.cause)) {
     return fromClient(cause.cause, server)
   }
   const code = Predicate.hasProperty(cause, "code") ? cause.code : undefined
@@ -228,14 +276,19 @@ export const fromClient = (cause: unknown, server?: string): NatsError => {
     : new NoAnswer({ text })
 }
 
+/** Whether the server has denied a permission, or the use of JetStream to this account. */
+const isRefusal = (error: unknown): boolean =>
+  Predicate.hasProperty(error, "operation") || (Predicate.hasProperty(error, "code") && error.code === 10039)
+
 /** JetStream's code for a cluster of servers that is still starting, and for storage that is full. */
 const insufficientResources = 10023
 
 /**
  * JetStream's codes for a cluster of servers that is still starting or electing a leader: incomplete, too few peers for
- * all replicas, not assigned, not available, no leader, or insufficient resources. From `errors.json` of nats-server.
+ * all replicas, not assigned, not available, no leader, insufficient resources, or a stream or consumer whose servers
+ * are down. From `errors.json` of nats-server.
  */
-const passing: ReadonlySet<number> = new Set([10004, 10005, 10007, 10008, 10009, insufficientResources])
+const passing: ReadonlySet<number> = new Set([10004, 10005, 10007, 10008, 10009, insufficientResources, 10118, 10119])
 
 /** JetStream's code for a value that is longer than a stream accepts, even if it exceeds the message limit too. */
 export const tooLong = 10054
@@ -253,7 +306,7 @@ const untrusted = "no authority that is known here vouches for its certificate"
 const words = new Map<unknown, string>([
   [insufficientResources, "JetStream has insufficient resources, its storage may be full"],
   ["TimeoutError", "NATS gave no answer in time"],
-  ["JetStreamNotEnabled", "the server has no JetStream, or not yet: nats-server -js has it"]
+  ["JetStreamNotEnabled", "JetStream has no leader, or the server has no JetStream: nats-server -js has it"]
 ])
 
 const refusals = new Set([

@@ -91,11 +91,19 @@ export const read = Effect.fn("Cluster.read")(function* (cluster: ClusterName) {
 export const join = Effect.fn("Cluster.join")(
   function* (cluster: ClusterName, candidate: Candidate) {
     const { replicas = 1, size, ...program } = candidate
-    const records = yield* Effect.provideService(openRecord(cluster), Bucket.Replicas, replicas)
+    const exists = (yield* Bucket.names).includes(bucket(cluster, "record"))
+    const unknownSize = new OtherCluster({
+      text: `there is no cluster ${cluster} yet: say how many nodes it is to have`
+    })
+    // A node that is refused must neither create the bucket nor add replicas to it.
+    if (!exists && size === undefined) {
+      return yield* unknownSize
+    }
+    const records = yield* Effect.provideService(openRecord(cluster), Bucket.Replicas, exists ? 1 : replicas)
     const found = yield* records.read(recordKey)
     if (Option.isNone(found)) {
       if (size === undefined) {
-        return yield* new OtherCluster({ text: `there is no cluster ${cluster} yet: say how many nodes it is to have` })
+        return yield* unknownSize
       }
       const record: ClusterRecord = { ...program, nodes: Array.makeBy(size, (i) => NodeId.make(`n${i}`)), replicas }
       return yield* Effect.as(records.update(recordKey, record, 0), record)

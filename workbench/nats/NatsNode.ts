@@ -2,7 +2,7 @@
  * Runs a node of a cluster on NATS. It does not wait for an `init` as Maelstrom would send it: it derives its identity
  * from the cluster's record and its lease, and sends the `init` to itself.
  */
-import { Duration, Effect, Latch, Layer, Predicate, Schedule } from "effect"
+import { Effect, Latch, Layer, Queue } from "effect"
 import { type Body, Init, type Message, MessageId } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Handlers from "../../src/services/node/Handlers.ts"
@@ -10,12 +10,13 @@ import { Reconnections } from "../../src/services/Kv.ts"
 import * as ConnectedNode from "../../src/services/node/ConnectedNode.ts"
 import * as NodeProgram from "../../src/services/node/NodeProgram.ts"
 import { makePendingCalls } from "../../src/services/node/PendingCalls.ts"
+import { NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 import { Transport } from "../../src/services/transport/Transport.ts"
 import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
 import * as NatsFaults from "./NatsFaults.ts"
 import * as Lease from "./Lease.ts"
-import { Disconnected, Nats, retryWhileAway } from "./Nats.ts"
+import { acquireWhenReady, Disconnected, Nats } from "./Nats.ts"
 import * as NatsStores from "./NatsStores.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
@@ -40,21 +41,19 @@ export interface Extension<E, R> {
 
 /**
  * Runs a node with the stores of its cluster, until another process takes its name, or it is told to stop. Fails if the
- * cluster rejects it, or if the server is down for more than 30 seconds before the node has started.
+ * cluster rejects it. It waits with its start while the server is down or JetStream has no leader.
  */
 export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never>(
   behaviour: NodeProgram.NodeLayer<E>,
   membership: Membership,
   { prepare, wrap }: Extension<E2, R> = { prepare: () => Effect.void, wrap: Effect.succeed }
 ) {
-  const { isConnected, reconnections } = yield* Nats
-  const before = reconnections()
-  let hasStarted = false
-  const attempt = Effect.gen(function* () {
+  const { reconnections } = yield* Nats
+  const start = Effect.gen(function* () {
     const { replicas, transport: network, ...lease } = yield* join(membership, prepare)
-    const { isHeld, lost, node, seen } = lease
+    const { isHeld, lost, node, observer } = lease
     const transport = yield* Effect.raceFirst(wrap(network, lease), lost)
-    const stores = yield* Layer.build(NatsStores.layer(membership.cluster, seen)).pipe(
+    const stores = yield* Layer.build(NatsStores.layer(membership.cluster, observer)).pipe(
       Effect.provideService(Bucket.Replicas, replicas),
       Effect.updateService(Nats, (nats) => ({
         ...nats,
@@ -64,23 +63,15 @@ export const run = Effect.fn("NatsNode.run")(function* <E, E2 = never, R = never
           )
       }))
     )
-    hasStarted = true
-    return yield* NodeProgram.run(behaviour, Layer.succeedContext(stores)).pipe(
-      Effect.provideService(Transport, transport),
-      Effect.provideService(Reconnections, reconnections),
-      Effect.raceFirst(lost)
-    )
+    return { lost, stores, transport }
   })
-  // A server without JetStream fails with `Disconnected` too, although it never lost the connection.
-  const isAway = (error: unknown) =>
-    Predicate.isTagged(error, "NoAnswer") ||
-    (Predicate.isTagged(error, "Disconnected") && (!isConnected() || reconnections() > before))
-  return yield* retryWhileAway(
-    attempt,
-    (error) => !hasStarted && isAway(error),
-    Schedule.upTo(Schedule.spaced("500 millis"), { duration: Duration.seconds(30) })
+  const { lost, stores, transport } = yield* acquireWhenReady(start)
+  return yield* NodeProgram.run(behaviour, Layer.succeedContext(stores)).pipe(
+    Effect.provideService(Transport, transport),
+    Effect.provideService(Reconnections, reconnections),
+    Effect.raceFirst(lost)
   )
-})
+}, Effect.scoped)
 
 /** Joins a cluster, and returns the transport of the node that this process is until the scope closes. */
 export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
@@ -93,6 +84,7 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
       text: `the cluster ${cluster} has no node ${node}, only ${nodes.join(", ")}`
     })
   }
+  yield* NatsStores.replicate(cluster, replicas)
   const lease = yield* Lease.take(cluster, nodes, node).pipe(Effect.provideService(Bucket.Replicas, replicas))
   yield* Effect.raceFirst(prepare(lease.node), lease.lost)
   const network = whileHeld(lease, yield* NatsTransport.make(cluster, lease.node))
@@ -101,7 +93,7 @@ export const join = Effect.fn("NatsNode.join")(function* <E = never, R = never>(
   return {
     ...lease,
     replicas,
-    transport: initialised(transport, lease.node, nodes),
+    transport: yield* initialised(transport, lease.node, nodes),
     lost: Effect.raceFirst(lease.lost, closed)
   }
 })
@@ -121,25 +113,27 @@ const whileHeld = ({ isHeld }: Lease.Lease, transport: Transport["Service"]): Tr
  * A transport that starts with an `init`, whose reply it drops. Other `init` messages, such as a test sends to each
  * node, are answered with `init_ok` as soon as the node is up.
  */
-const initialised = (
+const initialised = Effect.fnUntraced(function* (
   transport: Transport["Service"],
   node: NodeId,
   nodes: ReadonlyArray<NodeId>
-): Transport["Service"] => {
+) {
   const init: Message = {
     src: host,
     dest: node,
     body: { type: Init.type, msg_id: MessageId.make(1), node_id: node, node_ids: nodes } as Body
   }
   const up = Latch.makeUnsafe()
+  const greetings = yield* Queue.dropping<Message>((yield* NodeLimits).startingRequests)
+  yield* Effect.flatMap(Queue.take(greetings), transport.send).pipe(Effect.forever, up.whenOpen, Effect.forkScoped)
   const greet = ({ body, src }: Message) => {
     const reply = { type: Init.replyType, ...(body.msg_id !== undefined && { in_reply_to: body.msg_id }) }
-    return transport.send({ src: node, dest: src, body: reply }).pipe(up.whenOpen, Effect.forkChild, Effect.asVoid)
+    return Effect.asVoid(Queue.offer(greetings, { src: node, dest: src, body: reply }))
   }
   // An error is dropped: the program fails with it as well.
   const onReply = ({ body }: Message) =>
     body.type === Init.replyType ? Effect.andThen(Effect.logInfo(`${node} is up`), up.open) : Effect.void
-  return {
+  return Transport.of({
     run: (onMessage) =>
       Effect.andThen(
         onMessage(init),
@@ -147,8 +141,8 @@ const initialised = (
       ),
     send: (message) => (message.dest === host ? Effect.asVoid(onReply(message)) : transport.send(message)),
     sendUnsafe: (message) => message.dest !== host && transport.sendUnsafe(message)
-  }
-}
+  })
+})
 
 /** Cannot clash with a real address: it starts like a client's id but contains a space. */
 const host = NodeId.make("c init")

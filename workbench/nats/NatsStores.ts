@@ -7,6 +7,11 @@
  * may be answered by any replica: two replicas in turn could show a newer state and then an older state, which `seq-kv`
  * forbids.
  *
+ * Among several servers, a deposed leader still answers reads until it learns of its successor. So a read is confirmed:
+ * it waits for a `Bucket.fence`, which all waiting reads share, reads again, and returns the newer entry. A deposed
+ * leader that is cut off cannot write the fence, and one that can be reached learns of its successor from it. A
+ * compare-and-set that succeeds needs no confirmation, since its write checks the revision.
+ *
  * One server is linearizable as long as its disk keeps its data. It acknowledges before it syncs (nats-server issue
  * 7564), so a power failure may lose the last seconds; a crash of its process does not. Three servers have lost writes
  * when killed during changes of membership (7545, 6888), and split (7567).
@@ -21,24 +26,28 @@ import { KeyValue, Timestamp } from "../../src/protocol/Services.ts"
 import * as Handlers from "../../src/services/node/Handlers.ts"
 import { fromStore, LinKv, LinTso, LwwKv, SeqKv, type Store } from "../../src/services/Kv.ts"
 import type { Stores } from "../../src/services/node/NodeProgram.ts"
+import * as GroupCommit from "../../src/services/shared/GroupCommit.ts"
 import * as Bucket from "./Bucket.ts"
 import * as NatsCluster from "./NatsCluster.ts"
-import { type Nats, type NatsError, retryWhileAway, tooLong } from "./Nats.ts"
+import { acquireWhenReady, Nats, type NatsError, tooLong } from "./Nats.ts"
 import * as NatsTransport from "./NatsTransport.ts"
 
 /**
  * The services of a cluster, for its nodes.
  *
- * The newest entries of the linearizable stores are recorded in `seen`. Nodes build on entries without reading them
+ * The newest entries of the linearizable stores are shown to `observer`. Nodes build on entries without reading them
  * again, so a node must end if such an entry is lost. `seq-kv` and `lww-kv` may always answer with an older state.
  */
-export const layer = (cluster: NatsCluster.ClusterName, seen?: Bucket.Seen): Layer.Layer<Stores, NatsError, Nats> => {
-  const kv = (name: StoreName) => Effect.map(store(cluster, name, seen), (store) => fromStore(name, store))
+export const layer = (
+  cluster: NatsCluster.ClusterName,
+  observer?: Bucket.Observer
+): Layer.Layer<Stores, NatsError, Nats> => {
+  const kv = (name: StoreName) => Effect.map(store(cluster, name, observer), (store) => fromStore(name, store))
   return Layer.mergeAll(
     Layer.effect(LinKv, kv("lin-kv")),
     Layer.effect(SeqKv, kv("seq-kv")),
     Layer.effect(LwwKv, kv("lww-kv")),
-    Layer.effect(LinTso, timestamps(cluster, seen))
+    Layer.effect(LinTso, timestamps(cluster, observer))
   )
 }
 
@@ -47,18 +56,23 @@ export const layer = (cluster: NatsCluster.ClusterName, seen?: Bucket.Seen): Lay
  * which speak Maelstrom's protocol and know nothing of JetStream.
  *
  * Starts when the server has created the buckets, even after an outage, and runs until the connection is lost
- * for good. Several processes may serve a cluster: each request is delivered to one of them.
+ * for good. Several processes may serve a cluster: each request is delivered to one of them. If the cluster does not
+ * exist yet, its first node adds the replicas to these buckets.
  */
 export const serve = Effect.fn("NatsStores.serve")(function* (cluster: NatsCluster.ClusterName) {
+  const replicas = NatsCluster.read(cluster).pipe(
+    Effect.map((record) => record.replicas),
+    Effect.catchTag("OtherCluster", () => Bucket.Replicas)
+  )
   const attempt = Effect.gen(function* () {
-    const replicas = yield* NatsCluster.read(cluster).pipe(
-      Effect.map((record) => record.replicas),
-      Effect.catchTag("OtherCluster", () => Bucket.Replicas)
-    )
-    return yield* Effect.provideService(serveAll(cluster), Bucket.Replicas, replicas)
-  }).pipe(Effect.tapError(({ text }) => Effect.logWarning(`The services of ${cluster} are not up yet: ${text}`)))
-  return yield* retryWhileAway(attempt, ({ _tag }) => _tag !== "Refused")
-})
+    yield* Effect.provideService(serveAll(cluster), Bucket.Replicas, yield* replicas)
+    // The first node may have started meanwhile, and found only some of the buckets.
+    yield* replicate(cluster, yield* replicas)
+  })
+  yield* acquireWhenReady(attempt)
+  yield* Effect.logInfo(`The services of ${cluster} are up`)
+  return yield* (yield* Nats).closed
+}, Effect.scoped)
 
 const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
   for (const name of names) {
@@ -68,8 +82,6 @@ const serveAll = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) 
     yield* Layer.build(Layer.provide(service, Layer.succeed(RpcServer, handlers)))
     yield* Effect.forkScoped(transport.run(handlers.dispatchUnsafe))
   }
-  yield* Effect.logInfo(`The services of ${cluster} are up`)
-  return yield* Effect.never
 })
 
 const keyValueService = (cluster: NatsCluster.ClusterName, name: StoreName) =>
@@ -100,24 +112,44 @@ const names = [...storeNames, "lin-tso"] as const
 export const store = Effect.fn("NatsStores.store")(function* (
   cluster: NatsCluster.ClusterName,
   name: StoreName,
-  seen?: Bucket.Seen
+  observer?: Bucket.Observer
 ) {
-  const values = yield* open(cluster, name, seen)
+  const values = yield* open(cluster, name, observer)
+  const { hasOtherServers } = yield* Nats
+  const fences = yield* GroupCommit.make({
+    run: (reads: ReadonlyArray<void>) => Effect.as(Bucket.fence(NatsCluster.bucket(cluster, name)), reads)
+  })
+
+  const confirm = Effect.fnUntraced(function* (key: string, first: Found) {
+    if (name === "lww-kv" || !hasOtherServers()) {
+      return first
+    }
+    yield* fences.submit()
+    const second = yield* values.read(key)
+    return revisionOf(second) > revisionOf(first) ? second : first
+  })
 
   const casOnce = Effect.fnUntraced(function* (key: string, { create, from, to }: Parameters<Store["cas"]>[1]) {
-    const current = yield* values.read(key)
-    if (Option.isNone(current) && create !== true) {
-      return yield* absent
+    const matches = (found: Found) =>
+      Option.isSome(found) ? canonical(found.value.value) === canonical(from) : create === true
+    const first = yield* values.read(key)
+    if (matches(first)) {
+      return yield* values.update(key, to, revisionOf(first))
     }
-    if (Option.isSome(current) && canonical(current.value.value) !== canonical(from)) {
-      return yield* new RpcError.PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
+    const current = yield* confirm(key, first)
+    if (matches(current)) {
+      return yield* values.update(key, to, revisionOf(current))
     }
-    yield* values.update(key, to, Option.match(current, { onNone: () => 0, onSome: ({ revision }) => revision }))
-  })
+    return yield* Option.isNone(current)
+      ? absent
+      : new RpcError.PreconditionFailed({ text: `current value is not ${JSON.stringify(from)}` })
+  }, Effect.asVoid)
+
+  const read = (key: string) => Effect.flatMap(values.read(key), (first) => confirm(key, first))
 
   return {
     read: (key) =>
-      Effect.flatMap(Effect.mapError(values.read(keyOf(key)), toRpcError), (entry) =>
+      Effect.flatMap(Effect.mapError(read(keyOf(key)), toRpcError), (entry) =>
         Option.isSome(entry) ? Effect.succeed(entry.value.value) : Effect.fail(absent)
       ),
     write: (key, value) => Effect.asVoid(Effect.mapError(values.write(keyOf(key), value), toRpcError)),
@@ -130,24 +162,39 @@ export const store = Effect.fn("NatsStores.store")(function* (
   } satisfies Store
 })
 
+type Found = Option.Option<{ readonly value: Schema.Json; readonly revision: number }>
+
+const revisionOf = (found: Found): number => (Option.isSome(found) ? found.value.revision : 0)
+
 const afterConflict = Schedule.jittered(Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]))
 
 /** Timestamps of a cluster: the revisions of a key that is written once per timestamp. */
-const timestamps = (cluster: NatsCluster.ClusterName, seen?: Bucket.Seen) =>
-  Effect.map(open(cluster, "lin-tso", seen), ({ write }) => ({ next: Effect.mapError(write("ts", null), toRpcError) }))
+const timestamps = (cluster: NatsCluster.ClusterName, observer?: Bucket.Observer) =>
+  Effect.map(open(cluster, "lin-tso", observer), ({ write }) => ({
+    next: Effect.mapError(write("ts", null), toRpcError)
+  }))
 
 /** Removes all data of the services of a cluster. Timestamps continue to increase. */
-export const clear = Effect.fn("NatsStores.clear")(function* (cluster: NatsCluster.ClusterName) {
+export const clear = (cluster: NatsCluster.ClusterName) =>
+  Effect.flatMap(
+    openExisting(cluster),
+    Effect.forEach(({ clear }) => clear, { discard: true })
+  )
+
+/** Gives `replicas` to the stores that {@link serve} has created before their cluster existed. */
+export const replicate = (cluster: NatsCluster.ClusterName, replicas: number) =>
+  replicas > 1 ? Effect.asVoid(Effect.provideService(openExisting(cluster), Bucket.Replicas, replicas)) : Effect.void
+
+const openExisting = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName) {
   const existing = yield* Bucket.names
-  // Does not create a bucket: only the nodes know the number of its replicas.
   const used = names.filter((name) => existing.includes(NatsCluster.bucket(cluster, name)))
-  yield* Effect.forEach(used, (name) => Effect.flatMap(open(cluster, name), ({ clear }) => clear), { discard: true })
+  return yield* Effect.forEach(used, (name) => open(cluster, name))
 })
 
-const open = (cluster: NatsCluster.ClusterName, name: (typeof names)[number], seen?: Bucket.Seen) =>
+const open = (cluster: NatsCluster.ClusterName, name: (typeof names)[number], observer?: Bucket.Observer) =>
   Bucket.open(NatsCluster.bucket(cluster, name), Json, {
     readsAnywhere: name === "lww-kv",
-    seen: name.startsWith("lin-") ? seen : undefined
+    observer: name.startsWith("lin-") ? observer : undefined
   })
 
 const absent = new RpcError.KeyDoesNotExist({ text: "key does not exist" })

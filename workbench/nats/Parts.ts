@@ -61,12 +61,16 @@ export const joiner = (): ((message: Msg) => string | undefined) => {
       return Buffer.concat(parts).toString()
     }
     incomplete.set(id, parts)
-    if (incomplete.size > maxIncomplete) {
+    while (incomplete.size > maxIncomplete.messages || bytesOf(incomplete.values()) > maxIncomplete.bytes) {
       incomplete.delete(incomplete.keys().next().value!)
     }
     return undefined
   }
 }
+
+/** All parts but the last of a message have the same length. */
+const bytesOf = (messages: Iterable<ReadonlyArray<Uint8Array>>): number =>
+  [...messages].reduce((sum, parts) => sum + parts.length * parts[0]!.length, 0)
 
 /** The server closes a connection that sends a line of more than 4,096 bytes, including the subject. */
 const maxSubjectLength = 4000
@@ -74,7 +78,7 @@ const maxSubjectLength = 4000
 const maxHeaderLength = 100
 
 /** A process that is killed leaves its last message incomplete. */
-const maxIncomplete = 100
+const maxIncomplete = { messages: 100, bytes: 128 << 20 }
 
 const firstByte = "p".charCodeAt(0)
 const newline = "\n".charCodeAt(0)

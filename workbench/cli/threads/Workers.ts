@@ -2,8 +2,8 @@
  * The workers that run the seeds of a sweep: threads of this machine, or `glomers worker` on any machine, through
  * queues on a NATS server.
  */
-import { Clock, Console, Duration, Effect, Queue, Schedule, Schema } from "effect"
-import { Nats, type NatsError } from "../../nats/Nats.ts"
+import { Clock, Console, Duration, Effect, Queue, Schema } from "effect"
+import { type Nats, type NatsError, retryWhileAway } from "../../nats/Nats.ts"
 import * as WorkQueue from "../../nats/WorkQueue.ts"
 import { fromText } from "../../data/ExactNumber.ts"
 import { TestPlan } from "../../plan/TestPlan.ts"
@@ -73,8 +73,8 @@ const soon = Duration.seconds(5)
  * server for `--resume`. `id` identifies the sweep.
  */
 export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<SweepRecord, "id" | "plan">) {
-  const { answers, tasks } = yield* Effect.mapError(openQueues(), CannotRun.because)
-  const take = yield* Effect.mapError(answers.taker(id), CannotRun.because)
+  const { answers, tasks } = yield* patiently(openQueues())
+  const take = yield* patiently(answers.taker(id))
   const context = yield* Effect.context<Nats>()
   const given = new Map<string, { readonly seeds: Seeds; readonly withdrawn: Effect.Effect<void, NatsError> }>()
   let heardMillis = yield* Clock.currentTimeMillis
@@ -149,17 +149,7 @@ export const remote = Effect.fn("Workers.remote")(function* ({ id, plan }: Pick<
 
 /** Retries while the server is down. Fails if the server refuses the request, or the connection is closed for good. */
 const patiently = <A>(request: Effect.Effect<A, NatsError, Nats>): Effect.Effect<A, CannotRun, Nats> =>
-  request.pipe(
-    Effect.retry(whileAway),
-    Effect.raceFirst(Effect.flatMap(Nats, ({ closed }) => closed)),
-    Effect.mapError(CannotRun.because)
-  )
-
-/** Retries while the server is down, but not if it refuses the request. */
-export const whileAway = {
-  while: ({ _tag }: { readonly _tag: string }) => _tag !== "Refused",
-  schedule: Schedule.spaced("500 millis")
-}
+  Effect.mapError(retryWhileAway(request), CannotRun.because)
 
 /** Seeds of a plan to run, for a sweep. */
 export const Task = Schema.Struct({ sweep: Schema.String, plan: TestPlan, seeds: Seeds })

@@ -92,7 +92,7 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
         yield* Effect.all(Array.replicate(increment, 30), { concurrency: "unbounded" })
         assert.strictEqual((yield* other.read("n")) as number, 30)
       }
-    }).pipe(Effect.provide(NatsServer.layerConnected))
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
   it.live("can be cleared, and clearing creates no bucket", () =>
@@ -105,6 +105,6 @@ describe.skipIf(!NatsServer.isInstalled)("the stores on JetStream", () => {
       assert.strictEqual((yield* Effect.flip(read("a")))._tag, "KeyDoesNotExist")
       yield* cas("a", { from: 0, to: 2, create: true })
       assert.strictEqual(yield* read("a"), 2)
-    }).pipe(Effect.provide(NatsServer.layerConnected))
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 })

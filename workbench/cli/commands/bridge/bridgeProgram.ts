@@ -1,6 +1,7 @@
 /** Carries messages between a cluster on NATS and the stdin and stdout of a program. */
 import { Cause, Effect, Exit, Option, Path, Queue, Stream } from "effect"
 import { ChildProcess } from "effect/process"
+import { acquireWhenReady } from "../../../nats/Nats.ts"
 import * as NatsNode from "../../../nats/NatsNode.ts"
 import { excerpt } from "../../../../src/protocol/Text.ts"
 import { decodeMessage } from "../../../../src/protocol/Line.ts"
@@ -16,14 +17,14 @@ export const bridgeProgram = (input: Input<typeof parameters>) =>
     // The program defines the messages between its nodes, so any two builds of it may talk to each other.
     const own = { challenge: challenge.id, strategy: (yield* Path.Path).basename(bin), build: "of its own" }
     const candidate = yield* NatsFlags.candidate(own, input)
-    const { lost, transport } = yield* NatsNode.join({ cluster, candidate, node: Option.getOrUndefined(node) })
+    const { lost, transport } = yield* acquireWhenReady(
+      NatsNode.join({ cluster, candidate, node: Option.getOrUndefined(node) })
+    )
     const program = yield* ChildProcess.make(bin, args, { extendEnv: true, stderr: "inherit" })
-    const incoming = yield* Queue.unbounded<string>()
+    // While the program does not read, messages wait in the subscription, which drops those beyond its limit.
+    const incoming = yield* Queue.bounded<string>(16)
     yield* Effect.forkScoped(
-      transport.run((message) => {
-        Queue.offerUnsafe(incoming, `${JSON.stringify(message)}\n`)
-        return Effect.void
-      })
+      transport.run((message) => Effect.asVoid(Queue.offer(incoming, `${JSON.stringify(message)}\n`)))
     )
     const lines = Stream.encodeText(Stream.fromQueue(incoming))
     yield* Stream.run(lines, program.stdin).pipe(Effect.ignore, Effect.forkScoped)

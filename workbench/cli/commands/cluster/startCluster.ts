@@ -6,7 +6,7 @@ import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as NatsCluster from "../../../nats/NatsCluster.ts"
 import * as NatsFaults from "../../../nats/NatsFaults.ts"
 import * as Lease from "../../../nats/Lease.ts"
-import { Disconnected, Nats, retryWhileAway } from "../../../nats/Nats.ts"
+import { acquireWhenReady, Disconnected, Nats, retryWhileAway } from "../../../nats/Nats.ts"
 import { show } from "../../../nats/Settings.ts"
 import { sendSignal } from "../../../world/hosts/process/Process.ts"
 import { quoted } from "../../../plan/Text.ts"
@@ -32,7 +32,7 @@ export const startCluster = (input: CommonFlags.Input<typeof parameters>) =>
     yield* remark(ChallengeLookup.remarks(challenge, chosen, durability))
     const own = { challenge: challenge.id, strategy: name, build: Version.unique }
     const candidate = yield* NatsFlags.candidate(own, { nodes: Option.some(nodes), replicas })
-    const record = yield* NatsCluster.join(cluster, candidate)
+    const record = yield* retryWhileAway(NatsCluster.join(cluster, candidate))
     const level = usesDurability(chosen) ? flag("--durability", durability) : []
     const shared = ["node", challenge.id, "--strategy", name, "--transport", show(transport), "--cluster", cluster]
     const env = { ...NatsFlags.environment(transport, input.login), ...Parent.environment }
@@ -78,7 +78,7 @@ export interface Options {
  */
 export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, dataDir, node }: Options) {
   const fileSystem = yield* FileSystem.FileSystem
-  const { isConnected } = yield* Nats
+  const { closed, isConnected } = yield* Nats
   const turn = Semaphore.makeUnsafe(1)
   const isWanted = Latch.makeUnsafe(true)
   let condition: NatsFaults.NodeCondition = NatsFaults.condition.usual
@@ -120,7 +120,7 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
     }
     return dataOf === undefined ? {} : { dataOf }
   }, turn.withPermit)
-  yield* NatsFaults.follow(NatsCluster.subject(cluster, "process", node), NatsFaults.condition, obey)
+  yield* acquireWhenReady(NatsFaults.follow(NatsCluster.subject(cluster, "process", node), NatsFaults.condition, obey))
 
   const start = Effect.gen(function* () {
     if (condition.is === "down") {
@@ -150,7 +150,8 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
     const code = yield* Effect.raceFirst(Effect.option(process.exitCode), up)
     running = undefined
     if (Option.isSome(code) && isConnected()) {
-      if (code.value === 0 || (yield* Lease.isTaken(cluster, node))) {
+      if (code.value === 0 || (yield* retryWhileAway(hasSuccessor(cluster, node)))) {
+        yield* Effect.logInfo(`${node} ${code.value === 0 ? "was stopped" : "has moved"}, and is not restarted here`)
         return true
       }
       if (!hasStarted) {
@@ -161,8 +162,23 @@ export const keepNode = Effect.fn("keepNode")(function* ({ cluster, commandOf, d
     yield* isEndedByTest ? Effect.void : Effect.sleep("1 second")
     return yield* notRunning
   })
-  return yield* retryWhileAway(run, (error) => error === notRunning, Schedule.spaced("100 millis"))
+  return yield* Effect.scoped(run).pipe(
+    Effect.retry({ while: (error) => error === notRunning, schedule: Schedule.spaced("100 millis") }),
+    Effect.raceFirst(closed)
+  )
 }, Effect.scoped)
+
+/** Whether another process runs as a node that has exited. A lease may also be one that the node could not release. */
+const hasSuccessor = Effect.fnUntraced(function* (cluster: NatsCluster.ClusterName, node: NodeId) {
+  for (;;) {
+    const isTaken = yield* Lease.isTaken(cluster, node)
+    const isAnswering = yield* Lease.isAnswering(cluster, node)
+    if (isAnswering || !isTaken) {
+      return isAnswering
+    }
+    yield* Effect.sleep("200 millis")
+  }
+})
 
 /** The node must be started again. */
 const notRunning = new Disconnected({ text: "the node is not running" })

@@ -1,6 +1,6 @@
 /** Takes ranges of seeds from a NATS server, runs them on threads, and publishes the results. */
 import { Array, Duration, Effect } from "effect"
-import { Nats } from "../../../nats/Nats.ts"
+import { retryWhileAway } from "../../../nats/Nats.ts"
 import * as Settings from "../../../nats/Settings.ts"
 import type { Taken } from "../../../nats/WorkQueue.ts"
 import * as NatsFlags from "../../command-flags/NatsFlags.ts"
@@ -21,10 +21,9 @@ const patience = Duration.seconds(30)
 /** Works until interrupted. Fails with `CannotRun` if the server does not answer or refuses the login. */
 export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, login }: Input<typeof parameters>) {
   const work = Effect.gen(function* () {
-    const { closed } = yield* Nats
     const { count } = yield* ThreadPool.make(cores)
-    const { answers, tasks } = yield* Workers.openQueues()
-    const take = yield* tasks.taker(Workers.build)
+    const { answers, tasks } = yield* retryWhileAway(Workers.openQueues())
+    const take = yield* retryWhileAway(tasks.taker(Workers.build))
     yield* Effect.logInfo(
       `Runs seeds for ${Settings.show(transport)} on ${counted(cores, "core")}, for sweeps of the build ${Version.unique}`
     )
@@ -40,7 +39,7 @@ export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, l
         Effect.gen(function* () {
           const name = Workers.nameOf(value)
           const answer = { seeds, counted: yield* outcome }
-          yield* Effect.retry(answers.put(name, answer), Workers.whileAway).pipe(
+          yield* retryWhileAway(answers.put(name, answer)).pipe(
             // Reports a result that is too large for a message.
             Effect.catchTag("Refused", ({ text }) =>
               answers.put(name, { seeds, counted: { problem: `${what}: ${text}` } })
@@ -52,11 +51,8 @@ export const runWorker = Effect.fn("runWorker")(function* ({ cores, transport, l
       yield* Effect.logDebug(`Ran ${what}`)
     })
     const next = Effect.flatMap(take(1, patience), Effect.forEach(carryOut, { discard: true }))
-    const forever = Effect.forever(Effect.retry(next, Workers.whileAway))
-    return yield* Effect.raceFirst(
-      Effect.all(Array.replicate(forever, cores), { concurrency: cores, discard: true }),
-      closed
-    )
+    const forever = Effect.forever(retryWhileAway(next))
+    return yield* Effect.all(Array.replicate(forever, cores), { concurrency: cores, discard: true })
   })
   return yield* Effect.scoped(work).pipe(NatsFlags.connected(transport, login))
 })

@@ -4,7 +4,7 @@ import { Effect, Exit, Fiber, FileSystem, Latch, Option, Schedule, Scope } from 
 import { ChildProcess } from "effect/process"
 import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
 import { ClusterName } from "../../../../nats/NatsCluster.ts"
-import { Nats, Refused } from "../../../../nats/Nats.ts"
+import { Disconnected, Nats, Refused } from "../../../../nats/Nats.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as NatsServer from "../../../nats/NatsServer.ts"
@@ -46,13 +46,18 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
 
-  it.live("is restarted after it was killed, even if that fails at first", () =>
+  it.live("is restarted after it was killed, even if that fails at first and JetStream has no leader", () =>
     Effect.gen(function* () {
       const fileSystem = yield* FileSystem.FileSystem
       const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-keep-" })
       // The node is killed, then finds its disk full, and then is asked to stop.
       const program = `printf . >> ${folder}/starts; case $(wc -c < ${folder}/starts) in 1) kill -9 $$;; 2) exit 2;; esac`
-      assert.isTrue(yield* keep(program))
+      const nats = yield* Nats
+      // The supervisor asks once after each start, and again after the failure.
+      let requests = 0
+      const request: typeof nats.request = (ask) =>
+        Effect.suspend(() => (++requests <= 3 ? new Disconnected({ text: "no leader" }) : nats.request(ask)))
+      assert.isTrue(yield* Effect.provideService(keep(program), Nats, { ...nats, request }))
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "...")
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )

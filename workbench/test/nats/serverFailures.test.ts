@@ -1,0 +1,205 @@
+/**
+ * Failures of other servers, as a process sees them whose own connection lasts. One real server stands in for all of
+ * them, so each failure happens exactly when the test wants it. `NatsNode.slow.test.ts` has three real servers.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { type Msg, type NatsConnection, TimeoutError } from "@nats-io/transport-node"
+import { Array, Duration, Effect, Fiber, Layer, Queue, Schedule, Schema } from "effect"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
+import { LinKv } from "../../../src/services/Kv.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import * as LogRecorder from "../../../test/services/LogRecorder.ts"
+import * as Bucket from "../../nats/Bucket.ts"
+import { isTaken, LeaseTime } from "../../nats/Lease.ts"
+import { Nats } from "../../nats/Nats.ts"
+import { bucket, ClusterName } from "../../nats/NatsCluster.ts"
+import * as NatsNode from "../../nats/NatsNode.ts"
+import * as NatsStores from "../../nats/NatsStores.ts"
+import * as NatsServer from "./NatsServer.ts"
+
+const cluster = ClusterName.make("test")
+const n0 = NodeId.make("n0")
+const membership = { cluster, candidate: { challenge: "1", strategy: "test", build: "1", size: 1 } }
+
+/** Answers a request to JetStream. `ask` passes it on to the real server. */
+type Answer = (subject: string, ask: () => Promise<Msg>, timeoutMillis?: number) => Promise<Msg>
+
+/** Runs an effect as if it were connected to one of several servers, where `answer` plays JetStream. */
+const amongServers = (answer: Answer = (_, ask) => ask()) =>
+  Effect.updateService(Nats, (nats) => {
+    const request: NatsConnection["request"] = (subject, data, options) =>
+      answer(subject, () => nats.connection.request(subject, data, options), options?.timeout)
+    const connection = Object.create(nats.connection, { request: { value: request } }) as NatsConnection
+    return { ...nats, connection, hasOtherServers: () => true }
+  })
+
+const refusal = (code: number, description: string) => {
+  const data: Uint8Array = Buffer.from(JSON.stringify({ error: { code: 503, err_code: code, description } }))
+  return Promise.resolve({ data } as Msg)
+}
+const noLeader = () => refusal(10008, "JetStream system temporarily unavailable")
+const timeout = () => Promise.reject(new TimeoutError())
+const isWrite = (subject: string) => subject.startsWith("$KV.")
+
+const until = <E, R>(condition: Effect.Effect<boolean, E, R>) =>
+  Effect.repeat(condition, { until: (holds) => holds, schedule: Schedule.spaced("20 millis") })
+
+/** Starts a node that writes the key in each `echo`. Its fiber returns the reason why it has ended. */
+const startWriter = Effect.fnUntraced(function* (answer?: Answer) {
+  const { entries, layer } = LogRecorder.make()
+  const writer = Echo.toLayer(
+    Effect.map(LinKv, (kv) => {
+      const values = kv.collection({ key: Schema.Json, value: Schema.Json })
+      // Like 5b, it waits for its store without a timeout.
+      const patiently = Effect.provideService(Policy.RpcTimeout, Duration.infinity)
+      return { echo: ({ echo }) => Effect.as(patiently(values.write(echo, 1)), { echo }) }
+    })
+  )
+  const run = NatsNode.run(writer, membership).pipe(amongServers(answer), Effect.provide(layer))
+  const fiber = yield* Effect.forkScoped(Effect.map(Effect.flip(run), String))
+  const logs = (text: string) =>
+    Effect.raceFirst(
+      until(Effect.sync(() => entries.some((entry) => entry.text.includes(text)))),
+      Effect.flatMap(Fiber.join(fiber), Effect.die)
+    )
+  const client = yield* NatsNode.makeClient(cluster)
+  return { fiber, logs, write: (key: string) => client.call(Echo.echo, n0, { echo: key }) }
+})
+
+/** Takes `lin-kv` back to its empty state, and returns it as other nodes see it. */
+const rollBack = Effect.andThen(Bucket.destroy(bucket(cluster, "lin-kv")), NatsStores.store(cluster, "lin-kv"))
+
+const withLease = (seconds: number) =>
+  Layer.merge(NatsServer.layerConnected, Layer.succeed(LeaseTime, Duration.seconds(seconds)))
+
+describe.skipIf(!NatsServer.isInstalled)("a store among several servers", () => {
+  it.live.each([
+    { when: "gets no answer", reply: timeout },
+    { when: "does not fit on the leader's disk", reply: () => refusal(10023, "insufficient resources") }
+  ])("gives an indefinite error for a creation that is stored but $when", ({ reply }) =>
+    Effect.gen(function* () {
+      let hasWritten = false
+      const { cas } = yield* NatsStores.store(cluster, "lin-kv").pipe(
+        amongServers((subject, ask) => {
+          hasWritten ||= isWrite(subject)
+          return isWrite(subject) ? ask().then(reply) : hasWritten ? noLeader() : ask()
+        })
+      )
+      assert.strictEqual((yield* Effect.flip(cas("k", { from: 0, to: 1, create: true })))._tag, "Timeout")
+      assert.strictEqual(yield* (yield* NatsStores.store(cluster, "lin-kv")).read("k"), 1)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each(["lin-kv", "seq-kv"] as const)(
+    "does not believe a deposed leader of %s, and confirms reads together",
+    (name) =>
+      Effect.gen(function* () {
+        let lastRead: Promise<Msg> | undefined
+        let isDeposed = false
+        let writes = 0
+        const { cas, read, write } = yield* NatsStores.store(cluster, name).pipe(
+          // The deposed leader repeats its last answer, until a write makes it step down.
+          amongServers((subject, ask) => {
+            writes += isWrite(subject) ? 1 : 0
+            isDeposed &&= !isWrite(subject)
+            return isWrite(subject) ? ask() : isDeposed ? lastRead! : (lastRead = ask())
+          })
+        )
+        yield* Effect.all([write("k", 1), read("k"), write("k", 2)])
+        isDeposed = true
+        writes = 0
+        const values = yield* Effect.replicateEffect(read("k"), 100, { concurrency: "unbounded" })
+        assert.deepStrictEqual<unknown>(values, Array.replicate(2, 100))
+        assert.isAtMost(writes, 2)
+
+        yield* write("k", 3)
+        isDeposed = true
+        yield* cas("k", { from: 3, to: 4, create: false })
+      }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+})
+
+describe.skipIf(!NatsServer.isInstalled)("a node among several servers", () => {
+  it.live.each([
+    { when: "its write gets a revision again", ofOthers: [] },
+    { when: "other nodes have used the lost revisions", ofOthers: ["x", "y"] }
+  ])("acknowledges nothing after its store has gone back in time, if $when", ({ ofOthers }) =>
+    Effect.gen(function* () {
+      const { fiber, logs, write } = yield* startWriter()
+      yield* Effect.andThen(logs("n0 is up"), write("a"))
+      const others = yield* rollBack
+      yield* Effect.forEach(ofOthers, (key) => others.write(key, 1))
+      const outcome = yield* Effect.race(Effect.as(write("a"), "acknowledged"), Fiber.join(fiber))
+      assert.include(outcome, "the server has lost data that n0 has read or written")
+    }).pipe(Effect.scoped, Effect.provide(withLease(600)))
+  )
+
+  it.live("acknowledges its writes while its store loses nothing", () =>
+    Effect.gen(function* () {
+      // Node.js turns an infinite timeout into one of a millisecond.
+      const { logs, write } = yield* startWriter((_, ask, millis) => (Number.isFinite(millis) ? ask() : timeout()))
+      yield* Effect.andThen(logs("n0 is up"), Effect.forEach(["a", "b", "b", "a"], write))
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("notices without any request that its store has gone back in time", () =>
+    Effect.gen(function* () {
+      const { fiber, logs, write } = yield* startWriter()
+      yield* Effect.all([logs("n0 is up"), write("a"), rollBack])
+      assert.include(yield* Fiber.join(fiber), "the server has lost data")
+    }).pipe(Effect.scoped, Effect.provide(withLease(3)))
+  )
+
+  it.live("waits with its start while JetStream has no leader, and says so", () =>
+    Effect.gen(function* () {
+      let hasLeader = false
+      const { logs } = yield* startWriter((_, ask) => (hasLeader ? ask() : noLeader()))
+      yield* logs("Waiting for JetStream: JetStream system temporarily unavailable")
+      hasLeader = true
+      yield* logs("n0 is up")
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live("keeps its name from a spare while it answers, although its lease has expired", () =>
+    Effect.gen(function* () {
+      let hasLeader = true
+      const holder = yield* startWriter((_, ask) => (hasLeader ? ask() : noLeader()))
+      yield* holder.logs("n0 is up")
+      hasLeader = false
+      yield* until(Effect.map(isTaken(cluster, n0), (is) => !is))
+      const spare = yield* startWriter()
+      assert.isTrue(
+        yield* Effect.raceFirst(spare.logs("waiting to take the place"), Effect.as(spare.logs("n0 is up"), false))
+      )
+      hasLeader = true
+      yield* holder.logs("n0 handles messages again")
+      yield* Effect.andThen(Fiber.interrupt(holder.fiber), spare.logs("n0 is up"))
+    }).pipe(Effect.scoped, Effect.provide(withLease(2)))
+  )
+
+  it.live("creates no bucket if it does not know the size of a new cluster", () =>
+    Effect.gen(function* () {
+      yield* Effect.flip(NatsNode.join({ cluster, candidate: { ...membership.candidate, size: undefined } }))
+      assert.deepStrictEqual(yield* Bucket.names, [])
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
+  it.live.each([
+    { bytes: 1, batch: 1000, kept: 50_000 },
+    { bytes: 1 << 20, batch: 1, kept: 64 }
+  ])("keeps only $kept messages of $bytes bytes while it handles none", ({ batch, bytes, kept }) =>
+    Effect.gen(function* () {
+      const { connection, request, subscribe } = yield* Nats
+      const messages = yield* subscribe("news")
+      const publish = request(() => {
+        Array.replicate(new Uint8Array(bytes), batch).forEach((data) => connection.publish("news", data))
+        return connection.flush()
+      })
+      yield* Effect.replicateEffect(publish, 70)
+      assert.strictEqual((yield* Queue.takeAll(messages)).length, kept)
+      yield* publish
+      assert.strictEqual((yield* Queue.takeAll(messages)).length, batch)
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+})
