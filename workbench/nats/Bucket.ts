@@ -3,7 +3,7 @@ import type { StreamAPI } from "@nats-io/jetstream"
 import { Context, Duration, Effect, Option, Predicate, Schedule, Schema, Stream } from "effect"
 import { parseJson } from "../../src/protocol/Json.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused, tooLong } from "./Nats.ts"
+import { Disconnected, fromClient, jetStream, Nats, type NatsError, NoAnswer, Refused, tooLong } from "./Nats.ts"
 
 /** Definite: the key is not at the expected revision, or exists though it was to be created. */
 export class Conflict extends Schema.TaggedError<Conflict>()("Conflict", { text: Schema.String }) {
@@ -170,13 +170,14 @@ const replicate = Effect.fnUntraced(function* (name: string, replicas: number) {
 
 /**
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
- * Until then they report that there is no responder, or do not respond at all.
+ * Until then they report that there is no responder or no such bucket, or do not respond at all.
  */
 const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError, Nats>) {
   const { isConnected } = yield* Nats
   const longest = Duration.toMillis(yield* Policy.RpcTimeout)
+  const asked = Effect.mapError(ask, (error) => (isMissing(error) ? new Disconnected({ text: error.text }) : error))
   const attempt = Schedule.CurrentMetadata.use(({ attempt }) =>
-    Effect.timeoutOrElse(ask, {
+    Effect.timeoutOrElse(asked, {
       duration: patience(attempt),
       orElse: () => new NoAnswer({ text: "NATS gave no answer in time" })
     })

@@ -7,7 +7,7 @@
  * reconnection. Among several servers, the bucket's server can restart while the connection lasts, so the remembered
  * entry is checked each time before it is replaced.
  */
-import { Deferred, Effect } from "effect"
+import { Deferred, Effect, Schedule } from "effect"
 import * as Policy from "../../src/services/Policy.ts"
 import * as Bucket from "./Bucket.ts"
 import { Nats, NoAnswer } from "./Nats.ts"
@@ -68,5 +68,7 @@ const isLost = Effect.fnUntraced(
     yield* (yield* Nats).hasOtherServers() ? Bucket.fence(name) : Effect.void
     return !(yield* Bucket.hasStored(name, entry))
   },
+  // A server that is starting may not know of the bucket yet.
+  Effect.retry({ while: Bucket.isMissing, times: 3, schedule: Schedule.spaced("1 second") }),
   Effect.catchIf(Bucket.isMissing, () => Effect.succeed(true))
 )

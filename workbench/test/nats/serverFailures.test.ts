@@ -161,6 +161,16 @@ describe.skipIf(!NatsServer.isInstalled)("a node among several servers", () => {
     }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
   )
 
+  it.live("starts although a server does not know of a new bucket yet", () =>
+    Effect.gen(function* () {
+      let reads = 0
+      const { logs } = yield* startWriter((subject, ask) =>
+        subject.includes(".MSG.GET.") && ++reads === 1 ? refusal(10059, "stream not found") : ask()
+      )
+      yield* logs("n0 is up")
+    }).pipe(Effect.scoped, Effect.provide(NatsServer.layerConnected))
+  )
+
   it.live("keeps its name from a spare while it answers, although its lease has expired", () =>
     Effect.gen(function* () {
       let hasLeader = true

@@ -4,7 +4,7 @@ import { Effect, Exit, Fiber, FileSystem, Latch, Option, Schedule, Scope } from 
 import { ChildProcess } from "effect/process"
 import { keepNode } from "../../../../cli/commands/cluster/startCluster.ts"
 import { ClusterName } from "../../../../nats/NatsCluster.ts"
-import { Disconnected, Nats, Refused } from "../../../../nats/Nats.ts"
+import { Nats, Refused } from "../../../../nats/Nats.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as NatsServer from "../../../nats/NatsServer.ts"
@@ -55,9 +55,10 @@ describe.skipIf(!NatsServer.isInstalled)("a supervised node", () => {
       const nats = yield* Nats
       // The supervisor asks once after each start, and again after the failure.
       let requests = 0
-      const request: typeof nats.request = (ask) =>
-        Effect.suspend(() => (++requests <= 3 ? new Disconnected({ text: "no leader" }) : nats.request(ask)))
-      assert.isTrue(yield* Effect.provideService(keep(program), Nats, { ...nats, request }))
+      const request: typeof nats.connection.request = (...args) =>
+        ++requests <= 3 ? Promise.reject(new Error("timeout")) : nats.connection.request(...args)
+      const connection = Object.create(nats.connection, { request: { value: request } }) as typeof nats.connection
+      assert.isTrue(yield* Effect.provideService(keep(program), Nats, { ...nats, connection }))
       assert.strictEqual(yield* fileSystem.readFileString(`${folder}/starts`), "...")
     }).pipe(Effect.scoped, Effect.provide([NatsServer.layerConnected, NodeServices.layer]))
   )
