@@ -24,19 +24,21 @@ export const RpcTimeout = Context.Reference<Duration.Duration>("glomers/services
  * It is still short: even if 30 % of the messages are lost, a node completes three calls in a row within the 10 s that
  * Maelstrom waits before its final reads.
  *
- * A step sends no copy while the receiver is still answering earlier calls, because the request then only waits for its
- * turn. After about four seconds, the receiver is more likely away or stalled, and copies would only pile up. The delay
- * then doubles twice, to 1.2 s.
+ * A step retransmits only a request that is probably lost, see `PendingCalls`, and only a retransmission advances this
+ * schedule. After fourteen of them, the receiver is probably down, so the delay doubles twice.
  */
 export const Resend = Context.Reference<Schedule.Schedule<unknown>>("glomers/services/Policy/Resend", {
   defaultValue: () =>
     Schedule.spaced("300 millis").pipe(
-      Schedule.modifyDelay(({ attempt, duration }) =>
-        Effect.succeed(attempt < 15 ? duration : Duration.times(duration, attempt === 15 ? 2 : 4))
-      ),
+      Schedule.upTo({ times: 14 }),
+      Schedule.concat(backOff("600 millis", "1200 millis")),
       Schedule.jittered
     )
 })
+
+/** Delays that double from `first`, up to `max`. The schedule never ends. */
+export const backOff = (first: Duration.Input, max: Duration.Input): Schedule.Schedule<unknown> =>
+  Schedule.min([Schedule.exponential(first), Schedule.spaced(max)])
 
 /** Whether the requests of calls may be executed several times, see {@link idempotent}. */
 export const Idempotent = Context.Reference<boolean>("glomers/services/Policy/Idempotent", {
@@ -53,9 +55,26 @@ export const Idempotent = Context.Reference<boolean>("glomers/services/Policy/Id
 export const idempotent = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.provideService(effect, Idempotent, true)
 
+/** A short call that is sent in place of a long retransmission. If it is answered first, the long call was lost. */
+export interface Probe {
+  readonly call: Effect.Effect<unknown, RpcError>
+  /** Whether the reply may be long. Otherwise only a long request is probed. */
+  readonly hasLongReply: boolean
+}
+
+export const Probe = Context.Reference<Probe | undefined>("glomers/services/Policy/Probe", {
+  defaultValue: () => undefined
+})
+
+/** Gives the {@link idempotent} calls of an effect a probe, which must go to the same receiver. */
+export const withProbe =
+  (call: Probe["call"], { hasLongReply = false } = {}) =>
+  <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+    Effect.provideService(effect, Probe, { call, hasLongReply })
+
 /**
  * The default schedule of a call. It ends after {@link RpcTimeout}. It has a single step, or in {@link idempotent}
- * effects the steps of {@link Resend}.
+ * effects the steps of {@link Resend}. The input `"waited"` reports a step that sent no request, and repeats its delay.
  */
 export const callSchedule: Effect.Effect<Schedule.Schedule<unknown>> = Effect.gen(function* () {
   const timeout = yield* RpcTimeout
@@ -69,12 +88,13 @@ const endingAfter = (schedule: Schedule.Schedule<unknown>, timeout: Duration.Dur
       // Each run of the schedule has its own state, as in Effect's schedules.
       let end: number | undefined
       let isLast = false
+      let delay = Duration.zero
       return Effect.fnUntraced(function* (now: number, input: unknown) {
         const left = (end ??= now + Duration.toMillis(timeout)) - now
         if (isLast || left < 0) {
           return yield* Cause.done()
         }
-        const [, delay] = yield* step(now, input)
+        delay = input === "waited" ? delay : (yield* step(now, input))[1]
         isLast = Duration.toMillis(delay) >= left
         return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
       })
@@ -115,9 +135,9 @@ export const UpdateRetry = Context.Reference<Schedule.Schedule<unknown, RpcError
   "glomers/services/Policy/UpdateRetry",
   {
     defaultValue: () =>
-      Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]).pipe(
+      backOff("1 millis", "100 millis").pipe(
         Schedule.jittered,
-        Schedule.upTo({ duration: "4 seconds" }),
+        upToDurableTimeout,
         Schedule.setInputType<RpcError>(),
         Schedule.while(({ input }) => contention.has(input._tag))
       )
@@ -128,11 +148,7 @@ export const UpdateRetry = Context.Reference<Schedule.Schedule<unknown, RpcError
 export const RetryForever = Context.Reference<Schedule.Schedule<unknown, RpcError>>(
   "glomers/services/Policy/RetryForever",
   {
-    defaultValue: () =>
-      Schedule.min([Schedule.exponential("20 millis"), Schedule.spaced("500 millis")]).pipe(
-        Schedule.jittered,
-        Schedule.setInputType<RpcError>()
-      )
+    defaultValue: () => backOff("20 millis", "500 millis").pipe(Schedule.jittered, Schedule.setInputType<RpcError>())
   }
 )
 
@@ -166,10 +182,14 @@ const monotonic = <Output, Input>(schedule: Schedule.Schedule<Output, Input>): S
   Schedule.fromStep(
     Effect.map(
       Schedule.toStep(schedule),
-      (step) => (_wallMillis: number, input: Input) =>
-        Effect.flatMap(Clock.monotonicTimeNanos, (nanos) => step(Number(nanos) / 1e6, input))
+      (step) => (_wallMillis: number, input: Input) => Effect.flatMap(nowMillis, (now) => step(now, input))
     )
   )
+
+/** Reads the monotonic clock, which is never set back, in milliseconds. */
+export const nowMillisUnsafe = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+
+export const nowMillis: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(nowMillisUnsafe(clock)))
 
 /** Gives an effect a deadline. It is then interrupted, and fails with a `Timeout` that has this text. */
 export const within =
@@ -184,6 +204,12 @@ export const within =
 export const DurableTimeout = Context.Reference<Duration.Duration>("glomers/services/Policy/DurableTimeout", {
   defaultValue: () => Duration.seconds(4)
 })
+
+/** Ends a schedule of retries after {@link DurableTimeout}. */
+export const upToDurableTimeout = <Output>(schedule: Schedule.Schedule<Output>): Schedule.Schedule<Output> =>
+  Schedule.fromStep(
+    Effect.flatMap(DurableTimeout, (duration) => Schedule.toStep(Schedule.upTo(schedule, { duration })))
+  )
 
 /** How long a stopping node waits for requests in progress. */
 export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/ShutdownGrace", {

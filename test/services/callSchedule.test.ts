@@ -69,6 +69,17 @@ describe("the schedule of a call", () => {
 })
 
 describe("the default schedule of repetitions", () => {
+  it.effect("does not back off for steps that have sent no request", () =>
+    Effect.gen(function* () {
+      const step = yield* Schedule.toStep(yield* Policy.idempotent(Policy.callSchedule))
+      const steps = yield* Effect.forEach([undefined, "waited", "sent", "waited", "sent"], (input) => step(0, input))
+      assert.deepStrictEqual(
+        steps.map(([, delay]) => Duration.toMillis(delay)),
+        [100, 100, 200, 200, 400]
+      )
+    }).pipe(Effect.provideService(Policy.Resend, Schedule.exponential("100 millis")))
+  )
+
   it.effect("waits about 300 ms while a client may still wait, and then backs off to four times that", () =>
     Effect.gen(function* () {
       const step = yield* Schedule.toStep(yield* Policy.Resend)

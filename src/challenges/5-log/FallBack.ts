@@ -1,115 +1,80 @@
 /**
- * Decides when a node of `sharded` stops waiting for a peer, and uses that peer's log in the store itself.
+ * The failure detector of `sharded`: it decides when a node uses a peer's log in the store itself.
  *
- * The request to the peer goes on meanwhile, and the first result counts. After a fallback the peer counts as
- * silent, and is not waited for until it answers a ping. The requests cannot show that it is back, because a fallback
- * that is faster ends them.
+ * A slow peer must be left alone, because a second writer would slow it down further, and make more nodes fall back. So
+ * a request that has to wait only causes a ping, which the peer answers after a read from the store. The peer is
+ * _silent_ from the deadline of a ping until its answer. Requests then fall back at once. They still go to the peer
+ * too, and the first result counts.
  */
-import { Clock, Effect, FiberMap, HashMap, Option, Ref, type Scope } from "effect"
-import { type NodeId, type RpcError, Timeout } from "../../protocol/index.ts"
-import { Policy, sleep, Timers } from "../../services/index.ts"
+import { Effect, FiberMap, Latch, Schema, type Scope } from "effect"
+import { type NodeId, Rpc, type RpcError, Timeout } from "../../protocol/index.ts"
+import { LinKv, Node, Policy, sleep, Timers } from "../../services/index.ts"
 
 export interface FallBack {
-  /** Falls back if the peer has given no result within a second. */
-  readonly read: AskOrFallBack
-  /**
-   * Falls back once the peer has stored no record of this node for a second. A peer that is only busy is left alone,
-   * even if it refuses the request: a second writer would slow it down, so that it never got over its backlog.
-   */
-  readonly write: AskOrFallBack
-  /**
-   * Notes that a peer reaches the store, but is slowed down by other writers. Writes then wait for it for two seconds.
-   * Otherwise its slowness would make more nodes fall back, and they would keep it slow.
-   */
-  giveTime(peer: NodeId): Effect.Effect<void>
+  /** Runs `ask`, and also `fallback` once the peer is silent or has failed. A busy peer's refusal is a `Timeout`. */
+  race<A>(
+    peer: NodeId,
+    ask: Effect.Effect<A, RpcError>,
+    fallback: Effect.Effect<A, RpcError>
+  ): Effect.Effect<A, RpcError>
+  /** Notes that a peer has stored a record. That answers a ping, whose own reply may still wait on a slow link. */
+  markAlive(peer: NodeId): Effect.Effect<void>
 }
 
-type AskOrFallBack = <A>(
-  peer: NodeId,
-  ask: Effect.Effect<A, RpcError>,
-  fallback: Effect.Effect<A, RpcError>
-) => Effect.Effect<A, RpcError>
+/** Asks whether a node reaches the store. */
+export const Ping = Rpc.make("ping", {})
 
-export const make = Effect.fnUntraced(function* (
-  ping: (peer: NodeId) => Effect.Effect<unknown, RpcError>
-): Effect.fn.Return<FallBack, never, Timers | Scope.Scope> {
+/**
+ * A ping takes two round trips, however slow the network is. So its deadline passes only when the waiting node has
+ * made more round trips to the store than that, and `pingTimeout` is over too.
+ */
+const policy = { pingAfter: "500 millis", pingTimeout: "500 millis", roundTrips: 3 } as const
+
+export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.Scope> = Effect.gen(function* () {
+  const node = yield* Node
   const timers = yield* Timers
-  const duration = yield* Policy.DurableTimeout
-  /** The unanswered pings. */
-  const silent = yield* FiberMap.make<NodeId>()
-  /** Until when each peer counts as busy and not as stalled, because it has shown that it reaches the store. */
-  const busyUntil = yield* Ref.make(HashMap.empty<NodeId, number>())
+  const timeout = yield* Policy.DurableTimeout
+  const pings = yield* FiberMap.make<NodeId>()
+  const silent = new Map(node.peers.map((peer) => [peer, Latch.makeUnsafe(false)]))
 
-  const markBusy = (peer: NodeId, millis: number) =>
-    Effect.flatMap(nowMillis, (now) =>
-      Ref.update(busyUntil, (all) => HashMap.set(all, peer, Math.max(timeOf(all, peer), now + millis)))
-    )
+  const roundTrip = (yield* LinKv).collection({ key: Schema.String, value: Schema.Json }).readOption("ping")
+  yield* node.handle(Ping, () => Effect.as(roundTrip, {}))
 
-  const markSilent = (peer: NodeId) =>
-    FiberMap.run(silent, peer, Effect.ignore(Policy.retryForever(ping(peer))), { onlyIfMissing: true })
-
-  const wait = (peer: NodeId, millis: number = timeoutMillis) => sleep(timers, `fall back from ${peer}`, millis)
-
-  /** The milliseconds until a peer counts as stalled. */
-  const timeLeft = (peer: NodeId) =>
-    Effect.zipWith(Ref.get(busyUntil), nowMillis, (all, now) => timeOf(all, peer) - now)
-
-  const waitUntilStalled = Effect.fnUntraced(function* (peer: NodeId) {
-    for (let left = timeoutMillis; left >= 1; left = yield* timeLeft(peer)) {
-      yield* wait(peer, left)
-    }
-  })
-
-  /** `ask` fails only if the request must not fall back. */
-  const race = Effect.fnUntraced(
-    function* <A>(
-      peer: NodeId,
-      ask: Effect.Effect<A, RpcError>,
-      timeout: Effect.Effect<void>,
-      fallback: Effect.Effect<A, RpcError>
-    ) {
-      const fallBack = Effect.andThen(FiberMap.hasUnsafe(silent, peer) ? Effect.void : timeout, () =>
-        Effect.andThen(markSilent(peer), fallback).pipe(
-          // If the queue for the store is full, the peer may still answer.
-          Effect.catchTag("TemporarilyUnavailable", () => Effect.never)
-        )
-      )
-      return yield* Effect.raceFirst(Policy.idempotent(ask), fallBack)
-    },
-    (effect, peer) => Policy.within(duration, `neither ${peer} nor the store has answered`)(effect)
+  const deadline = Effect.zip(
+    sleep(timers, "fall back", policy.pingTimeout),
+    Effect.replicateEffect(Effect.ignore(roundTrip), policy.roundTrips),
+    { concurrent: true }
   )
 
-  const onWriteError = Effect.fnUntraced(function* (peer: NodeId, { _tag, text }: RpcError) {
-    const isBusy = _tag === "TemporarilyUnavailable" && !FiberMap.hasUnsafe(silent, peer) && (yield* timeLeft(peer)) > 0
-    // No refusal is definite here: the peer may execute another copy of the request.
-    return yield* isBusy ? new Timeout({ text }) : Effect.never
-  })
+  /** Pings a peer until it answers, unless another request is already doing so. */
+  const ping = (peer: NodeId, isSilent: Latch.Latch) =>
+    Effect.ignore(Policy.retryForever(node.call(Ping, peer, {}))).pipe(
+      Effect.raceFirst(Effect.all([deadline, isSilent.open, Effect.never])),
+      Effect.ensuring(isSilent.close),
+      FiberMap.run(pings, peer, { onlyIfMissing: true })
+    )
+
+  const pause = sleep(timers, "ping the owner", policy.pingAfter)
+  const untilSilent = (peer: NodeId, isSilent: Latch.Latch) =>
+    Effect.andThen(pause, () =>
+      Effect.raceFirst(isSilent.await, Effect.forever(Effect.andThen(ping(peer, isSilent), pause)))
+    )
 
   return {
-    giveTime: (peer) => markBusy(peer, contendedMillis),
-    read: (peer, ask, fallback) =>
-      race(
-        peer,
-        Effect.catch(ask, () => Effect.never),
-        wait(peer),
-        fallback
-      ),
-    write: (peer, ask, fallback) => {
-      const asked = ask.pipe(
-        Effect.tap(markBusy(peer, timeoutMillis)),
-        Effect.catch((error) => onWriteError(peer, error))
-      )
-      return race(peer, asked, waitUntilStalled(peer), fallback)
+    markAlive: (peer) => FiberMap.remove(pings, peer),
+    race: (peer, ask, fallback) => {
+      const isSilent = silent.get(peer)!
+      // If this node's queue for the store is full, the peer may still answer.
+      const fallBack = Effect.catchTag(fallback, "TemporarilyUnavailable", () => Effect.never)
+      // A refused request is not repeated, or the peer's queue would stay full. The error must be indefinite, because
+      // the peer may still execute a retransmission.
+      const onBusy = (text: string) => (isSilent.isOpen() ? Effect.never : Effect.fail(new Timeout({ text })))
+      return Effect.raceFirst(
+        Effect.catch(Policy.idempotent(ask), ({ _tag, text }) =>
+          _tag === "TemporarilyUnavailable" || _tag === "Timeout" ? onBusy(text) : fallBack
+        ),
+        Effect.suspend(() => (isSilent.isOpen() ? fallBack : Effect.andThen(untilSilent(peer, isSilent), fallBack)))
+      ).pipe(Policy.within(timeout, `neither ${peer} nor the store has answered`))
     }
   }
 })
-
-const timeoutMillis = 1_000
-
-/** Long enough for the other writers to finish their batches, and for the owner to store its own after them. */
-const contendedMillis = 2_000
-
-const timeOf = (times: HashMap.HashMap<NodeId, number>, peer: NodeId): number =>
-  Option.getOrElse(HashMap.get(times, peer), () => Number.NEGATIVE_INFINITY)
-
-const nowMillis = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)

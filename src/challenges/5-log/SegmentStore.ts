@@ -4,7 +4,7 @@
  * Segments have consecutive numbers. A segment is a key that is created once and never changes. To append, a node
  * creates the next segment. If it exists already, another node was faster: the node reads and applies that segment, and
  * tries the next number. So all nodes have the same segments in the same order, and derive the same offsets from them.
- * A create that timed out can be repeated, since it creates the same value. Every record carries the id of its send, so
+ * A create that timed out can be repeated, since it cannot change a segment. Every record carries the id of its send, so
  * no node appends the record a second time, even after a restart.
  *
  * A busy node creates a segment in every round trip, so a node that reads first would always be too late. After a lost
@@ -20,18 +20,9 @@
  *
  * After Schneider, "Implementing Fault-Tolerant Services Using the State Machine Approach" (1990).
  */
-import { Array, Chunk, Effect, Latch, Option, Ref, Schema, Stream } from "effect"
+import { Array, Chunk, Effect, Option, Ref, Schema, Stream } from "effect"
 import { isLongerThan, type Offsets, type RpcError } from "../../protocol/index.ts"
-import {
-  idGenerator,
-  LinKv,
-  MessageBudget,
-  type Node,
-  NodeLimits,
-  Policy,
-  Reconnections,
-  resendIfLost
-} from "../../services/index.ts"
+import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../services/index.ts"
 import * as Segment from "./Segment.ts"
 import * as Topics from "../shared/Topics.ts"
 
@@ -52,8 +43,6 @@ export interface SegmentStore {
   ): Effect.Effect<void, RpcError>
   /** Stores all complete blocks of the copy. A block that is too long is skipped: a replay then reads its segments. */
   readonly mergeBlocks: Effect.Effect<void>
-  /** Completes when this node next finds that another node has taken its segment. */
-  readonly nextLostRace: Effect.Effect<void>
 }
 
 /** Opens the log of this name. Nothing is replayed yet. */
@@ -63,18 +52,15 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<SegmentStore, never, Node | LinKv> {
   const limits = yield* NodeLimits
   const { blockSegments: blockSize, readAhead } = limits
-  const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment })
+  const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment, hasLongValues: true })
   const connection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
   const copy = yield* Ref.make(emptyCopy(undefined))
-  const lostRace = yield* Latch.make(false)
 
   const segmentKey = (number: number): string => `segment ${number} of ${name}`
   const blockKey = (number: number): string => `block ${number} of ${name}`
   const isValid = (known: Copy): Effect.Effect<boolean> => Effect.map(connection, (now) => now === known.connection)
-  /** No node writes this key. */
-  const probe = values.readOption("probe")
-  const read = (key: string) => Policy.retryForever(resendIfLost(values.readOption(key), probe))
+  const read = (key: string) => Policy.retryForever(values.readOption(key))
 
   /** Reads up to `count` values from a number on, until one is missing. Any later value was stored in the meantime. */
   const readFrom = (first: number, keyOf: (number: number) => string, count: number) =>
@@ -110,14 +96,12 @@ export const make = Effect.fnUntraced(function* (
     Effect.flatMap(toEnd(from), (read) => Effect.asVoid(Effect.when(Ref.set(copy, read), isValid(from))))
 
   /** Creates a value that follows from a copy. Returns false if the key exists, or if the copy is no longer valid. */
-  const create = (known: Copy, key: string, value: Segment.Segment): Effect.Effect<boolean, RpcError> => {
-    const call = values.createIfNotExists(key, value)
-    return Effect.when(MessageBudget.isLong(limits, value) ? resendIfLost(call, probe) : call, isValid(known)).pipe(
+  const create = (known: Copy, key: string, value: Segment.Segment): Effect.Effect<boolean, RpcError> =>
+    Effect.when(values.createIfNotExists(key, value), isValid(known)).pipe(
       Effect.map(Option.isSome),
       Effect.catchTag("KeyAlreadyExists", () => Effect.succeed(false)),
       Policy.retryForever
     )
-  }
 
   /** Creates `leap` empty segments and then this one, and brings the copy up to date. Returns whether all were free. */
   const tryAppend = Effect.fnUntraced(function* (known: Copy, segment: Segment.Segment, leap: number) {
@@ -130,9 +114,7 @@ export const make = Effect.fnUntraced(function* (
       }
     )
     const wereFree = !created.includes(false)
-    yield* wereFree
-      ? Ref.update(copy, (current) => segments.reduce(withSegment, current))
-      : Effect.andThen(lostRace.release, replay(known, fromNear))
+    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, fromNear)
     return wereFree
   })
 
@@ -166,7 +148,6 @@ export const make = Effect.fnUntraced(function* (
       return (yield* isValid(known)) && Option.isNone(Topics.uncommitted(known.state.topics, offsets))
     }),
     store,
-    nextLostRace: lostRace.await,
     mergeBlocks: Effect.gen(function* () {
       const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks(blockSize))
       const first = (known.length - known.unmerged.length) / blockSize

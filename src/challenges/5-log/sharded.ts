@@ -1,14 +1,17 @@
 /**
  * Challenge 5b: logs in `lin-kv`, each with an owner.
  *
- * Each node has a write-ahead log in the store (`StoredLog`). The owner of a log assigns offsets by storing the records
- * in its write-ahead log, and then acknowledges them, so a crash loses nothing. Other nodes forward sends and polls to
- * the owner, which answers polls from memory.
+ * Each node has a write-ahead log in the store, which holds the records of the logs that it owns. Other nodes forward
+ * sends and polls to the owner, which answers polls from memory. That only saves messages, and the logs are correct
+ * whichever node writes:
  *
- * Ownership saves messages, but correctness does not depend on it. If an owner does not answer, the forwarding node
- * appends to the owner's write-ahead log itself, or replays it to answer the poll. A send that both nodes append is
- * stored once, because its id is stored with it. So requests are answered as long as the store is available, even in
- * partitions or if a node never returns.
+ * 1. A write-ahead log is a sequence of keys, each of which is created once and never changes (see `SegmentStore`).
+ *    Offsets follow from that sequence, so all nodes compute the same offsets, and a poll skips no record.
+ * 2. A send is acknowledged once its record is in the sequence, so a crash loses nothing. The record carries the id of
+ *    its send, so it counts once, even if two nodes append it.
+ * 3. A node that waits for an owner pings it through the store (see `FallBack`). If the ping is answered, the owner can
+ *    serve the request. If not, the node appends to the owner's write-ahead log itself, or replays it. So a node that
+ *    reaches the store answers in any partition, and even if the owner never returns.
  *
  * A node stores the commits that it receives in its own log, together with its records. To list committed offsets it
  * asks all peers, and replays the logs of those that do not answer.
@@ -17,17 +20,8 @@
  * idle owner may take two seconds to show a record that another node has appended.
  */
 import { Array, Effect, Layer, Record, Schema } from "effect"
-import {
-  Kafka,
-  type NodeId,
-  Offset,
-  Offsets,
-  OneWay,
-  Rpc,
-  type RpcError,
-  type RpcServer
-} from "../../protocol/index.ts"
-import { idGenerator, type LinKv, Node, NodeLimits, resendIfLost, type Timers } from "../../services/index.ts"
+import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError, type RpcServer } from "../../protocol/index.ts"
+import { idGenerator, type LinKv, Node, NodeLimits, Policy, type Timers } from "../../services/index.ts"
 import * as FallBack from "./FallBack.ts"
 import { Ownership, rendezvous } from "./Ownership.ts"
 import * as Poll from "../shared/Poll.ts"
@@ -35,7 +29,9 @@ import { Send } from "./Segment.ts"
 import { type StoredLog, StoredLogs } from "./StoredLog.ts"
 import * as Topics from "../shared/Topics.ts"
 
-export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Ownership | StoredLogs> = Kafka.toLayer(
+type Services = RpcServer | Node | LinKv | Timers | Ownership | StoredLogs
+
+export const handlers: Layer.Layer<never, never, Services> = Kafka.toLayer(
   Effect.gen(function* () {
     const limits = yield* NodeLimits
     const node = yield* Node
@@ -43,16 +39,11 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
     const logOf = yield* StoredLogs
     const own = logOf(node.id)
     const nextId = yield* idGenerator
-    const ping = (peer: NodeId) => node.call(Kafka.poll, peer, { offsets: {} })
-    const fallBack = yield* FallBack.make(ping)
+    const fallBack = yield* FallBack.make
 
     /** Reads the state of a node: this node's from memory, and a peer's by asking it or by replaying its log. */
     const readAt = <A>(id: NodeId, ask: Effect.Effect<A, RpcError>, read: (topics: Topics.Topics) => A) =>
-      id === node.id ? Effect.map(own.topics, read) : fallBack.read(id, ask, Effect.map(replay(logOf(id)), read))
-
-    const tellPeers = Effect.forEach(node.peers, (peer) => node.send(StillWriting, peer, {}), { discard: true })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(own.nextLostRace, tellPeers)))
-    yield* node.receive(StillWriting, (_, { src }) => (node.peers.includes(src) ? fallBack.giveTime(src) : Effect.void))
+      id === node.id ? Effect.map(own.topics, read) : fallBack.race(id, ask, Effect.map(replay(logOf(id)), read))
 
     yield* node.handle(Forward, ({ record }) => Effect.map(own.appendForwarded(record), (offset) => ({ offset })))
     yield* node.handle(ListOwnCommits, ({ keys }) => Effect.map(own.topics, listCommitted(keys)))
@@ -61,9 +52,11 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
       send: Effect.fnUntraced(function* ({ key, msg }) {
         const owner = ownerOf(key)
         const record: Send = [key, msg, yield* nextId]
-        return yield* owner === node.id
-          ? appendTo(own, record)
-          : fallBack.write(owner, node.call(Forward, owner, { record }), appendTo(logOf(owner), record))
+        if (owner === node.id) {
+          return yield* appendTo(own, record)
+        }
+        const ask = node.call(Forward, owner, { record }).pipe(Policy.withProbe(node.call(FallBack.Ping, owner, {})))
+        return yield* fallBack.race(owner, Effect.tap(ask, fallBack.markAlive(owner)), appendTo(logOf(owner), record))
       }),
 
       poll: Effect.fnUntraced(function* (request) {
@@ -71,7 +64,8 @@ export const handlers: Layer.Layer<never, never, RpcServer | Node | Timers | Own
           Record.toEntries(Array.groupBy(Object.entries(request.offsets), ([key]) => ownerOf(key))),
           ([owner, entries]) => {
             const offsets = Object.fromEntries(entries)
-            const ask = resendIfLost(node.call(Kafka.poll, owner, { offsets }), ping(owner))
+            const probe = node.call(Kafka.poll, owner, { offsets: {} })
+            const ask = node.call(Kafka.poll, owner, { offsets }).pipe(Policy.withProbe(probe, { hasLongReply: true }))
             return readAt(owner, ask, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) }))
           },
           { concurrency: "unbounded" }
@@ -105,9 +99,6 @@ export const layer: Layer.Layer<never, RpcError, RpcServer | Node | LinKv | Time
 
 /** A send that is forwarded to the owner of its log. */
 const Forward = Rpc.make("forward_send", { request: { record: Send }, reply: { offset: Offset } })
-
-/** An owner that has lost a race for its log tells its peers that it reaches the store, so they stop competing. */
-const StillWriting = OneWay.make("still_writing", {})
 
 /** Asks a node for the commits that it has received. */
 const ListOwnCommits = Rpc.make("list_own_commits", {

@@ -17,16 +17,7 @@
  */
 import { Array, Cache, Chunk, Effect, HashMap, type Layer, Option, Ref, type Result, Schema } from "effect"
 import { ListAppend, NodeId, type RpcError, type RpcServer } from "../../protocol/index.ts"
-import {
-  idGenerator,
-  LinKv,
-  LwwKv,
-  MessageBudget,
-  Node,
-  NodeLimits,
-  Policy,
-  resendIfLost
-} from "../../services/index.ts"
+import { idGenerator, LinKv, LwwKv, MessageBudget, Node, NodeLimits, Policy } from "../../services/index.ts"
 import * as AbortRate from "../shared/AbortRate.ts"
 import * as Optimistic from "../shared/Optimistic.ts"
 import * as HashTrie from "./HashTrie.ts"
@@ -85,37 +76,31 @@ const executeAll = (
 const cachedNodes = Effect.fnUntraced(function* (
   nextId: Effect.Effect<string>
 ): Effect.fn.Return<HashTrie.Nodes, never, LwwKv> {
-  const stored = (yield* LwwKv).collection({ key: Schema.String, value: HashTrie.TrieNode })
+  const stored = (yield* LwwKv).collection({ key: Schema.String, value: HashTrie.TrieNode, hasLongValues: true })
   const limits = yield* NodeLimits
-  /** The characters that were cached since the cache was last emptied, and whether any tree node was long. */
-  const cached = yield* Ref.make({ characters: 0, hasLong: false })
+  /** The characters that were cached since the cache was last emptied. */
+  const cached = yield* Ref.make(0)
 
   /** Counts a tree node for the cache, which is emptied once it has taken 32 messages' worth. */
   const count = Effect.fnUntraced(function* (node: HashTrie.TrieNode) {
-    const isFull = yield* Ref.modify(cached, ({ characters, hasLong }) => {
-      const sum = characters + MessageBudget.lengthOf(node)
-      const isFull = sum > 32 * limits.messageCharacters
-      return [isFull, { characters: isFull ? 0 : sum, hasLong: hasLong || MessageBudget.isLong(limits, node) }]
-    })
-    yield* isFull ? Cache.invalidateAll(cache) : Effect.void
+    if (
+      (yield* Ref.updateAndGet(cached, (sum) => sum + MessageBudget.lengthOf(node))) >
+      32 * limits.messageCharacters
+    ) {
+      yield* Effect.andThen(Ref.set(cached, 0), Cache.invalidateAll(cache))
+    }
   })
-
-  /** No tree node has this name. */
-  const probe = stored.readOption("probe")
-  /** While all tree nodes are short, a call is repeated without a probe. */
-  const untilAnswered = <A>(call: Effect.Effect<A, RpcError>) =>
-    Policy.retryForever(Effect.flatMap(Ref.get(cached), ({ hasLong }) => (hasLong ? resendIfLost(call, probe) : call)))
 
   const cache: Cache.Cache<string, HashTrie.TrieNode, RpcError> = yield* Cache.make({
     capacity: 10_000,
-    lookup: (name: string) => Effect.tap(untilAnswered(stored.read(name)), count)
+    lookup: (name: string) => Effect.tap(Policy.retryForever(stored.read(name)), count)
   })
   return {
     read: (name) => Cache.get(cache, name),
     write: Effect.fnUntraced(function* (node) {
       const name = yield* nextId
       yield* count(node)
-      yield* untilAnswered(stored.write(name, node))
+      yield* Policy.retryForever(stored.write(name, node))
       yield* Cache.set(cache, name, node)
       return name
     })

@@ -12,7 +12,7 @@
  * - The root is unchanged or cannot be read. The write is in doubt: only the same compare-and-set is repeated, and if
  *   the doubt remains, the transactions fail with an indefinite error.
  */
-import { Effect, type Result, Schedule, type Scope } from "effect"
+import { Duration, Effect, type Result, Schedule, type Scope } from "effect"
 import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
 import { GroupCommit, Policy } from "../../services/index.ts"
 import * as AbortRate from "./AbortRate.ts"
@@ -53,6 +53,9 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
     const isCommitted = write === undefined || (yield* commit(write))
     return isCommitted ? outcomes : yield* new TxnConflict({ text: "another node has committed first" })
   })
+  // A batch that waits for a value which the store has lost must not block the later batches for ever. It gets far
+  // longer than its clients, because it may have to catch up over a slow link.
+  const inTime = Policy.within(Duration.times(yield* Policy.DurableTimeout, 7.5), "the store has not answered")
   const batches = yield* GroupCommit.bounded({
     bySize: true,
     run: (batch: ReadonlyArray<Submitted<Txn>>) =>
@@ -80,10 +83,7 @@ const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Ef
 /** The other node tries again within milliseconds, so a node that backs off would starve. */
 const afterConflict = Schedule.spaced("1 millis").pipe(
   Schedule.jittered,
-  Schedule.upTo({ duration: "4 seconds" }),
+  Policy.upToDurableTimeout,
   Schedule.setInputType<RpcError>(),
   Schedule.while(({ input }) => input._tag === "TxnConflict")
 )
-
-/** A batch that waits for a value which the store has lost must not block the later batches for ever. */
-const inTime = Policy.within("30 seconds", "the store has not answered")

@@ -5,15 +5,15 @@ import { Policy } from "../../services/index.ts"
 
 /**
  * Starts to catch up, and returns the effect with which a request waits for that. The wait fails after `timeout`, which
- * by default is shorter than that of clients.
+ * is `Policy.DurableTimeout` by default.
  */
 export const begin = Effect.fnUntraced(function* (
   catchUp: Effect.Effect<void>,
-  timeout: Duration.Input = "4 seconds"
+  timeout?: Duration.Input
 ): Effect.fn.Return<Effect.Effect<void, TemporarilyUnavailable>, never, Scope.Scope> {
   const fiber = yield* Effect.forkScoped(catchUp)
   const wait = Fiber.join(fiber).pipe(
-    Policy.within(timeout, "this node has just started"),
+    Policy.within(timeout ?? (yield* Policy.DurableTimeout), "this node has just started"),
     Effect.mapError(({ text }) => new TemporarilyUnavailable({ text }))
   )
   // Once the node has caught up, a request needs no timer.

@@ -61,7 +61,7 @@ export const make = (
       let message: Message | undefined
       const send = (msg_id: MessageId) =>
         transport.send((message ??= { src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } }))
-      const body = yield* calls.call(rpc.type, dest, send, options)
+      const body = yield* calls.call(rpc.type, dest, send, options, payload)
       return yield* replyOf(rpc, dest, body)
     }, spanOfCall(node_id)),
 

@@ -1,9 +1,11 @@
 /** Client side of a node: matches replies to the calls that wait for them, and repeats requests on a schedule. */
-import { Clock, Deferred, Duration, Effect, MutableRef, Option, Schedule, Schema } from "effect"
+import { Deferred, Duration, Effect, MutableRef, Option, Schedule, Schema } from "effect"
 import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
 import { Crash, ErrorBody, fromBody, type RpcError, Timeout } from "../../protocol/RpcError.ts"
 import type { CallOptions } from "../Node.ts"
 import * as Policy from "../Policy.ts"
+import { isLong } from "../shared/MessageBudget.ts"
+import { NodeLimits } from "../shared/NodeLimits.ts"
 
 /** The calls of a node that wait for a reply. */
 export interface PendingCalls {
@@ -12,13 +14,15 @@ export interface PendingCalls {
    * the error in the reply, or with `Timeout`. All copies of a request have the same id, as if the network had
    * duplicated the message, so a late reply to an earlier copy completes the call too.
    *
-   * Under the default schedule, a request that still waits behind earlier ones is not repeated, see {@link Receiver}.
+   * Under the default schedule, a request that is probably still in flight is not repeated, see {@link sendIfLost}.
+   * The length of `payload` decides whether the call uses its `Policy.Probe`.
    */
   call(
     type: string,
     dest: string,
     send: (id: MessageId) => Effect.Effect<void>,
-    options?: CallOptions
+    options?: CallOptions,
+    payload?: unknown
   ): Effect.Effect<Body, RpcError>
 
   /** Completes the call with this id. A reply is dropped if no call waits for it: it is late, or a duplicate. */
@@ -33,17 +37,18 @@ export const makePendingCalls = (firstId = 1): PendingCalls => {
   const nextId = MutableRef.make(firstId)
 
   const receiverOf = (dest: string): Receiver =>
-    receivers.get(dest) ?? receivers.set(dest, { replies: 0, newestAnswered: 0 }).get(dest)!
+    receivers.get(dest) ?? receivers.set(dest, { replies: 0, probes: 0, newestAnswered: 0 }).get(dest)!
 
   return {
-    call: Effect.fnUntraced(function* (type, dest, send, options) {
+    call: Effect.fnUntraced(function* (type, dest, send, options, payload) {
       const id = MessageId.make(MutableRef.getAndIncrement(nextId))
       const schedule = options?.schedule ?? (yield* Policy.callSchedule)
       const reply = yield* Deferred.make<Body, RpcError>()
       waiting.set(id, reply)
-      const sendCopy = options?.schedule === undefined ? unlessQueued(receiverOf(dest), id, send(id)) : send(id)
+      const sender =
+        options?.schedule === undefined ? sendIfLost(receiverOf(dest), nextId, send(id), payload) : { step: send(id) }
       return yield* Effect.ensuring(
-        untilAnswered(`${type} from ${dest}`, Effect.andThen(sendCopy, Deferred.await(reply)), schedule),
+        untilAnswered(`${type} from ${dest}`, sender, Deferred.await(reply), schedule),
         Effect.sync(() => waiting.delete(id))
       )
     }),
@@ -70,43 +75,84 @@ export const makePendingCalls = (firstId = 1): PendingCalls => {
   }
 }
 
-/**
- * The replies that have come from a node or a store. While replies to earlier requests keep coming, and none to a later
- * one, a request is probably not lost but queued, on a slow link or at a busy receiver. Its copies would lengthen that
- * queue, so that further requests were repeated too, and the queue might never drain.
- */
+/** What all calls to one node or store have learned about it. */
 interface Receiver {
+  /** How many replies it has sent, and how often it was probed. */
   replies: number
+  probes: number
   /** The id of the newest request that it has answered. */
   newestAnswered: number
 }
 
-/** Sends the first copy of a request, and a further one unless the replies since the last step show it to be queued. */
-const unlessQueued = (receiver: Receiver, id: MessageId, send: Effect.Effect<void>): Effect.Effect<void> => {
-  let repliesAtLastStep = Number.POSITIVE_INFINITY
-  return Effect.suspend(() => {
-    const isQueued = receiver.replies > repliesAtLastStep && receiver.newestAnswered < id
-    repliesAtLastStep = receiver.replies
-    return isQueued ? Effect.void : send
-  })
+/** Acts at each step of a call's schedule. The outcome of a step is the schedule's next input. */
+interface Sender {
+  readonly step: Effect.Effect<unknown>
+  outcome?: "sent" | "waited"
 }
 
-/** Runs one attempt for each step of the schedule. The schedule follows the monotonic clock, which is never set. */
+/**
+ * A call is lost once a later call to the same receiver has been answered, as in TCP's RACK-TLP (RFC 8985). Silence does
+ * not prove a loss, and retransmitting a request that is only queued would keep a slow link full. So each step after
+ * the first finds one of three cases:
+ *
+ * - A later call has been answered. The step retransmits the request.
+ * - The call is long. The step sends a probe, which is a later call, unless another call has just done so.
+ * - The call is short, and serves as its own probe. The step retransmits it, unless earlier calls are being answered.
+ */
+const sendIfLost = (
+  receiver: Receiver,
+  nextId: MutableRef.MutableRef<number>,
+  send: Effect.Effect<void>,
+  payload: unknown
+): Sender => {
+  let firstLaterId = 0
+  let atLastStep = receiver
+
+  const transmit = (): Effect.Effect<void> => {
+    firstLaterId = nextId.current
+    atLastStep = { ...receiver }
+    sender.outcome = "sent"
+    return send
+  }
+
+  const probeOrWait = Effect.gen(function* () {
+    const probe = yield* Policy.Probe
+    sender.outcome = "waited"
+    if (probe === undefined || !(probe.hasLongReply || isLong(yield* NodeLimits, payload))) {
+      yield* receiver.replies === atLastStep.replies ? transmit() : Effect.void
+    } else if (receiver.probes === atLastStep.probes) {
+      receiver.probes += 1
+      // The probe is sent twice, or its own loss would halve the speed of recovery. The fiber ends with this step, and
+      // a late reply counts at the next step.
+      const once = Effect.ignore(Effect.provideService(probe.call, Policy.Idempotent, false))
+      yield* Effect.forkChild(Effect.flatMap(Effect.raceFirst(once, once), transmit))
+    }
+    atLastStep = { ...receiver }
+  })
+
+  const sender: Sender = {
+    step: Effect.suspend(() => (receiver.newestAnswered >= firstLaterId ? transmit() : probeOrWait))
+  }
+  return sender
+}
+
+/** Runs the sender at each step of the schedule, which follows the monotonic clock. */
 const untilAnswered = Effect.fnUntraced(function* (
   name: string,
-  attempt: Effect.Effect<Body, RpcError>,
+  sender: Sender,
+  awaitReply: Effect.Effect<Body, RpcError>,
   schedule: Schedule.Schedule<unknown>
 ): Effect.fn.Return<Body, RpcError> {
   const step = yield* Schedule.toStep(schedule)
   let waitedMillis = 0
   while (true) {
-    const next = yield* Effect.option(step(Number(yield* Clock.monotonicTimeNanos) / 1e6, undefined))
+    const next = yield* Effect.option(step(yield* Policy.nowMillis, sender.outcome))
     if (Option.isNone(next)) {
       const waited = Duration.format(Duration.millis(Math.round(waitedMillis)))
       return yield* new Timeout({ text: `no reply to ${name} within ${waited}` })
     }
     const [, delay] = next.value
-    const reply = yield* Effect.timeoutOption(attempt, delay)
+    const reply = yield* Effect.timeoutOption(Effect.andThen(sender.step, awaitReply), delay)
     if (Option.isSome(reply)) {
       return reply.value
     }

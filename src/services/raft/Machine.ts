@@ -5,7 +5,8 @@
  * No other fiber reaches the state, so `step` may change it in place, and a caller that is interrupted cannot leave a
  * step half performed. A defect stops the node, because the state may then be anything.
  */
-import { Clock, Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
+import { nowMillis } from "../Policy.ts"
 import { haltOnDefect } from "../shared/Halt.ts"
 import { Timers } from "../Timers.ts"
 
@@ -45,7 +46,7 @@ export const make = Effect.fnUntraced(function* <Event>(
   return {
     run: ({ perform, state, step }) => {
       const handle: (event: Event) => Effect.Effect<void> = Effect.fnUntraced(function* (event) {
-        for (const action of step(state, event, Number(yield* Clock.monotonicTimeNanos) / 1e6)) {
+        for (const action of step(state, event, yield* nowMillis)) {
           const result = yield* perform(action)
           if (result !== undefined) {
             yield* handle(result)

@@ -1,5 +1,6 @@
 /** When the timers of a Raft server fire. The server only starts and stops them, and computes no delay. */
 import { Duration, Effect, Random, Schedule } from "effect"
+import { backOff } from "../Policy.ts"
 import type { Timer } from "./RaftEvent.ts"
 import type { Timing } from "./Timing.ts"
 
@@ -13,7 +14,7 @@ export const make = ({ election, heartbeat, retry }: Timing): Record<Timer, Sche
   // After ten attempts without any answer, more than single messages are lost, and further copies would only pile up.
   retry: Schedule.concat(
     Schedule.upTo(Schedule.spaced(retry), { times: 10 }),
-    Schedule.min([Schedule.exponential(Duration.times(retry, 2)), Schedule.spaced(Duration.times(retry, 4))])
+    backOff(Duration.times(retry, 2), Duration.times(retry, 4))
   )
 })
 

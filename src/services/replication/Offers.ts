@@ -44,7 +44,7 @@ export const onOffer = (replica: Replica, peer: Peer, offer: number, why: "loss"
   const { logs, now, settings, transfer } = replica
   const isRunning = transfer !== undefined && isAhead(transfer.upTo, ReplicaLogs.counts(logs))
   const isFromPeer = isRunning && transfer.from === peer
-  if (isRunning && !isFromPeer && now - transfer.progressAt < stalledAfter) {
+  if (isRunning && !isFromPeer && now - transfer.progressAt < settings.millis.stalledAfter) {
     return
   }
   const missing = ReplicaLogs.missing(logs, peer.have, settings.maxItems)
@@ -75,6 +75,3 @@ export const onAccept = (replica: Replica, peer: Peer, offer: number, missing: R
     }
   }
 }
-
-/** Milliseconds without new items from the sender of a transfer, after which another peer may take its place. */
-const stalledAfter = 2_000

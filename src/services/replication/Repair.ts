@@ -56,7 +56,7 @@ export const compareWhenQuiet = (replica: Replica): void => {
   if (isReportDue(replica)) {
     send(replica, collectorOf(replica)!, {})
   }
-  if (replica.now - replica.quietSince >= quietRestart) {
+  if (replica.now - replica.quietSince >= replica.settings.millis.restartQuietEvery) {
     replica.quietSince = replica.now
     arm(replica, "quiet")
   }
@@ -70,7 +70,7 @@ export const onQuiet = (replica: Replica): void => {
 /** Whether this node should report to the collector, because some items are not stable or a view is not settled. */
 const isReportDue = (replica: Replica): boolean =>
   collectorOf(replica) !== undefined &&
-  replica.now - replica.reportedAt >= reportAfter &&
+  replica.now - replica.reportedAt >= replica.settings.millis.reportAfter &&
   (!isSettled(replica) || replica.logs.all.some(({ items }) => items.length > 0))
 
 /**
@@ -112,9 +112,3 @@ export const onRepair = (replica: Replica): void => {
 
 /** The minimum number of comparisons after a repair. */
 const minComparisons = 5
-
-/** Milliseconds: under load new items arrive constantly, and it is enough to restart the timer now and then. */
-const quietRestart = 500
-
-/** Milliseconds after which a node reports to the collector, if it has not sent it anything since. */
-const reportAfter = 6_000

@@ -1,9 +1,10 @@
 /** When a replica repairs losses: the timeouts and schedules of anti-entropy, and the size of its messages. */
-import { Duration, Schedule } from "effect"
+import { Duration, Record, type Schedule } from "effect"
+import { backOff } from "../Policy.ts"
 import { defaultLimits } from "../shared/NodeLimits.ts"
 
 /** Shorter delays repair losses sooner, and cost more messages. */
-export interface RepairPolicy {
+export interface RepairPolicy extends Partial<typeof intervals> {
   /**
    * When an idle node compares its counts with a random peer. Any new item restarts the schedule. Jittered. If it ends,
    * the schedule of {@link standard} follows.
@@ -39,6 +40,28 @@ export interface RepairPolicy {
   readonly maxItems: number
 }
 
+/** The optional fields of a policy, with their defaults. */
+const intervals = {
+  /** How often new items restart the schedule `quiet`, at most. */
+  restartQuietEvery: Duration.millis(500),
+  /** After this long without a message to the collector, a node reports to it. */
+  reportAfter: Duration.seconds(6),
+  /** How often a peer is sent the stable counts, which make a message longer. */
+  sendStableEvery: Duration.seconds(2),
+  /** How often stable items are dropped. A request that is in flight for longer is answered with a snapshot. */
+  truncateEvery: Duration.millis(500),
+  /** After this long without new items from the sender of a transfer, another peer may take its place. */
+  stalledAfter: Duration.seconds(2),
+  /** How long a node waits for a part of a snapshot, if no other peer offers one. */
+  partTimeout: Duration.minutes(5),
+  /** How often a failed checkpoint is written again, at most. Each attempt encodes the whole state. */
+  retryCheckpointEvery: Duration.millis(100)
+}
+
+/** The optional fields of a policy in milliseconds, which is the unit of time within a step. */
+export const millisOf = (repair: RepairPolicy): Record<keyof typeof intervals, number> =>
+  Record.map(intervals, (standard, name) => Duration.toMillis(repair[name] ?? standard))
+
 /**
  * Fits the networks of the challenges, where a message takes up to 100 ms. An idle node sends a message after 2 s, and
  * then every 4 s.
@@ -54,7 +77,7 @@ export interface RepairPolicy {
  * - `maxItems`: times the size of an item, this is the size of a message, which delays others on the same link.
  */
 export const standard: RepairPolicy = {
-  quiet: Schedule.min([Schedule.exponential("2 seconds"), Schedule.spaced("4 seconds")]),
+  quiet: backOff("2 seconds", "4 seconds"),
   unrest: Duration.seconds(1),
   gapAfter: Duration.millis(300),
   confirmAfter: Duration.seconds(1),

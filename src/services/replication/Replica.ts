@@ -5,6 +5,7 @@ import type { Incarnation } from "../shared/Incarnation.ts"
 import { invariant } from "../shared/Halt.ts"
 import type { Flush, News } from "./Flush.ts"
 import { murmurMix } from "../shared/hash.ts"
+import type * as RepairPolicy from "./RepairPolicy.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Gossip, LogName } from "./Gossip.ts"
 import type * as Topology from "./Topology.ts"
@@ -25,6 +26,7 @@ export interface Settings {
   readonly wantsConfirmation: boolean
   /** The remaining limits of the node. */
   readonly limits: NodeLimits
+  readonly millis: ReturnType<typeof RepairPolicy.millisOf>
 }
 
 /** How many items of each log a state includes. */

@@ -1,7 +1,8 @@
 /** Keeps a replica on its node's disk: a checkpoint of the application's state, and the items that followed it. */
-import { Clock, Effect, MutableRef, Ref, Schema, type Scope } from "effect"
+import { Effect, MutableRef, Ref, Schema, type Scope } from "effect"
 import { Json } from "../../protocol/Json.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
+import { nowMillis } from "../Policy.ts"
 import { Incarnation } from "../shared/Incarnation.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import type { Storage } from "../storage/Storage.ts"
@@ -43,11 +44,11 @@ export const open = Effect.fnUntraced(function* (
   replica: Replica.Replica,
   application: Pick<Application<unknown>, "observesSettling" | "originOf" | "take">
 ): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
-  const { hasSnapshots, limits, nodeIds } = replica.settings
+  const { hasSnapshots, limits, millis, nodeIds } = replica.settings
   /** The number of entries above which another checkpoint is worth its cost. It changes within a step. */
   const maxEntries = MutableRef.make(limits.journalRecords)
-  /** When a failed checkpoint may be written again. On the monotonic clock, as the wall clock may be set back. */
-  const renewAt = yield* Ref.make(0n)
+  /** When a failed checkpoint may be written again. */
+  const renewAt = yield* Ref.make(-Infinity)
 
   /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
   const checkpoint = (): void => {
@@ -61,8 +62,8 @@ export const open = Effect.fnUntraced(function* (
   }
 
   const renew = Effect.gen(function* () {
-    const now = yield* Clock.monotonicTimeNanos
-    if (yield* Ref.modify(renewAt, (at) => (now < at ? [false, at] : [true, now + renewalNanos]))) {
+    const now = yield* nowMillis
+    if (yield* Ref.modify(renewAt, (at) => (now < at ? [false, at] : [true, now + millis.retryCheckpointEvery]))) {
       checkpoint()
     }
   })
@@ -79,7 +80,7 @@ export const open = Effect.fnUntraced(function* (
   /** When a gap closes, the items of many messages are delivered at once. So each record has only a message's worth. */
   const append = (log: LogName, from: number, all: Replica.Items): void => {
     let first = from
-    for (const items of all.length === 1 ? [all] : MessageBudget.partsOf(all, MessageBudget.of(limits))) {
+    for (const items of MessageBudget.partsOf(all, MessageBudget.of(limits))) {
       journal.appendUnsafe({ ...application.originOf(log), first, items })
       first += items.length
     }
@@ -127,9 +128,6 @@ const Checkpoint = Schema.Struct({
 const Items = Schema.Struct({ node: NodeId, incarnation: Incarnation, first: Count, items: Schema.Array(Json) })
 
 const Entry = Schema.Union([Checkpoint, Items])
-
-/** While the disk keeps failing, not every request should encode the whole state. */
-const renewalNanos = 100_000_000n
 
 const recover = (
   entries: ReadonlyArray<typeof Entry.Type>,

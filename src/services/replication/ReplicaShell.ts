@@ -12,6 +12,7 @@ import { Durability, durably } from "../storage/Durability.ts"
 import * as Incarnation from "../shared/Incarnation.ts"
 import { haltOnDefect } from "../shared/Halt.ts"
 import { Node } from "../Node.ts"
+import { nowMillisUnsafe } from "../Policy.ts"
 import type { Storage } from "../storage/Storage.ts"
 import type { StorageError } from "../storage/StorageError.ts"
 import { logged, type Timers } from "../Timers.ts"
@@ -56,12 +57,13 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const context = yield* Effect.context()
   const durability = yield* Durability
   const limits = yield* NodeLimits
-  const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const now = () => nowMillisUnsafe(clock)
   const settings: Replica.Settings = {
     nodeIds: node.nodeIds,
     self: node.id,
     topology: options.topology,
     limits,
+    millis: RepairPolicy.millisOf(repair),
     maxItems: options.repair?.maxItems ?? limits.gossipItems,
     hasSnapshots: options.snapshots !== undefined,
     wantsConfirmation: durability === "replicated"
@@ -117,7 +119,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
     settings.wantsConfirmation ? RepairPolicy.promptly(repair) : repair,
     (timer) => dispatch({ _tag: "TimerFired", timer })
   )
-  const fetchSnapshot = yield* StateTransfer.fetcher({ name, application, dispatch })
+  const fetchSnapshot = yield* StateTransfer.fetcher({ name, replica, application, dispatch })
 
   /** Performs all actions except for sending, and returns the messages to send. */
   const performAll = Effect.fnUntraced(function* (actions: ReadonlyArray<Action>): Effect.fn.Return<Array<Send>> {

@@ -1,5 +1,6 @@
 /** The timers of a replica. `Step` decides when a timer starts, and the `Schedule` of the timer when it fires. */
 import { Clock, Duration, Effect, HashMap, Option, Ref, Schedule, type Scope } from "effect"
+import { backOff } from "../Policy.ts"
 import { makeAlarms, type Timers } from "../Timers.ts"
 import type { Flush } from "./Flush.ts"
 import * as RepairPolicy from "./RepairPolicy.ts"
@@ -74,13 +75,10 @@ const scheduleOf = (timer: Timer, repair: RepairPolicy.RepairPolicy): Schedule.S
   }
 }
 
-const backOff = (from: Duration.Duration, atMost: Duration.Duration): Schedule.Schedule<unknown> =>
-  Schedule.min([Schedule.exponential(from), Schedule.spaced(atMost)])
-
 /** A schedule that has been started. Once it has ended, there is no delay. */
-type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
+export type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
 
-const start = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
+export const start = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
   Effect.map(
     Schedule.toStep(schedule),
     (step) => (now, input) =>

@@ -25,7 +25,7 @@ export const send = (replica: Replica, to: Peer, content: Content) => {
   const { id } = ReplicaLogs.currentView(logs)
   const isInFull = (to.view ?? multicastView) !== id && to.sentView !== id
   to.sentView = id
-  const hasStable = now - to.sentStableAt >= sendStableAfter
+  const hasStable = now - to.sentStableAt >= replica.settings.millis.sendStableEvery
   to.sentStableAt = hasStable ? now : to.sentStableAt
   replica.reportedAt = to === collectorOf(replica) ? now : replica.reportedAt
   const message = write(replica, content, { isInFull, hasStable, hasSettled: to.settled !== id })
@@ -185,6 +185,3 @@ export const sendViewAgain = (replica: Replica, peer: Peer) => {
   peer.sentView = undefined
   replica.multicastView = undefined
 }
-
-/** Milliseconds between two messages to the same peer that include stable counts, as these make a message longer. */
-const sendStableAfter = 2_000

@@ -336,7 +336,7 @@ const raiseStable = ({ logs }: Replica, stable: ReplicaLogs.Counts): void => {
  * them may still be in flight.
  */
 const truncate = (replica: Replica) => {
-  if (replica.settings.hasSnapshots && replica.now - replica.truncatedAt >= truncateAfter) {
+  if (replica.settings.hasSnapshots && replica.now - replica.truncatedAt >= replica.settings.millis.truncateEvery) {
     replica.truncatedAt = replica.now
     const peers = peersOf(replica)
     const isComplete = peers.every(({ view }) => view !== undefined)
@@ -393,9 +393,3 @@ const settle = (replica: Replica) => {
 
 /** How often a node asks its peers after its start before it continues without those that do not reply. */
 const maxAttempts = 3
-
-/**
- * Milliseconds from one truncation to the next. A request that is in flight for longer is answered with a snapshot,
- * which is correct but longer.
- */
-const truncateAfter = 500

@@ -76,13 +76,42 @@ describe("a sharded log", () => {
     })
   )
 
-  it.effect("does not disturb an owner that is only far away, although the other node falls back", () =>
+  it.effect("answers every send without a fallback if the owner is only far away", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { latency: "550 millis" })
       assert.isEmpty(failures(yield* atRate(100, "90 millis", (msg) => send(cluster, `n${msg % 2}`, msg))))
-      assert.isNotEmpty(cluster.sent.filter(({ body, src }) => src === "n1" && body.type === "cas"))
-      // The name of a segment begins with the node that has written it.
-      assert.notInclude(JSON.stringify([...cluster.stores["lin-kv"].values.values()]), `"name":"n1`)
+      assert.isEmpty(cluster.sent.filter(({ body, src }) => src === "n1" && body.type === "cas"))
+    })
+  )
+
+  it.effect.each([130, 300, 1_000])("does not suspect an owner that is %i ms a hop away", (latency) =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { latency })
+      yield* atRate(8, "1500 millis", (msg) => send(cluster, "n1", msg))
+      yield* pass("2 seconds")
+      assert.isEmpty(cluster.sent.filter(({ body, src }) => src === "n1" && body.type === "cas"))
+      assert.lengthOf(yield* poll(cluster, "n0"), 8)
+    })
+  )
+
+  it.effect("accepts sends at all nodes if the owner reaches its peers, but they do not reach the owner", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { nodes: 3, latency: "5 millis" })
+      const request = { type: "send", key: keyOf("n0", cluster.nodeIds), msg: 0 }
+      yield* cluster.lose(({ dest, src }) => dest === "n0" && src !== "lin-kv")
+      // n1 competes with the owner before n2 gets its first send.
+      const nodeOf = (index: number) => cluster.node(`n${index % (index < 20 ? 2 : 3)}`)
+      assert.isEmpty(failures(yield* atRate(80, "100 millis", (index) => nodeOf(index).ask(request))))
+    })
+  )
+
+  it.effect("gives an indefinite error for a forwarded send that its owner refuses", () =>
+    Effect.gen(function* () {
+      const settings = withLimits({ queuedRequests: 2 })
+      const cluster = yield* TestCluster.start(sharded.layer, { latency: "5 millis", settings })
+      const refused = failures(yield* atOnce(Array.makeBy(5, (msg) => send(cluster, "n1", msg))))
+      assert.lengthOf(refused, 3)
+      refused.forEach((reply) => isError(reply, 0, "already waiting"))
     })
   )
 
@@ -137,8 +166,7 @@ describe("a sharded log", () => {
       assert.isEmpty(failures(yield* atOnce([send(cluster, "n0", msg)])))
       yield* cluster.restart("n0")
       assert.deepStrictEqual(yield* poll(cluster, "n1"), [[0, msg]])
-      // A create carries its value twice.
-      assert.isBelow(charactersOf(cluster.sent), 4.5 * msg.length)
+      assert.isBelow(charactersOf(cluster.sent), 3.5 * msg.length)
     })
   )
 })

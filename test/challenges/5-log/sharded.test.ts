@@ -220,7 +220,6 @@ describe("a log whose owner is silent", () => {
         const full = Effect.fail(new TemporarilyUnavailable({ text: "too many requests are already waiting" }))
         const fullLog = {
           topics: Effect.succeed(Topics.empty),
-          nextLostRace: Effect.never,
           catchUp: full,
           append: () => full,
           appendForwarded: () => full,

@@ -11,6 +11,7 @@ import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step } from "../../../src/services/replication/Step.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../src/services/replication/Topology.ts"
+import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 type Item = readonly [log: string, seq: number]
@@ -82,7 +83,8 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
         maxItems,
         hasSnapshots,
         wantsConfirmation: false,
-        limits: defaultLimits
+        limits: defaultLimits,
+        millis: RepairPolicy.millisOf(RepairPolicy.standard)
       },
       clock * 2 ** 14 + started,
       started++,

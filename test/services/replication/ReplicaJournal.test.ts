@@ -8,6 +8,7 @@ import * as Topology from "../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { settle } from "../settle.ts"
+import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const nodeIds = ["n0", "n1"].map((id) => NodeId.make(id))
@@ -41,7 +42,17 @@ const open = Effect.fnUntraced(function* (stored: ReadonlyArray<unknown>, failur
   const settings = { nodeIds, self: nodeIds[0]!, topology: Topology.direct, maxItems: 1, hasSnapshots: true }
   const journal = yield* ReplicaJournal.open(
     "log",
-    Replica.make({ ...settings, wantsConfirmation: false, limits: defaultLimits }, 9, 0, 0),
+    Replica.make(
+      {
+        ...settings,
+        wantsConfirmation: false,
+        limits: defaultLimits,
+        millis: RepairPolicy.millisOf(RepairPolicy.standard)
+      },
+      9,
+      0,
+      0
+    ),
     {
       originOf: ([node, incarnation]) => ({ node: nodeIds[node]!, incarnation }),
       observesSettling: false,

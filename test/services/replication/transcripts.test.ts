@@ -10,6 +10,7 @@ import type { Gossip, LogName } from "../../../src/services/replication/Gossip.t
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import { step } from "../../../src/services/replication/Step.ts"
 import { direct } from "../../../src/services/replication/Topology.ts"
+import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const folder = new URL("transcripts/", import.meta.url)
@@ -43,7 +44,8 @@ const makeReplicas = () => {
         maxItems: 10,
         hasSnapshots: false,
         wantsConfirmation: false,
-        limits: defaultLimits
+        limits: defaultLimits,
+        millis: RepairPolicy.millisOf(RepairPolicy.standard)
       },
       incarnation,
       index,

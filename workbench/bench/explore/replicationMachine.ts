@@ -13,6 +13,7 @@ import { step as rightStep } from "../../../src/services/replication/Step.ts"
 import type { Topology } from "../../../src/services/replication/Topology.ts"
 import { type Machine, Wrong } from "./Machine.ts"
 import { tellEvent } from "./tellEvent.ts"
+import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 interface Node {
@@ -79,7 +80,8 @@ export const make = ({
       maxItems: 1_000,
       hasSnapshots,
       wantsConfirmation: false,
-      limits: defaultLimits
+      limits: defaultLimits,
+      millis: RepairPolicy.millisOf(RepairPolicy.standard)
     }
     return Replica.make(settings, (life + 1) * 2 ** 14 + index, 0, now)
   }

@@ -71,7 +71,4 @@ const key = "counter"
  * Delays after a refusal. A read may return old data and only gradually catches up with the newest state, so a node
  * that backs off too long starves.
  */
-const retrySoon = Schedule.min([Schedule.exponential("1 millis"), Schedule.spaced("100 millis")]).pipe(
-  Schedule.jittered,
-  Schedule.setInputType<RpcError>()
-)
+const retrySoon = Policy.backOff("1 millis", "100 millis").pipe(Schedule.jittered, Schedule.setInputType<RpcError>())

@@ -15,7 +15,7 @@
  * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
  * before its next batch, which is at most 50 ms later.
  */
-import { Effect, Layer, Option, Result, Schedule, Schema } from "effect"
+import { Duration, Effect, Layer, Option, Result, Schedule, Schema } from "effect"
 import { Json, Kafka, Offset, Rpc, type RpcServer, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
 import {
   Durability,
@@ -73,7 +73,7 @@ const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedT
   const limits = yield* NodeLimits
   const canLoseRecords = (yield* Durability) !== "synced" && peers.length > 0
   // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
-  const caughtUp = yield* Startup.begin(shared.caughtUp, "800 millis")
+  const caughtUp = yield* Startup.begin(shared.caughtUp, Duration.divideUnsafe(yield* Policy.DurableTimeout, 5))
 
   return Effect.fnUntraced(function* (send: OwnedTopics.Send) {
     yield* caughtUp

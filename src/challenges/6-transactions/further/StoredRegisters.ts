@@ -1,16 +1,7 @@
 /** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's copy of them. */
-import { Context, Effect, HashMap, Layer, Option, Ref, Schema } from "effect"
+import { Context, Duration, Effect, HashMap, Layer, Option, Ref, Schema } from "effect"
 import { canonicalText, type RpcError } from "../../../protocol/index.ts"
-import {
-  idGenerator,
-  LinKv,
-  MessageBudget,
-  type Node,
-  NodeLimits,
-  Policy,
-  Reconnections,
-  resendIfLost
-} from "../../../services/index.ts"
+import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
 import * as Registers from "../Registers.ts"
 import type * as Optimistic from "../../shared/Optimistic.ts"
 import * as PagedLog from "./PagedLog.ts"
@@ -48,10 +39,8 @@ export interface Copy {
 const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Effect.gen(function* () {
   const kv = yield* LinKv
   const limits = yield* NodeLimits
-  const roots = kv.collection({ key: Schema.String, value: PagedLog.Root })
-  const pages = kv.collection({ key: Schema.String, value: PagedLog.Page })
-  /** No node writes this key. */
-  const probe = pages.readOption("probe")
+  const roots = kv.collection({ key: Schema.String, value: PagedLog.Root, hasLongValues: true })
+  const pages = kv.collection({ key: Schema.String, value: PagedLog.Page, hasLongValues: true })
   /**
    * The pages that were read for a catch-up, which therefore goes on where an interrupted one has stopped. Afterwards
    * only the last page is kept, for the next checkpoint. A page never changes.
@@ -67,18 +56,13 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
 
   const readPage = Effect.fnUntraced(function* (name: string) {
     const page =
-      Option.getOrUndefined(HashMap.get(yield* Ref.get(kept), name)) ??
-      (yield* Policy.retryForever(resendIfLost(pages.read(name), probe)))
+      Option.getOrUndefined(HashMap.get(yield* Ref.get(kept), name)) ?? (yield* Policy.retryForever(pages.read(name)))
     yield* Ref.update(kept, HashMap.set(name, page))
     return page
   })
 
-  /** A root that was short is read again without a probe. Any other may take longer than a call's timeout. */
-  const readRoot = Effect.flatMap(copy, (known) =>
-    Option.exists(known, ({ root }) => !MessageBudget.isLong(limits, root))
-      ? roots.readOption(rootKey)
-      : Policy.retryForever(resendIfLost(roots.readOption(rootKey), probe))
-  )
+  /** A long root may take longer than a call's timeout. The batch that reads it has a deadline of its own. */
+  const readRoot = Effect.provideService(roots.readOption(rootKey), Policy.RpcTimeout, Duration.infinity)
 
   /** Advances the copy to the stored root. Also returns the names of all batches that the copy lacked. */
   const advance = Effect.gen(function* () {
@@ -102,10 +86,7 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
     const last = root.pages.at(-1)
     const name = yield* nextId
     const [shorter, page] = PagedLog.checkpoint(limits, root, last && (yield* readPage(last.name)), name)
-    const write = pages.write(name, page)
-    yield* MessageBudget.isLong(limits, page)
-      ? Policy.retryForever(resendIfLost(write, probe))
-      : Policy.idempotent(write)
+    yield* Policy.retryForever(pages.write(name, page))
     yield* Ref.set(kept, HashMap.make([name, page]))
     return shorter
   })
