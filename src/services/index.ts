@@ -18,6 +18,7 @@ export { idGenerator } from "./shared/Incarnation.ts"
 export * as Incarnation from "./shared/Incarnation.ts"
 export * as MessageBudget from "./shared/MessageBudget.ts"
 export { NodeLimits } from "./shared/NodeLimits.ts"
+export * as Quota from "./shared/Quota.ts"
 export { fnv1a, murmurMix } from "./shared/hash.ts"
 
 // The node's own disk.

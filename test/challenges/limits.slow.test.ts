@@ -64,11 +64,11 @@ describe("while the store is silent", () => {
   ])("a $type of $strategy asks for 1,000 of its keys at a time", ({ strategy, type }) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(find("5b")!.strategies[strategy]!.layer, { nodes: 1 })
-      const offsets = Object.fromEntries(Array.makeBy(defaultLimits.callsOfRequest + 1, (index) => [`k${index}`, 0]))
+      const offsets = Object.fromEntries(Array.makeBy(1_000 + 1, (index) => [`k${index}`, 0]))
       yield* cluster.isolate("lin-kv")
       const reply = yield* Effect.forkChild(cluster.node("n0").ask({ type, offsets }))
       yield* pass(0)
-      assert.strictEqual(cluster.sent.length, defaultLimits.callsOfRequest)
+      assert.strictEqual(cluster.sent.length, 1_000)
       yield* cluster.heal
       assert.strictEqual((yield* withTime(Fiber.join(reply))).type, `${type}_ok`)
     })

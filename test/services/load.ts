@@ -1,7 +1,7 @@
 /** Puts a `TestCluster` under load, and measures what its nodes send. */
 import { Array, type Duration, Effect, Fiber, Layer } from "effect"
 import type { Message } from "../../src/protocol/Message.ts"
-import { makeLimits, NodeLimits, type Sizes } from "../../src/services/shared/NodeLimits.ts"
+import { makeLimits, NodeLimits } from "../../src/services/shared/NodeLimits.ts"
 import { pass, withTime } from "./settle.ts"
 
 /** Starts `count` requests, one after each `gap`, whatever the replies. Returns all results. */
@@ -22,4 +22,5 @@ export const atOnce = <A>(requests: ReadonlyArray<Effect.Effect<A>>): Effect.Eff
 
 export const charactersOf = (messages: ReadonlyArray<Message>): number => JSON.stringify(messages).length
 
-export const withLimits = (sizes: Partial<Sizes>): Layer.Layer<never> => Layer.succeed(NodeLimits, makeLimits(sizes))
+export const withLimits = (sizes: Record<string, number>): Layer.Layer<never> =>
+  Layer.succeed(NodeLimits, makeLimits(sizes))

@@ -10,7 +10,7 @@
  * A busy node creates a segment in every round trip, so a node that reads first would always be too late. After a lost
  * race a node therefore _leaps_: it creates its segment at a later number, and empty segments before it. The log ends
  * at the first missing number, so a segment counts only once all earlier ones exist. If one of them has the same send,
- * the replay skips the later copy. A node other than the owner leaps only after a second lost race: by then an owner
+ * the replay skips the duplicate. A node other than the owner leaps only after a second lost race: by then an owner
  * that is merely slow has stored the same sends, and need not be disturbed.
  *
  * A store that was away may have lost its last segments. A node that still counted them would append after a gap, where
@@ -45,12 +45,21 @@ export interface SegmentStore {
   readonly mergeBlocks: Effect.Effect<void>
 }
 
+export const sizes = {
+  /** The segments in a block. It is a constant of the stored format, because the keys of blocks depend on it. */
+  blockSegments: 64,
+  /** The concurrent reads of a replay. */
+  readAhead: 32,
+  /** The requests in a batch, and so the records in a segment. */
+  batchRequests: 256
+}
+
 /** Opens the log of this name. Nothing is replayed yet. */
 export const make = Effect.fnUntraced(function* (
   name: string,
   { isOwn }: { readonly isOwn: boolean }
 ): Effect.fn.Return<SegmentStore, never, Node | LinKv> {
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(sizes)
   const { blockSegments: blockSize, readAhead } = limits
   const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment, hasLongValues: true })
   const connection = Effect.sync(yield* Reconnections)
@@ -81,15 +90,15 @@ export const make = Effect.fnUntraced(function* (
     })
 
   /** Tries the blocks again after some segments, because a single block may be missing. */
-  const fromFar: Replay = Effect.fnUntraced(function* (from) {
+  const readBlocks: Replay = Effect.fnUntraced(function* (from) {
     limits.reached("readAhead")
     const blocks = yield* readFrom(Math.floor(from.length / blockSize), blockKey, Infinity)
-    return yield* readSegments(4 * readAhead, fromFar)(blocks.reduce(withBlock(blockSize), from))
+    return yield* readSegments(4 * readAhead, readBlocks)(blocks.reduce(withBlock(blockSize), from))
   })
   // A node reads further ahead the further it turns out to be behind.
-  const fromNear = readSegments(Math.min(nearSegments, readAhead), fromFar)
-  const fromEnd = readSegments(1, fromNear)
-  const fromStart = readSegments(1, fromFar)
+  const readRecent = readSegments(Math.min(recentSegments, readAhead), readBlocks)
+  const checkEnd = readSegments(1, readRecent)
+  const readAll = readSegments(1, readBlocks)
 
   /** Replaces the copy only after the replay, so polls never see a part of the log. */
   const replay = (from: Copy, toEnd: Replay): Effect.Effect<void, RpcError> =>
@@ -109,12 +118,10 @@ export const make = Effect.fnUntraced(function* (
     const created = yield* Effect.forEach(
       segments,
       (one, index) => create(known, segmentKey(known.length + index), one),
-      {
-        concurrency: segments.length
-      }
+      { concurrency: segments.length }
     )
     const wereFree = !created.includes(false)
-    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, fromNear)
+    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, readRecent)
     return wereFree
   })
 
@@ -125,12 +132,12 @@ export const make = Effect.fnUntraced(function* (
     for (let lost = 0; ;) {
       const known = yield* Ref.get(copy)
       if (!(yield* isValid(known))) {
-        yield* replay(emptyCopy(yield* connection), fromStart)
+        yield* replay(emptyCopy(yield* connection), readAll)
         continue
       }
       const segment = Segment.next(known.state, yield* nextId, sends, commits)
       if (Option.isNone(segment)) {
-        yield* mustSeeEnd && lost === 0 ? replay(known, fromEnd) : Effect.void
+        yield* mustSeeEnd && lost === 0 ? replay(known, checkEnd) : Effect.void
       } else if (!(yield* tryAppend(known, segment.value, leapAfter(lost)))) {
         lost += 1
         continue
@@ -167,7 +174,7 @@ export const make = Effect.fnUntraced(function* (
  * How many segments a node reads at once after a lost race. This must exceed what a busy node creates during one
  * attempt. Otherwise every lost race leads to a search for blocks, and a batch takes longer than its requests can wait.
  */
-const nearSegments = 8
+const recentSegments = 8
 
 /** The log as a node has read and written it on one connection to the store. */
 interface Copy {

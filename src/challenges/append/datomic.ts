@@ -83,10 +83,8 @@ const cachedNodes = Effect.fnUntraced(function* (
 
   /** Counts a tree node for the cache, which is emptied once it has taken 32 messages' worth. */
   const count = Effect.fnUntraced(function* (node: HashTrie.TrieNode) {
-    if (
-      (yield* Ref.updateAndGet(cached, (sum) => sum + MessageBudget.lengthOf(node))) >
-      32 * limits.messageCharacters
-    ) {
+    const characters = yield* Ref.updateAndGet(cached, (sum) => sum + MessageBudget.lengthOf(node))
+    if (characters > 32 * limits.messageCharacters) {
       yield* Effect.andThen(Ref.set(cached, 0), Cache.invalidateAll(cache))
     }
   })

@@ -6,6 +6,9 @@ import type { Entry } from "./OffsetTree.ts"
 /** Records of several logs, each in order of their offsets. */
 export type Records = { readonly [key: string]: ReadonlyArray<Entry> }
 
+/** The records in a reply: in all, and of one log. */
+export const sizes = { pollRecords: 4_096, pollRecordsPerLog: 512 }
+
 /**
  * Takes the first records of each log, as many as fit into a reply. `read` returns at most `max` records of a log. Logs
  * without records are left out.
@@ -14,10 +17,11 @@ export type Records = { readonly [key: string]: ReadonlyArray<Entry> }
  * records. Long records end the reply early, but never before its first record.
  */
 export const select = <A>(
-  limits: NodeLimits,
+  nodeLimits: NodeLimits,
   logs: ReadonlyArray<readonly [key: string, log: A]>,
   read: (log: A, max: number, key: string) => ReadonlyArray<Entry>
 ): Records => {
+  const limits = nodeLimits.including(sizes)
   const [, selected] = Array.mapAccum(logs, MessageBudget.of(limits, "pollRecords"), (budget, [key, log], index) => {
     const share = Math.ceil(budget.items / (logs.length - index))
     const [left, records] = MessageBudget.take(budget, read(log, Math.min(share, limits.pollRecordsPerLog), key))

@@ -1,5 +1,5 @@
 /** Server side of a node: dispatches messages to their handlers and answers with the result. */
-import { Cause, Effect, Exit, type Fiber, FiberSet, MutableRef, Option, Ref, Schema, type Scope } from "effect"
+import { Cause, Effect, Exit, type Fiber, FiberSet, Option, Ref, Schema, type Scope } from "effect"
 import { isLongerThan } from "../../protocol/JsonText.ts"
 import { maxLineLength } from "../../protocol/Limits.ts"
 import * as Line from "../../protocol/Line.ts"
@@ -7,20 +7,14 @@ import type { Message } from "../../protocol/Message.ts"
 import type { AnyOneWay, Receiver } from "../../protocol/OneWay.ts"
 import { encoder, type Payload, toJson } from "../../protocol/Payload.ts"
 import type { AnyRpc } from "../../protocol/Rpc.ts"
-import {
-  Crash,
-  MalformedRequest,
-  NotSupported,
-  type RpcError,
-  TemporarilyUnavailable,
-  toBody
-} from "../../protocol/RpcError.ts"
+import { Crash, MalformedRequest, NotSupported, type RpcError, toBody } from "../../protocol/RpcError.ts"
 import type { Handler } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as Quota from "../shared/Quota.ts"
 
 /** The registered handlers of a node, and the fibers in which they run. */
 export interface Handlers {
@@ -51,26 +45,15 @@ export interface Handlers {
 export const make = Effect.fnUntraced(function* (
   transport: Connection
 ): Effect.fn.Return<Handlers, never, Scope.Scope> {
-  const limits = yield* NodeLimits
   const running = yield* FiberSet.make<unknown, unknown>()
   const routes = yield* Ref.make<ReadonlyMap<string, Route>>(new Map())
-  /** The size of the messages whose handlers are running. Not a `Ref`, because a handler starts with a call. */
-  const characters = MutableRef.make(0)
-
-  /** A timeout ends each wait, but only these limits bound what arrives until then. */
-  const refusal = (): Effect.Effect<never, RpcError> | undefined => {
-    if (running.state._tag === "Open" && limits.isReached("waitingRequests", running.state.backing.size)) {
-      return overloaded(`${limits.waitingRequests} requests`)
-    }
-    return limits.isReached("waitingCharacters", characters.current)
-      ? overloaded(`requests of ${limits.waitingCharacters} characters`)
-      : undefined
-  }
+  /** A timeout ends each wait, but only this quota bounds the requests that arrive until then. */
+  const quota = Quota.make(yield* NodeLimits, "requests", "waitingRequests", "waitingCharacters")
 
   const track = (fiber: Fiber.Fiber<unknown, unknown>, { body }: Message): void => {
     const length = MessageBudget.lengthOf(body)
-    characters.current += length
-    fiber.addObserver(() => void (characters.current -= length))
+    quota.add(1, length)
+    fiber.addObserver(() => quota.remove(1, length))
     FiberSet.addUnsafe(running, fiber)
   }
 
@@ -82,7 +65,8 @@ export const make = Effect.fnUntraced(function* (
   ) {
     const runFork = Effect.runForkWith(yield* Effect.context<Env>())
     const start = (message: Message): Effect.Effect<void> => {
-      const work = (isOneWay ? undefined : refusal()) ?? handler(message)
+      const refusal = isOneWay ? undefined : quota.refusal()
+      const work = refusal === undefined ? handler(message) : Effect.fail(refusal)
       // Most handlers do not suspend. `Effect.succeed` needs no fiber, and a fiber that has ended needs no tracking.
       if (Exit.isExit(work)) {
         return finish(message, work as Exit.Exit<A, RpcError>)
@@ -129,9 +113,6 @@ export const make = Effect.fnUntraced(function* (
     interruptAll: FiberSet.clear(running)
   }
 })
-
-const overloaded = (requests: string): Effect.Effect<never, RpcError> =>
-  Effect.fail(new TemporarilyUnavailable({ text: `${requests} are already waiting` }))
 
 /** How the messages of one type are handled. */
 interface Route {

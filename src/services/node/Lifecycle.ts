@@ -10,11 +10,12 @@ import * as Policy from "../Policy.ts"
 import { sleep, type Timers } from "../Timers.ts"
 import { lengthOf } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as Quota from "../shared/Quota.ts"
 
 /** A node is `Starting` from its `init` until its layer is built or has failed, and no request waits any longer. */
 export type Phase =
   | { readonly _tag: "Uninitialised" }
-  | { readonly _tag: "Starting"; readonly id: NodeId; readonly held: Chunk.Chunk<Message>; readonly characters: number }
+  | { readonly _tag: "Starting"; readonly id: NodeId; readonly held: Chunk.Chunk<Message> }
   | { readonly _tag: "Started"; readonly id: NodeId; readonly handle: Handle }
 
 type Handle = (request: Message) => Effect.Effect<void>
@@ -25,8 +26,8 @@ export interface Lifecycle {
   beginStart(id: NodeId): Effect.Effect<void>
 
   /**
-   * Keeps a request until `endStart`, or refuses it after `Policy.DurableTimeout`. The first time that there is no
-   * room, this waits for up to a quarter of that time, so a quick start refuses nothing. The node reads no input
+   * Keeps a request until `endStart`, or refuses it after `Policy.DurableTimeout`. When the queue first fills
+   * up, this waits for up to a quarter of that time, so a quick start refuses nothing. The node reads no input
    * meanwhile, and its start may need a later message. So from then on, a request without room is refused at once.
    */
   hold(request: Message): Effect.Effect<void>
@@ -40,7 +41,8 @@ export const make = Effect.fnUntraced(function* (
   timers: Timers["Service"],
   refuse: (request: Message, error: RpcError) => Effect.Effect<void>
 ): Effect.fn.Return<Lifecycle, never, Scope.Scope> {
-  const limits = yield* NodeLimits
+  const quota = Quota.make(yield* NodeLimits, "requests", "startingRequests", "waitingCharacters")
+  const leave = (request: Message) => Effect.sync(() => quota.remove(1, lengthOf(request.body)))
   const timeout = yield* Policy.DurableTimeout
   const phase = yield* Ref.make<Phase>({ _tag: "Uninitialised" })
   const timeouts = yield* FiberSet.make()
@@ -50,7 +52,7 @@ export const make = Effect.fnUntraced(function* (
 
   /** All requests wait equally long, so a timeout belongs to the oldest request. */
   const expireOldest = Effect.flatMap(Ref.modify(phase, takeOldest), (oldest) =>
-    oldest === undefined ? Effect.void : refuse(oldest, stillStarting())
+    oldest === undefined ? Effect.void : Effect.andThen(leave(oldest), refuse(oldest, stillStarting()))
   ).pipe(Effect.uninterruptible)
   const expireLater = Effect.andThen(sleep(timers, "refuse a waiting request", timeout), expireOldest)
 
@@ -60,10 +62,11 @@ export const make = Effect.fnUntraced(function* (
     beginStart: (id) => Ref.set(phase, starting(id)),
 
     hold: Effect.fnUntraced(function* (request) {
-      if (isFull(yield* Ref.get(phase), limits)) {
+      if (quota.refusal() !== undefined) {
         yield* pauseOnce
       }
-      if (yield* Ref.modify(phase, (now) => offer(now, request, limits))) {
+      if (quota.refusal() === undefined && (yield* Ref.modify(phase, (now) => offer(now, request)))) {
+        quota.add(1, lengthOf(request.body))
         yield* FiberSet.run(timeouts, expireLater)
       } else {
         const now = yield* Ref.get(phase)
@@ -73,36 +76,23 @@ export const make = Effect.fnUntraced(function* (
 
     endStart: Effect.fnUntraced(function* (handle) {
       while ((yield* Ref.get(phase))._tag === "Starting") {
-        yield* Effect.forEach(yield* Ref.modify(phase, (now) => takeAllOrEnd(now, handle)), handle)
+        const held = yield* Ref.modify(phase, (now) => takeAllOrEnd(now, handle))
+        yield* Effect.forEach(held, (request) => Effect.andThen(leave(request), () => handle(request)))
       }
       yield* FiberSet.clear(timeouts)
     })
   }
 })
 
-const starting = (id: NodeId, held: Chunk.Chunk<Message> = Chunk.empty(), characters = 0): Phase => ({
-  _tag: "Starting",
-  id,
-  held,
-  characters
-})
+const starting = (id: NodeId, held: Chunk.Chunk<Message> = Chunk.empty()): Phase => ({ _tag: "Starting", id, held })
 
-const isFull = (now: Phase, limits: NodeLimits): boolean =>
-  now._tag === "Starting" &&
-  (limits.isReached("startingRequests", now.held.length) || limits.isReached("waitingCharacters", now.characters))
+const offer = (now: Phase, request: Message): readonly [isHeld: boolean, next: Phase] =>
+  now._tag === "Starting" ? [true, starting(now.id, Chunk.append(now.held, request))] : [false, now]
 
-const offer = (now: Phase, request: Message, limits: NodeLimits): readonly [isHeld: boolean, next: Phase] =>
-  now._tag === "Starting" && !isFull(now, limits)
-    ? [true, starting(now.id, Chunk.append(now.held, request), now.characters + lengthOf(request.body))]
-    : [false, now]
-
-const takeOldest = (now: Phase): readonly [oldest: Message | undefined, next: Phase] => {
-  if (now._tag !== "Starting" || !Chunk.isNonEmpty(now.held)) {
-    return [undefined, now]
-  }
-  const oldest = Chunk.headNonEmpty(now.held)
-  return [oldest, starting(now.id, Chunk.tailNonEmpty(now.held), now.characters - lengthOf(oldest.body))]
-}
+const takeOldest = (now: Phase): readonly [oldest: Message | undefined, next: Phase] =>
+  now._tag === "Starting" && Chunk.isNonEmpty(now.held)
+    ? [Chunk.headNonEmpty(now.held), starting(now.id, Chunk.tailNonEmpty(now.held))]
+    : [undefined, now]
 
 /** The start ends only when no request is left, so a new request cannot overtake those that are being handled. */
 const takeAllOrEnd = (now: Phase, handle: Handle): readonly [taken: Iterable<Message>, next: Phase] =>

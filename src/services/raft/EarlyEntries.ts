@@ -18,9 +18,9 @@ export const keep = (server: Server, message: AppendEntries): void => {
     return
   }
   const others = current(server).filter(({ previous }) => previous.index !== message.previous.index)
-  const characters = others.reduce((sum, { entries }) => sum + RaftLog.charactersOf(entries), 0)
+  const characters = others.reduce((sum, other) => sum + other.characters, 0)
   if (others.length < settings.maxItems && !settings.limits.isReached("raftWindowCharacters", characters)) {
-    server.early = [...others, message]
+    server.early = [...others, { ...message, characters: RaftLog.charactersOf(message.entries) }]
   }
 }
 
@@ -35,5 +35,4 @@ export const takeAfter = (server: Server, index: number): AppendEntries | undefi
   return next
 }
 
-const current = ({ early, term }: Server): ReadonlyArray<AppendEntries> =>
-  early.filter((message) => message.term === term)
+const current = ({ early, term }: Server): Server["early"] => early.filter((message) => message.term === term)

@@ -41,7 +41,7 @@ export interface Server extends Persistent {
   /** The part of a snapshot that has been received so far. */
   incoming: Snapshot | undefined
   /** The messages that wait for a gap in the log to be filled. See `EarlyEntries.ts`. */
-  early: ReadonlyArray<Of<"AppendEntries">>
+  early: ReadonlyArray<Of<"AppendEntries"> & { readonly characters: number }>
 
   role: Role
   /** The leader of the current term, if it is known. */

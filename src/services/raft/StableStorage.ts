@@ -68,7 +68,7 @@ const toRecords = (
   change: Persistent.Change,
   budget: MessageBudget.MessageBudget
 ): ReadonlyArray<Persistent.Change> => {
-  if ("entries" in change && change.entries.length !== 1) {
+  if ("entries" in change) {
     const parts = MessageBudget.partsOf(change.entries, budget)
     return Array.mapAccum(parts, change.first, (first, entries) => [first + entries.length, { first, entries }])[1]
   }

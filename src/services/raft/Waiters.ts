@@ -2,6 +2,7 @@
 import { Array, Deferred, type Duration, Effect, Exit, HashMap, Option, Order, Ref, Semaphore } from "effect"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as Quota from "../shared/Quota.ts"
 
 export interface Waiters<A> {
   /** Numbers a request, starting from 1, and waits for its answer. Fails at once if too many requests wait. */
@@ -22,6 +23,7 @@ interface Request {
 
 export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration): Effect.fn.Return<Waiters<A>> {
   const limits = yield* NodeLimits
+  const quota = Quota.make(limits, "requests", "raftWaiters")
   const lastNumber = yield* Ref.make(0)
   const answers = yield* Ref.make(HashMap.empty<number, Deferred.Deferred<A, RpcError>>())
   const inOrder = yield* Semaphore.make(1)
@@ -29,6 +31,7 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
   const complete: Waiters<A>["complete"] = Effect.fnUntraced(function* (number, exit) {
     const answer = HashMap.get(yield* Ref.getAndUpdate(answers, HashMap.remove(number)), number)
     if (Option.isSome(answer)) {
+      quota.remove(1)
       yield* Deferred.done(answer.value, exit)
     }
   })
@@ -36,9 +39,11 @@ export const make = Effect.fnUntraced(function* <A>(timeout: Duration.Duration):
   const register = Effect.fnUntraced(function* ({ start }: Request) {
     const number = yield* Ref.updateAndGet(lastNumber, (last) => last + 1)
     const answer = yield* Deferred.make<A, RpcError>()
-    const waiting = yield* Ref.getAndUpdate(answers, HashMap.set(number, answer))
-    if (limits.isReached("raftWaiters", HashMap.size(waiting)) || !(yield* start(number))) {
-      yield* complete(number, Exit.fail(overloaded))
+    const refusal = quota.refusal()
+    quota.add(1)
+    yield* Ref.update(answers, HashMap.set(number, answer))
+    if (refusal !== undefined || !(yield* start(number))) {
+      yield* complete(number, Exit.fail(refusal ?? overloaded))
     }
     return { number, answer }
   }, inOrder.withPermit)

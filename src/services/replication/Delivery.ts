@@ -71,7 +71,7 @@ const takeFresh = ({ logs, own, peers, settings }: Replica, { relays }: Role): R
 /** Whether a push asks one of its targets for a confirmation. */
 const isAsking = (replica: Replica): boolean => {
   const { confirmed, settings } = replica
-  return settings.wantsConfirmation || appendedCount(replica) - confirmed >= settings.limits.unconfirmedRecords / 4
+  return settings.wantsConfirmation || settings.limits.isReached("unconfirmedItems", appendedCount(replica) - confirmed)
 }
 
 /** Sends each target the new items that it has not reported, except for those of its own log. */
@@ -96,7 +96,13 @@ const sendToEach = (replica: Replica, role: Role, fresh: ReadonlyArray<Range>, a
  * Sends the same messages to all targets, in two steps: to one node of each branch, which forwards them to the others.
  * A forwarded message counts as sent by this node.
  */
-const multicast = (replica: Replica, role: Role, branches: number, fresh: ReadonlyArray<Range>, isAsking: boolean) => {
+const multicast = (
+  replica: Replica,
+  role: Role,
+  branches: number,
+  fresh: ReadonlyArray<Range>,
+  asks: boolean
+): void => {
   const { id } = ReplicaLogs.currentView(replica.logs)
   const share = Math.ceil(role.targets.length / branches)
   const parts = partsOf(replica, fresh)
@@ -109,7 +115,7 @@ const multicast = (replica: Replica, role: Role, branches: number, fresh: Readon
       // A different node each time. If it is out of reach, the next message makes its branch ask for the items.
       const to = oneOf(replica, branch)
       const forward = branch.flatMap(({ index }) => (index === to.index ? [] : [index]))
-      const ask = isAsking && first === 0 && runs === parts.at(-1) ? ({ ask: "always" } as const) : {}
+      const ask = asks && first === 0 && runs === parts.at(-1) ? ({ ask: "always" } as const) : {}
       emit(replica, { _tag: "Send", to: to.id, message: { ...message, forward, ...ask } })
     }
   }

@@ -10,12 +10,13 @@
  *
  * The term comes from databases: Gawlick and Kinkade, "Varieties of Concurrency Control in IMS/VS Fast Path" (1985).
  */
-import { Deferred, Duration, Effect, Exit, MutableRef, Queue, type Scope } from "effect"
-import { TemporarilyUnavailable, type Timeout } from "../../protocol/RpcError.ts"
+import { Deferred, Duration, Effect, Exit, Queue, type Scope } from "effect"
+import type { TemporarilyUnavailable, Timeout } from "../../protocol/RpcError.ts"
 import { DurableTimeout, within } from "../Policy.ts"
 import { logged } from "../Timers.ts"
 import * as MessageBudget from "./MessageBudget.ts"
 import { NodeLimits } from "./NodeLimits.ts"
+import * as Quota from "./Quota.ts"
 
 /** Collects items into batches. */
 export interface GroupCommit<A, B, E = never> {
@@ -71,7 +72,7 @@ export const make = Effect.fnUntraced(function* <A, B, E, R>(
  */
 export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
   bySize = false,
-  capacity: chosen,
+  capacity,
   ...options
 }: Options<A, B, E, R> & { readonly capacity?: number; readonly bySize?: boolean }): Effect.fn.Return<
   GroupCommit<A, B, E | TemporarilyUnavailable | Timeout>,
@@ -79,40 +80,32 @@ export const bounded = Effect.fnUntraced(function* <A, B, E, R>({
   R | Scope.Scope
 > {
   const limits = yield* NodeLimits
-  const capacity = chosen ?? limits.queuedRequests
   const duration = yield* DurableTimeout
-  // Not a `Ref`: `submitUnsafe` runs outside of a fiber.
-  const characters = MutableRef.make(0)
-  const count = (sign: 1 | -1, item: A): void => {
-    characters.current += bySize ? sign * MessageBudget.lengthOf(item) : 0
-  }
+  const queuedRequests = capacity ?? limits.queuedRequests
+  const quota = Quota.make({ ...limits, queuedRequests }, "requests", "queuedRequests", "queuedCharacters")
+  const lengthOf = (item: A): number => (bySize ? MessageBudget.lengthOf(item) : 0)
+  /** A batch leaves the queue when it starts, but its characters stay in memory until it ends. */
   const run = (batch: ReadonlyArray<A>) =>
-    Effect.ensuring(
-      Effect.suspend(() => options.run(batch)),
-      Effect.sync(() => batch.forEach((item) => count(-1, item)))
+    Effect.sync(() => quota.remove(batch.length)).pipe(
+      Effect.andThen(() => options.run(batch)),
+      Effect.ensuring(Effect.sync(() => batch.forEach((item) => quota.remove(0, lengthOf(item)))))
     )
   // Nearly always all waiting items fit into a message, and need not be measured again.
-  const budgetIfLong = () => (characters.current > limits.messageCharacters ? MessageBudget.of(limits) : undefined)
+  const budgetIfLong = () => (quota.characters > limits.messageCharacters ? MessageBudget.of(limits) : undefined)
   const waiting = yield* start({ ...options, run }, bySize ? budgetIfLong : undefined)
   const unbounded = submitTo(waiting)
   const inTime = within(duration, `not committed within ${Duration.format(duration)}`)
 
   const submitUnsafe = (item: A): Effect.Effect<B, E | TemporarilyUnavailable | Timeout> => {
-    if (Queue.sizeUnsafe(waiting) >= capacity) {
-      limits.reached("queuedRequests")
-      return refuse(`${capacity} requests`)
+    const refusal = quota.refusal()
+    if (refusal !== undefined) {
+      return Effect.fail(refusal)
     }
-    if (limits.isReached("queuedCharacters", characters.current)) {
-      return refuse(`requests with ${limits.queuedCharacters} characters`)
-    }
-    count(1, item)
+    quota.add(1, lengthOf(item))
     return inTime(unbounded.submitUnsafe(item))
   }
   return { submitUnsafe, submit: (item) => Effect.suspend(() => submitUnsafe(item)) }
 })
-
-const refuse = (amount: string): Effect.Effect<never, TemporarilyUnavailable> =>
-  Effect.fail(new TemporarilyUnavailable({ text: `${amount} are already waiting` }))
 
 /** An item, and the result for which its submitter waits. */
 export interface Submission<A, B, E> {

@@ -9,15 +9,15 @@ export interface MessageBudget {
   readonly characters: number
   /** The characters of the empty message. */
   readonly capacity: number
-  readonly limits: NodeLimits
-  /** The limit from which `items` stems, if there is one. */
-  readonly itemLimit: LimitName | undefined
+  readonly limits: { reached(limit: string): void }
+  /** The limit that sets `items`, if there is one. */
+  readonly itemLimit: string | undefined
 }
 
 /** The budget of an empty message. It has as many items as a limit allows, or any number without one. */
-export const of = (
-  limits: NodeLimits,
-  itemLimit?: LimitName,
+export const of = <Own extends string = never>(
+  limits: NodeLimits<Own>,
+  itemLimit?: LimitName | NoInfer<Own>,
   items: number = itemLimit === undefined ? Infinity : limits[itemLimit]
 ): MessageBudget => ({
   items,
@@ -34,9 +34,9 @@ export const shortened = (budget: MessageBudget, characters: number): MessageBud
 /** Takes the first items that fit, and returns the budget that is left. An empty message takes even a longer item. */
 export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonly [MessageBudget, ReadonlyArray<A>] => {
   const { capacity, itemLimit, limits } = budget
-  const most = Math.min(items.length, budget.items)
+  const max = Math.min(items.length, budget.items)
   let { characters } = budget
-  for (let count = 0; count < most; count++) {
+  for (let count = 0; count < max; count++) {
     const isEmpty = characters === capacity
     characters -= lengthOf(items[count])
     if (characters < 0) {
@@ -44,22 +44,26 @@ export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonl
       return [{ items: 0, characters: 0, capacity, limits, itemLimit }, items.slice(0, isEmpty ? 1 : count)]
     }
   }
-  if (itemLimit !== undefined && most > 0 && most === budget.items) {
+  if (itemLimit !== undefined && max > 0 && max === budget.items) {
     limits.reached(itemLimit)
   }
-  const left = { items: budget.items - most, characters, capacity, limits, itemLimit }
-  return [left, most === items.length ? items : items.slice(0, most)]
+  const left = { items: budget.items - max, characters, capacity, limits, itemLimit }
+  return [left, max === items.length ? items : items.slice(0, max)]
 }
 
 /** The first items that fit into a message. */
 export const firstPart = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<A> => take(budget, items)[1]
 
-/** Whether a value is so long that needless copies of it could fill a slow link: 8 Ki characters by default. */
+/** Whether a value is so long that needless retransmissions could fill a slow link: 8 Ki characters by default. */
 export const isLong = (limits: NodeLimits, value: unknown): boolean =>
   isLongerThan(value, Math.max(limits.messageCharacters / 256, 64))
 
 /** Splits items into parts that each fit into a message. */
 export const partsOf = <A>(items: ReadonlyArray<A>, budget: MessageBudget): ReadonlyArray<ReadonlyArray<A>> => {
+  // A single item always fits, so it need not be measured.
+  if (items.length === 1) {
+    return [items]
+  }
   const parts: Array<ReadonlyArray<A>> = []
   for (let from = 0; from < items.length; from += parts.at(-1)!.length) {
     parts.push(firstPart(items.slice(from, from + budget.items), budget))

@@ -6,15 +6,18 @@
  * Layer.succeed(NodeLimits, makeLimits({ messageCharacters: 1_000 }))
  * ```
  *
- * The fixed limits of the protocol, such as the length of a line, are in `protocol/Limits.ts`.
+ * The fixed limits of the protocol, such as the length of a line, are in `protocol/Limits.ts`. A solution keeps its own
+ * limits beside its code, and reads them through `including`.
  */
 import { Context, Function } from "effect"
 
-export interface NodeLimits extends Sizes {
+export type NodeLimits<Own extends string = never> = { readonly [Name in LimitName | Own]: number } & {
   /** Whether an amount has reached a limit. A test can count how often it has, see {@link makeLimits}. */
-  isReached(limit: LimitName, amount: number): boolean
-  /** Reports that a limit was reached, where something other than {@link isReached} enforces it. */
-  reached(limit: LimitName): void
+  isReached(limit: LimitName | Own, amount: number): boolean
+  /** Reports that a limit was reached, where something other than `isReached` enforces it. */
+  reached(limit: LimitName | Own): void
+  /** Adds the limits of a solution, with a test's changes. */
+  including<Name extends string>(own: Readonly<Record<Name, number>>): NodeLimits<Name>
 }
 
 /** The limits of this node. A layer reads them once, when it is built. */
@@ -34,9 +37,9 @@ const sizes = {
    * because several messages may wait for one node, and delay everything behind them.
    */
   messageCharacters: 2 << 20,
-  /** The characters that wait for stdout before senders and further input have to wait as well. */
+  /** The size of the output at which senders wait, and no further input is read. */
   outputCharacters: 1 << 20,
-  /** The characters that wait for stdout before even the input that is read already has to wait. */
+  /** The size of the output at which buffered input is paused too. */
   overfullCharacters: 16 << 20,
   /** The messages other than replies that wait while stdout is overfull. */
   blockedMessages: 10_000,
@@ -48,22 +51,20 @@ const sizes = {
   queuedCharacters: 64 << 20,
   /** The requests whose handlers wait, for any reason. It leaves room for a full queue and a batch of that size. */
   waitingRequests: 20_000,
-  /** The characters in the requests whose handlers wait, and likewise in those that wait for their node to start. */
+  /** The characters in those requests. Requests that wait for the start, and unencoded replies, get as many. */
   waitingCharacters: 64 << 20,
-  /** The calls that one request has in flight, if it needs a call for each of its keys. */
-  callsOfRequest: 1_000,
 
   // Journals
 
   /** The records that wait for the disk. A healthy disk writes that many in one sync, so a burst is not refused. */
   unwrittenRecords: 100_000,
-  /** The records up to which a journal is not compacted. A starting node reads that many quickly. */
+  /** A journal with fewer records is not compacted. A starting node reads that many quickly. */
   journalRecords: 1_000,
   /** The characters in the records that wait for the disk. */
   unwrittenCharacters: 64 << 20,
-  /** The characters up to which a journal is not compacted, and likewise the log of Raft. */
+  /** A journal with fewer characters is not compacted, and neither is the log of Raft. */
   journalCharacters: 16 << 20,
-  /** The characters from which a write takes no further record. */
+  /** A write is full at this size. */
   writeCharacters: 16 << 20,
 
   // Replicated logs
@@ -78,6 +79,8 @@ const sizes = {
   retainedCharacters: 64 << 20,
   /** How far after a gap the items of a log are kept. Items further ahead are requested again. */
   earlyItems: 10_000,
+  /** Once this many items of a node are unconfirmed, its pushes ask for a confirmation. */
+  unconfirmedItems: 2_500,
   /** The views that a replica remembers having reported. Peers refer to recent views. */
   keptViews: 8,
   /** The milliseconds for which a snapshot and the later items are kept after the last request for them. */
@@ -93,64 +96,37 @@ const sizes = {
   raftWindowCharacters: 1 << 20,
   /** The uncommitted commands in a leader's log. */
   raftUncommitted: 10_000,
-  /** The applied entries after which a new snapshot is worth writing. */
+  /** A new snapshot is worth writing after this many applied entries. */
   raftSnapshotEntries: 1_000,
   /** The commands of a node's clients that wait, and likewise the reads. */
   raftWaiters: 10_000,
   /** The events that wait for the server. Waiting commands and reads leave room for the messages of peers. */
   raftEvents: 30_000,
   /** The messages that wait in an outbox. */
-  raftOutbox: 10_000,
-
-  // The logs of challenge 5
-
-  /** The records in the reply to a poll. */
-  pollRecords: 4_096,
-  /** The records of one log in the reply to a poll. */
-  pollRecordsPerLog: 512,
-  /** The requests in a batch of `sharded`, and so the records in a segment. */
-  batchRequests: 256,
-  /** The segments in a block of `sharded`. The keys in the store depend on it. */
-  blockSegments: 64,
-  /** The concurrent reads with which `sharded` replays a log, and `total-order` its pages. */
-  readAhead: 32,
-  /** The records in a segment of `cas`. The offsets in the store depend on it, and on `messageCharacters`. */
-  chainRecords: 64,
-  /** The changes that the leader of `read-replicas` sends at a time. */
-  fetchedRecords: 1_000,
-  /**
-   * The items of an owner in `replicated` that no peer has reported. A crash loses no more than these, so an owner
-   * skips this many offsets for each of its restarts. That leaves room for incarnations that sent nothing at all.
-   */
-  unconfirmedRecords: 10_000,
-
-  // The registers of `total-order`
-
-  /** The batches in a root. It must be even. */
-  rootBatches: 16,
-  /** The batches or writes at which a page is full. */
-  pageEntries: 512,
-  /** The characters in the batches of a root. A page with more characters is full. */
-  pageCharacters: 1 << 20
+  raftOutbox: 10_000
 }
 
 /** The default limits with some changes. `onReached` is called whenever the node reaches a limit. */
 export const makeLimits = (
-  changes: Partial<Sizes> = {},
-  onReached: (limit: LimitName) => void = Function.constVoid
+  changes: Readonly<Record<string, number>> = {},
+  onReached: (limit: string) => void = Function.constVoid
 ): NodeLimits => {
-  const all: Sizes = { ...sizes, ...changes }
-  return {
-    ...all,
-    reached: onReached,
-    isReached: (limit, amount) => {
-      if (amount < all[limit]) {
-        return false
+  const including = Function.memoize((own: object): NodeLimits => {
+    const all: Sizes = { ...sizes, ...own, ...changes }
+    return {
+      ...all,
+      including,
+      reached: onReached,
+      isReached: (limit, amount) => {
+        if (amount < all[limit]) {
+          return false
+        }
+        onReached(limit)
+        return true
       }
-      onReached(limit)
-      return true
     }
-  }
+  }) as unknown as NodeLimits["including"]
+  return including({})
 }
 
 export const defaultLimits: NodeLimits = makeLimits()

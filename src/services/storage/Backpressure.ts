@@ -4,9 +4,10 @@
  * A state machine appends records within its step, where it can neither wait nor fail. So the node asks beforehand
  * whether there is room. If there is none, it refuses a client's write, and drops a peer's message as the network may.
  */
-import { Effect, FiberHandle, MutableRef, type Scope } from "effect"
+import { Effect, FiberHandle, type Scope } from "effect"
 import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as Quota from "../shared/Quota.ts"
 import type { StorageLog } from "./LogFile.ts"
 import type { StorageError } from "./StorageError.ts"
 
@@ -39,45 +40,35 @@ export const make = Effect.fnUntraced(function* <A>(
 ): Effect.fn.Return<Backpressure<A>, never, Scope.Scope> {
   const limits = yield* NodeLimits
   const inBackground = yield* FiberHandle.makeRuntime<never>()
-  // Not `Ref`s: a state machine counts and checks within its step. Both totals stay in this function.
-  const counted = MutableRef.make<Total>({ records: 0, characters: 0 })
-  const written = MutableRef.make(counted.current)
-
-  const count = (size: number): void => {
-    const { characters, records } = counted.current
-    MutableRef.set(counted, { records: records + 1, characters: characters + size })
-  }
+  const quota = Quota.make(limits, "records", "unwrittenRecords", "unwrittenCharacters")
+  /** The totals that have left the quota. Not a `Ref`, because they change together with it. */
+  const written = { items: 0, characters: 0 }
 
   const sync = Effect.suspend(() => {
-    const upTo = counted.current
-    return Effect.map(
-      syncJournal,
-      () => void MutableRef.update(written, (old) => (old.records < upTo.records ? upTo : old))
-    )
+    const upTo = { items: written.items + quota.items, characters: written.characters + quota.characters }
+    return Effect.map(syncJournal, () => {
+      // Syncs overlap, so a later one may have ended first.
+      if (upTo.items > written.items) {
+        quota.remove(upTo.items - written.items, upTo.characters - written.characters)
+        Object.assign(written, upTo)
+      }
+    })
   })
 
   return {
     appendUnsafe: (record) => {
       const before = log.size ?? 0
       log.append(record)
-      count((log.size ?? 0) - before)
+      quota.add(1, (log.size ?? 0) - before)
     },
-    countCheckpointUnsafe: () => count(0),
+    countCheckpointUnsafe: () => quota.add(1),
     hasRoomUnsafe: () => {
-      const records = counted.current.records - written.current.records
-      const characters = counted.current.characters - written.current.characters
-      if (2 * records >= limits.unwrittenRecords || 2 * characters >= limits.unwrittenCharacters) {
+      if (2 * quota.items >= limits.unwrittenRecords || 2 * quota.characters >= limits.unwrittenCharacters) {
         // After a failure, the next call tries again.
         inBackground(Effect.ignore(sync), { onlyIfMissing: true })
       }
-      return !limits.isReached("unwrittenRecords", records) && !limits.isReached("unwrittenCharacters", characters)
+      return quota.refusal() === undefined
     },
     sync
   }
 })
-
-/** Records since the journal was opened, and the characters in them. */
-interface Total {
-  readonly records: number
-  readonly characters: number
-}

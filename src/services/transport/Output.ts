@@ -3,8 +3,8 @@
  *
  * From `outputCharacters` on, the output has no room: senders wait, and the node reads no further input. From
  * `overfullCharacters` on, no further message is encoded until stdout has caught up. A reply then takes its place in
- * the queue without its text, and there are no more of those than handlers were running. Timers and repeated calls have
- * no such bound, so their messages wait outside the queue, where an interruption withdraws them.
+ * the queue without its text. Its value still takes memory, so past a quota, error 13 takes the place of a long reply.
+ * The messages of timers and repeated calls wait outside the queue, where an interruption withdraws them.
  */
 import {
   type Array,
@@ -25,7 +25,9 @@ import {
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
 import * as Policy from "../Policy.ts"
+import { isLong, lengthOf } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
+import * as Quota from "../shared/Quota.ts"
 
 export interface Output {
   /** Queues a message, and waits for room. The message is lost if too many senders wait, unless it is a reply. */
@@ -47,21 +49,21 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   const blocked = yield* Semaphore.make(limits.blockedMessages)
 
   // Mutable, because `offerUnsafe` runs outside of a fiber. `queued` and `written` are totals of characters.
-  const [queued, written, unencoded] = [MutableRef.make(0), MutableRef.make(0), MutableRef.make(0)]
+  const [queued, written] = [MutableRef.make(0), MutableRef.make(0)]
+  const unencoded = Quota.make(limits, "replies", "waitingRequests", "waitingCharacters")
   /** For each request, the value of `written` at which its last copy has left the queue. */
   const leavesAt = new WeakMap<Message, number>()
   const waiting = () => queued.current - written.current
-  const isOverfull = () =>
-    !room.isOpen() && (unencoded.current > 0 || limits.isReached("overfullCharacters", waiting()))
+  const isOverfull = () => !room.isOpen() && (unencoded.items > 0 || limits.isReached("overfullCharacters", waiting()))
 
   const pass = (text: string): Effect.Effect<string> => {
     written.current += text.length
-    const hasRoom = unencoded.current === 0 && waiting() < limits.outputCharacters
+    const hasRoom = unencoded.items === 0 && waiting() < limits.outputCharacters
     return hasRoom ? Effect.as(room.open, text) : Effect.succeed(text)
   }
   const encodeAndPass = (reply: Message): Effect.Effect<string> =>
     Effect.flatMap(lineOrError(reply), (line) => {
-      unencoded.current -= 1
+      unencoded.remove(1, lengthOf(reply))
       queued.current += line.length
       return pass(line)
     })
@@ -99,7 +101,10 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
 
   const offerUnsafe = (message: Message): boolean => {
     if (isReply(message) && isOverfull()) {
-      unencoded.current += Queue.offerUnsafe(queue, message) ? 1 : 0
+      const refusal = isLong(limits, message.body) ? unencoded.refusal() : undefined
+      const reply = refusal === undefined ? message : Line.asUnwritable(message, refusal.text)
+      unencoded.add(1, lengthOf(reply))
+      Queue.offerUnsafe(queue, reply)
       return true
     }
     const text = Line.encodeMessage(message)

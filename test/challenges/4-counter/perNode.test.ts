@@ -42,6 +42,21 @@ describe("a counter with one total per node", () => {
     })
   )
 
+  it.effect("raises its version across a restart with a clock that is set back, so peers count its additions", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer)
+      const { values } = cluster.stores["seq-kv"]
+      // The earlier incarnation took its versions from a clock that was an hour ahead.
+      yield* cluster.crash("n1")
+      values.set(`"n1"`, { ...(values.get(`"n1"`) as StoredTotal<number>), version: 3_600_000 })
+      yield* pass("2 seconds")
+      yield* cluster.restart("n1")
+      yield* cluster.call("n1", Counter.add, { delta: 5 })
+      yield* pass("2 seconds")
+      assert.deepStrictEqual(yield* readAll(cluster), [5, 5])
+    })
+  )
+
   it.effect("does not go back if the store returns an older total of a peer", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(layer)

@@ -12,7 +12,6 @@ import * as TestNode from "../../services/TestNode.ts"
 import * as TestStore from "../../services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { settle, withTime } from "../../services/settle.ts"
-import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const { leader, sharded, cas } = challenge5b.strategies
 
@@ -102,7 +101,7 @@ for (const { id, strategies } of [challenge5a, challenge5b, challenge5c]) {
       Effect.gen(function* () {
         const { node, poll } = yield* alone(Object.values(strategies)[0]!.layer)
         // Sixteen logs have one record more than their share.
-        const share = defaultLimits.pollRecords / 16
+        const share = Poll.sizes.pollRecords / 16
         const keys = Array.makeBy(16, (index) => `k${index}`)
         const sends = Array.range(0, share).flatMap((msg) => keys.map((key) => node.ask({ type: "send", key, msg })))
         yield* withTime(Effect.all(sends, { concurrency: "unbounded" }))

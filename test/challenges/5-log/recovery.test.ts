@@ -174,7 +174,9 @@ describe("a sharded log", () => {
 describe("a log of `cas`", () => {
   it.effect("continues in the next segment once a segment is as long as a message", () =>
     Effect.gen(function* () {
-      const cluster = yield* TestCluster.start(cas.layer, { settings: withLimits({ messageCharacters: 1_000 }) })
+      const cluster = yield* TestCluster.start(cas.layer, {
+        settings: withLimits({ messageCharacters: 1_000, chainCharacters: 1_000 })
+      })
       const msg = "x".repeat(600)
       const replies = yield* atRate(5, "10 millis", (index) => send(cluster, `n${index % 2}`, msg))
       const offsets = replies.map(({ offset }) => offset)
@@ -192,7 +194,7 @@ describe("a log of `cas`", () => {
 describe("the owner of a replicated log", () => {
   it.effect.each(["n0", "n1"])("refuses no send if its peer has nothing to send: %s", (owner) =>
     Effect.gen(function* () {
-      const settings = withLimits({ unconfirmedRecords: 40 })
+      const settings = withLimits({ unconfirmedRecords: 40, unconfirmedItems: 10 })
       const cluster = yield* TestCluster.start(replicated.layer, { latency: "10 millis", settings })
       yield* pass("1 second")
       const request = { type: "send", key: keyOf(owner, cluster.nodeIds), msg: 0 }

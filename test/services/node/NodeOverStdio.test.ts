@@ -117,6 +117,25 @@ describe("a node on stdin and stdout", () => {
     })
   )
 
+  it.effect("answers with error 13 in place of a long reply, while too many characters of replies wait", () =>
+    Effect.gen(function* () {
+      const { isRead, messages, stdout } = stalled()
+      const waiting = Node.serve(Echo.echo, () => Effect.delay(Effect.succeed({ echo: "x".repeat(10_000) }), 10))
+      const limits = makeLimits({ outputCharacters: 1_000, overfullCharacters: 5_000, waitingCharacters: 30_000 })
+      const node = yield* program({ stdin: textInput(init, lines(range(1, 7)).join("")), stdout }, waiting).pipe(
+        Effect.provideService(NodeLimits, limits),
+        Effect.forkChild
+      )
+      yield* Effect.replicateEffect(pass("50 millis"), 4)
+      yield* Effect.andThen(isRead.open, Fiber.join(node))
+      // One reply is encoded, and three wait.
+      assert.deepStrictEqual(
+        messages().map(({ body }) => body.code ?? body.type),
+        ["init_ok", "echo_ok", "echo_ok", "echo_ok", "echo_ok", 13, 13, 13]
+      )
+    })
+  )
+
   it.effect("repeats the request of a call only after its last copy has left", () =>
     Effect.gen(function* () {
       const { isRead, messages, stdout } = stalled()

@@ -21,6 +21,12 @@ describe("MessageBudget", () => {
     { arbitrary: { runs: 20 } }
   )
 
+  it("counts the keys of an object towards its size", () => {
+    const item = { ["k".repeat(defaultLimits.messageCharacters / 2)]: "" }
+    assert.closeTo(MessageBudget.lengthOf(item), JSON.stringify(item).length, 1)
+    assert.lengthOf(MessageBudget.partsOf([item, item], budgetOf(5)), 2)
+  })
+
   it("shares the items of one message between several lists", () => {
     const [left, first] = MessageBudget.take(budgetOf(3), [1, 2])
     assert.deepStrictEqual([first, MessageBudget.take(left, [3, 4])[1]], [[1, 2], [3]])

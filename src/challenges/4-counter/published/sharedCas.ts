@@ -17,16 +17,8 @@
  * 10,000 of them wait for the store or for a peer, and a client waits for at most `Policy.DurableTimeout`.
  */
 import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
-import {
-  Counter,
-  Crash,
-  type NodeId,
-  Rpc,
-  type RpcError,
-  type RpcServer,
-  TemporarilyUnavailable
-} from "../../../protocol/index.ts"
-import { Node, NodeLimits, Policy, SeqKv } from "../../../services/index.ts"
+import { Counter, Crash, type NodeId, Rpc, type RpcError, type RpcServer } from "../../../protocol/index.ts"
+import { Node, NodeLimits, Policy, Quota, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
@@ -41,9 +33,10 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
 
       /** The sum of all additions that this node has received. */
       const sum = yield* SynchronizedRef.make(0)
-      /** A fiber for each addition that is not counted here yet, and for each that a peer has not acknowledged. */
-      const uncounted = yield* FiberSet.make<unknown, RpcError>()
-      const unacknowledged = yield* FiberSet.make<unknown, RpcError>()
+      const limits = yield* NodeLimits
+      const uncounted = Quota.make(limits, "uncounted additions", "queuedRequests")
+      const unacknowledged = Quota.make(limits, "unacknowledged additions", "queuedRequests")
+      const fibers = yield* FiberSet.make<unknown, RpcError>()
 
       /** Counts one addition at a time. The sum grows even if the store does not answer. */
       const count = (delta: number) =>
@@ -59,7 +52,8 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           // Other nodes count the addition in any case, so an error must not be definite.
           Effect.mapError((error) => (error.definite ? new Crash({ text: error.text }) : error)),
           Effect.as({}),
-          FiberSet.run(uncounted),
+          countedIn(uncounted),
+          FiberSet.run(fibers),
           Effect.flatMap(Fiber.join)
         )
       yield* node.handle(Add, ({ delta }) => Effect.andThen(admit(uncounted), count(delta)))
@@ -72,7 +66,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           yield* Effect.fromResult(Delta.add(kind, yield* SynchronizedRef.get(sum), delta))
           yield* Effect.andThen(admit(uncounted), admit(unacknowledged))
           const tellAll = Effect.forEach(node.peers, (peer) => tell(peer, delta), { concurrency: "unbounded" })
-          yield* FiberSet.run(unacknowledged, tellAll, { startImmediately: false })
+          yield* FiberSet.run(fibers, countedIn(unacknowledged)(tellAll), { startImmediately: false })
           return yield* count(delta).pipe(Policy.within(timeout, "the store does not have the addition yet"))
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
@@ -91,11 +85,14 @@ const untilAcknowledged = Schedule.spaced("2 seconds")
 /** A peer that refuses an addition has not counted it. */
 const whileRefused = untilAcknowledged.pipe(Policy.whileUnavailable)
 
-/** Fails if there is no room for a further addition among these. */
-const admit = (additions: FiberSet.FiberSet<unknown, RpcError>): Effect.Effect<void, TemporarilyUnavailable> =>
-  Effect.gen(function* () {
-    const limits = yield* NodeLimits
-    if (limits.isReached("queuedRequests", yield* FiberSet.size(additions))) {
-      return yield* new TemporarilyUnavailable({ text: `${limits.queuedRequests} additions are already waiting` })
-    }
-  })
+const admit = (quota: Quota.Quota): Effect.Effect<void, RpcError> =>
+  Effect.suspend(() => quota.refusal() ?? Effect.void)
+
+const countedIn =
+  (quota: Quota.Quota) =>
+  <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+    Effect.acquireUseRelease(
+      Effect.sync(() => quota.add(1)),
+      () => work,
+      () => Effect.sync(() => quota.remove(1))
+    )

@@ -8,9 +8,9 @@
  * returns a lower offset, which is safe.
  *
  * With `Durability` `synced`, a restarted node has its logs. Otherwise it catches up from its peers before it accepts
- * sends. It then skips many offsets, because it may have assigned the next ones to records that it never sent: those
- * records are lost, and their offsets must not be used again. Consumers see a gap, which Kafka allows. Its new records
- * depend on its earlier records (`CausalOrder`), so other nodes show them in that order.
+ * sends. At every level it then skips many offsets, because without a disk it may have assigned the next ones to records
+ * that it never sent. Consumers see a gap, which Kafka allows. Its new records depend on its earlier records
+ * (`CausalOrder`), so other nodes show them in that order.
  *
  * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
  * before its next batch, which is at most 50 ms later.
@@ -67,10 +67,16 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage 
   Flush.layer(Flush.after("50 millis"))
 ])
 
+/**
+ * An owner has at most this many records that no peer has reported, and skips as many offsets for each of its restarts.
+ * It is a constant of the format, because offsets depend on it.
+ */
+export const format = { unconfirmedRecords: 10_000 }
+
 /** Returns the function with which an owner appends a record to one of its logs. */
 const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedTopics.State, OwnedTopics.Item>) {
   const { peers } = yield* Node
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(format)
   const canLoseRecords = (yield* Durability) !== "synced" && peers.length > 0
   // A forwarded send is refused in time for its sender to try again, see `whileRefused`.
   const caughtUp = yield* Startup.begin(shared.caughtUp, Duration.divideUnsafe(yield* Policy.DurableTimeout, 5))

@@ -29,8 +29,11 @@ export class SegmentChains extends Context.Service<
   )
 }
 
+/** A segment is full at either size. Both are constants of the stored format, because offsets depend on them. */
+export const format = { chainRecords: 64, chainCharacters: 2 << 20 }
+
 const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effect.gen(function* () {
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(format)
   const segmentSize = limits.chainRecords
   const store = (yield* LinKv).collection({ key: SegmentName, value: Segment })
   const nextId = yield* idGenerator
@@ -91,8 +94,8 @@ const Segment = Schema.Array(Schema.Tuple([Schema.String, Json]))
 type Segment = typeof Segment.Type
 type Stored = Segment[number]
 
-const isFull = (limits: NodeLimits, segment: Segment): boolean =>
-  limits.isReached("chainRecords", segment.length) || isLongerThan(segment, limits.messageCharacters)
+const isFull = (limits: NodeLimits<keyof typeof format>, segment: Segment): boolean =>
+  limits.isReached("chainRecords", segment.length) || isLongerThan(segment, limits.chainCharacters)
 
 const orEmpty = Option.getOrElse((): Segment => [])
 
@@ -125,7 +128,7 @@ interface SegmentCache {
 
 const makeCache: Effect.Effect<SegmentCache> = Effect.gen(function* () {
   const currentConnection = Effect.sync(yield* Reconnections)
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(format)
   const cached = yield* Ref.make(emptyCache(yield* currentConnection))
   const valid = (cache: Cached, connection: number) =>
     cache.connection === connection ? cache : emptyCache(connection)

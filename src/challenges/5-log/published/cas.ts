@@ -9,15 +9,17 @@
  */
 import { Effect, Layer } from "effect"
 import { Kafka, type RpcServer } from "../../../protocol/index.ts"
-import type { LinKv, Node } from "../../../services/index.ts"
+import { type LinKv, type Node, NodeLimits } from "../../../services/index.ts"
 import * as Poll from "../../shared/Poll.ts"
 import { SegmentChains } from "./SegmentChains.ts"
 import { StoredCommits } from "./StoredCommits.ts"
-import { NodeLimits } from "../../../services/index.ts"
+
+/** A poll reads at most `callsOfRequest` logs at a time. */
+export const sizes = { ...Poll.sizes, callsOfRequest: 1_000 }
 
 const handlers: Layer.Layer<never, never, RpcServer | SegmentChains | StoredCommits> = Kafka.toLayer(
   Effect.gen(function* () {
-    const limits = yield* NodeLimits
+    const limits = (yield* NodeLimits).including(sizes)
     const logs = yield* SegmentChains
     const commits = yield* StoredCommits
 

@@ -17,13 +17,16 @@ import { type Kv, LinKv, Node, NodeLimits, type SeqKv } from "../../../services/
 import type { Entry } from "../../shared/OffsetTree.ts"
 import * as Poll from "../../shared/Poll.ts"
 
+/** A request reads or writes at most this many keys at a time. */
+const sizes = { callsOfRequest: 1_000 }
+
 /** Stores records in `lin-kv`, and committed offsets in the given store. */
 export const layer = <Store extends LinKv | SeqKv>(
   commitStore: Effect.Effect<Kv, never, Store>
 ): Layer.Layer<never, never, RpcServer | Node | LinKv | Store> =>
   Kafka.toLayer(
     Effect.gen(function* () {
-      const limits = yield* NodeLimits
+      const limits = (yield* NodeLimits).including(sizes)
       const node = yield* Node
       const [primary] = node.nodeIds
       const isPrimary = node.id === primary
@@ -88,7 +91,7 @@ const makeTable = Effect.fnUntraced(function* <V>(
   name: string,
   value: Schema.Codec<V, Schema.Json>
 ): Effect.fn.Return<Table<V>> {
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(sizes)
   const store = kv.collection({ key: Schema.Tuple([Schema.String, Schema.String]), value })
   const written = yield* Ref.make(HashMap.empty<string, V>())
 

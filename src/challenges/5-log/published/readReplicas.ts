@@ -36,7 +36,14 @@ const record = ({ history, topics }: Original, change: Topics.Change): Original 
   history: OffsetTree.insert(history, [OffsetTree.nextOffset(history), change])
 })
 
-const changesFrom = (limits: NodeLimits, { history }: Original, first: number): ReadonlyArray<Topics.Change> =>
+/** The changes that the leader sends at a time. */
+export const sizes = { fetchedRecords: 1_000 }
+
+const changesFrom = (
+  limits: NodeLimits<keyof typeof sizes>,
+  { history }: Original,
+  first: number
+): ReadonlyArray<Topics.Change> =>
   MessageBudget.firstPart(
     OffsetTree.slice(history, first, Infinity, limits.fetchedRecords).map(([, change]) => change),
     MessageBudget.of(limits, "fetchedRecords")
@@ -44,7 +51,7 @@ const changesFrom = (limits: NodeLimits, { history }: Original, first: number): 
 
 const leader: Layer.Layer<never, never, RpcServer | Node | Timers> = Kafka.toLayer(
   Effect.gen(function* () {
-    const limits = yield* NodeLimits
+    const limits = (yield* NodeLimits).including(sizes)
     const node = yield* Node
     const timers = yield* Timers
     const state = yield* Ref.make<Original>({ topics: Topics.empty, history: OffsetTree.empty })

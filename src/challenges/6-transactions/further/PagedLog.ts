@@ -8,6 +8,18 @@ import { isLongerThan } from "../../../protocol/index.ts"
 import * as Registers from "../Registers.ts"
 import type { NodeLimits } from "../../../services/index.ts"
 
+export const sizes = {
+  /** The batches in a root. It must be even. */
+  rootBatches: 16,
+  /** A page is full at this many batches or writes. */
+  pageEntries: 512,
+  /** The characters in the batches of a root. A page with more characters is full. */
+  pageCharacters: 1 << 20,
+  /** The pages that a node reads at a time. */
+  readAhead: 32
+}
+type Limits = NodeLimits<keyof typeof sizes>
+
 /** The writes of a batch of transactions. */
 const Batch = Schema.Struct({ name: Schema.String, writes: Registers.Writes })
 export type Batch = typeof Batch.Type
@@ -38,7 +50,7 @@ export const since = (root: Root, older: Root): Root => {
 export const append = (root: Root, batch: Batch): Root => ({ ...root, batches: [...root.batches, batch] })
 
 /** Whether batches have to move to a page, because every compare-and-set carries the root twice. */
-export const isOverfull = (limits: NodeLimits, { batches }: Root): boolean =>
+export const isOverfull = (limits: Limits, { batches }: Root): boolean =>
   limits.isReached("rootBatches", batches.length - 1) || isLong(limits, batches)
 
 /**
@@ -46,7 +58,7 @@ export const isOverfull = (limits: NodeLimits, { batches }: Root): boolean =>
  * also replaces the root's last page, unless that page is full.
  */
 export const checkpoint = (
-  limits: NodeLimits,
+  limits: Limits,
   root: Root,
   lastPage: Page | undefined,
   name: string
@@ -64,10 +76,10 @@ export const checkpoint = (
 
 const countInPages = (root: Root): number => root.pages.at(-1)?.until ?? 0
 
-const isFull = (limits: NodeLimits, page: Page): boolean =>
+const isFull = (limits: Limits, page: Page): boolean =>
   limits.isReached("pageEntries", Math.max(page.names.length, page.writes.length)) || isLong(limits, page)
 
-const isLong = (limits: NodeLimits, content: Page | Root["batches"]): boolean => {
+const isLong = (limits: Limits, content: Page | Root["batches"]): boolean => {
   const isTooLong = isLongerThan(content, limits.pageCharacters)
   if (isTooLong) {
     limits.reached("pageCharacters")

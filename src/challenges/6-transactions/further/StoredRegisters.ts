@@ -38,7 +38,7 @@ export interface Copy {
 
 const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Effect.gen(function* () {
   const kv = yield* LinKv
-  const limits = yield* NodeLimits
+  const limits = (yield* NodeLimits).including(PagedLog.sizes)
   const roots = kv.collection({ key: Schema.String, value: PagedLog.Root, hasLongValues: true })
   const pages = kv.collection({ key: Schema.String, value: PagedLog.Page, hasLongValues: true })
   /**

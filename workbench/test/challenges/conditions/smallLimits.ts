@@ -1,7 +1,27 @@
 /** Draws limits that a run of a few seconds reaches. */
 import { type Random, Record } from "effect"
-import { defaultLimits, type LimitName, type Sizes } from "../../../../src/services/shared/NodeLimits.ts"
+import * as replicated from "../../../../src/challenges/5-log/further/replicated.ts"
+import * as cas from "../../../../src/challenges/5-log/published/cas.ts"
+import * as readReplicas from "../../../../src/challenges/5-log/published/readReplicas.ts"
+import * as SegmentChains from "../../../../src/challenges/5-log/published/SegmentChains.ts"
+import * as SegmentStore from "../../../../src/challenges/5-log/SegmentStore.ts"
+import * as PagedLog from "../../../../src/challenges/6-transactions/further/PagedLog.ts"
+import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
 import * as Draw from "../../../world/time/Draw.ts"
+
+/** The limits of a node and of all solutions. Every run starts with an empty store, so it may change formats too. */
+export const allLimits = {
+  ...defaultLimits,
+  ...cas.sizes,
+  ...PagedLog.sizes,
+  ...readReplicas.sizes,
+  ...replicated.format,
+  ...SegmentStore.sizes,
+  chainRecords: SegmentChains.format.chainRecords
+}
+
+type LimitName = Exclude<keyof typeof allLimits, "including" | "isReached" | "reached"> | "chainCharacters"
+type Sizes = { readonly [Name in LimitName]: number }
 
 /** A limit hides others behind it, so each keeps its default in some runs. `fullQueues` keeps those of all queues. */
 export const smallLimits = (random: Random.Random, { fullQueues }: { readonly fullQueues: boolean }): Sizes => {
@@ -9,14 +29,15 @@ export const smallLimits = (random: Random.Random, { fullQueues }: { readonly fu
   const inCharacters = Record.map(inMessages, (messages) => messages * message)
   const drawn = Record.map({ ...ofWork, ...ofQueues }, (choices, name) => {
     const [small, isDefault] = [Draw.pick(random, choices), Draw.chance(random, 0.2)]
-    return isDefault || (fullQueues && name in ofQueues) ? defaultLimits[name] : small
+    return isDefault || (fullQueues && name in ofQueues) ? allLimits[name] : small
   })
-  return { ...inCharacters, ...drawn }
+  return { ...inCharacters, ...drawn, unconfirmedItems: drawn.unconfirmedRecords / 4 }
 }
 
 /** These keep their proportion to the size of a message. */
 const inMessages = {
   messageCharacters: 1,
+  chainCharacters: 1,
   outputCharacters: 1 / 2,
   overfullCharacters: 8,
   pageCharacters: 1 / 2,

@@ -5,13 +5,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Predicate, Record } from "effect"
 import { inspect } from "node:util"
-import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
 import { printAll } from "../../../world/faults/Intervention.ts"
 import { seeds, sweep } from "../../sweep.ts"
 import { found, reaching } from "./fixedSeeds.ts"
 import { judge } from "./judge.ts"
 import type { Outcome } from "./Outcome.ts"
 import { run } from "./run.ts"
+import { allLimits } from "./smallLimits.ts"
 import { faults, type Subject, subjects } from "./Subjects.ts"
 
 /** `SWEEP_SEEDS=101..130` replaces the seeds of every strategy. */
@@ -55,7 +55,7 @@ describe("under drawn conditions", () => {
 
   it.effect("some run reaches each limit, and some run has each fault", () =>
     Effect.gen(function* () {
-      const wanted = [...Record.keys(Record.filter(defaultLimits, Predicate.isNumber)), ...faults, "cut", "gone"]
+      const wanted = [...Record.keys(Record.filter(allLimits, Predicate.isNumber)), ...faults, "cut", "gone"]
       const missing = () => wanted.filter((name) => !counts.has(name))
       // A change to a node may have taken a fixed seed away from its limit. The other seeds then get their turn.
       for (const seed of seeds(20)) {

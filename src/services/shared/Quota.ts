@@ -1,0 +1,37 @@
+/** Counts the items in a queue and their characters, refuses further items, and reports the limit that was reached. */
+import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
+import type { LimitName, NodeLimits } from "./NodeLimits.ts"
+
+/** It is mutable and synchronous, because queues are also filled within steps and outside of fibers. */
+export interface Quota {
+  readonly items: number
+  readonly characters: number
+  add(items: number, characters?: number): void
+  remove(items: number, characters?: number): void
+  /** The error for a further item, if a limit is reached. It is definite, so ask before changing any state. */
+  refusal(): TemporarilyUnavailable | undefined
+}
+
+/** Makes the quota of an empty queue. `noun` names its items in a refusal. */
+export const make = (limits: NodeLimits, noun: string, itemLimit: LimitName, characterLimit?: LimitName): Quota => {
+  const refuse = (limit: LimitName, unit: string) => {
+    limits.reached(limit)
+    return new TemporarilyUnavailable({ text: `${limits[limit]} ${unit} are already waiting` })
+  }
+  const quota = {
+    items: 0,
+    characters: 0,
+    add: (items: number, characters = 0) => {
+      quota.items += items
+      quota.characters += characters
+    },
+    remove: (items: number, characters = 0) => quota.add(-items, -characters),
+    refusal: () => {
+      if (characterLimit !== undefined && quota.characters >= limits[characterLimit]) {
+        return refuse(characterLimit, `characters of ${noun}`)
+      }
+      return quota.items >= limits[itemLimit] ? refuse(itemLimit, noun) : undefined
+    }
+  }
+  return quota
+}
