@@ -68,7 +68,7 @@ type Checked<R extends ReadonlyArray<AnyRpc>, Seen = Reserved> = R extends reado
   ...infer Rest extends ReadonlyArray<AnyRpc>
 ]
   ? readonly [
-      First["type"] extends Seen ? { readonly "reserved, or there twice": First["type"] } : First,
+      First["type"] extends Seen ? { readonly "reserved or duplicate type": First["type"] } : First,
       ...Checked<Rest, Seen | First["type"]>
     ]
   : readonly []
@@ -108,7 +108,7 @@ export type Handler<R extends AnyRpc, Env = never> = (
 
 /**
  * Registers handlers. Only a group's `toLayer` needs this service. It is here and not beside its implementation
- * (`services/Handlers.ts`) because the protocol does not depend on nodes.
+ * (`services/node/Handlers.ts`) because the protocol does not depend on nodes.
  */
 export class RpcServer extends Context.Service<
   RpcServer,

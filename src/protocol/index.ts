@@ -1,4 +1,4 @@
-/** What a solution needs of the protocol: the calls of the workloads, their errors and limits, and calls of its own. */
+/** The protocol as solutions use it: the calls of the workloads, their errors and limits, and calls of its own. */
 export * from "./Json.ts"
 export { isLongerThan } from "./JsonText.ts"
 export * from "./Limits.ts"

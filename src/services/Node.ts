@@ -89,7 +89,7 @@ export interface CallOptions {
    * - `Schedule.exponential("100 millis").pipe(Schedule.upTo({ times: 3 }))` sends at 0, 100 and 300 ms, and times out
    *   at 700 ms.
    *
-   * The receiver may execute every copy of the request, so resend only idempotent requests.
+   * The receiver may execute every retransmission, so resend only idempotent requests.
    */
   readonly schedule?: Schedule.Schedule<unknown>
 }

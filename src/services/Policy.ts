@@ -46,11 +46,11 @@ export const Idempotent = Context.Reference<boolean>("glomers/services/Policy/Id
 })
 
 /**
- * Repeats the request of each call in an effect, under {@link Resend}, until one of its copies is answered.
+ * Repeats the request of each call in an effect, under {@link Resend}, until it is answered.
  *
  * The request may then be executed several times, even after the reply has arrived, as on a network that duplicates
  * messages. So it must have the same result each time. The error of a failed compare-and-set proves nothing: an earlier
- * copy may have succeeded. Fibers and timers that the effect starts inherit this, so their calls are repeated too.
+ * transmission may have succeeded. Fibers and timers that the effect starts inherit this, and repeat their calls too.
  */
 export const idempotent = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.provideService(effect, Idempotent, true)
@@ -70,7 +70,10 @@ export const Probe = Context.Reference<Probe | undefined>("glomers/services/Poli
 export const withProbe =
   (call: Probe["call"], { hasLongReply = false } = {}) =>
   <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-    Effect.provideService(effect, Probe, { call, hasLongReply })
+    Effect.provideService(effect, Probe, { call: Effect.provideContext(call, ofProbes), hasLongReply })
+
+/** A probe is retransmitted once, early. Otherwise its own losses would halve the speed of recovery. */
+const ofProbes = Context.make(Probe, undefined).pipe(Context.add(Resend, Schedule.duration("100 millis")))
 
 /**
  * The default schedule of a call. It ends after {@link RpcTimeout}. It has a single step, or in {@link idempotent}
@@ -153,9 +156,9 @@ export const RetryForever = Context.Reference<Schedule.Schedule<unknown, RpcErro
 )
 
 /**
- * Repeats {@link idempotent} calls until they succeed. The calls have no timeout, because a reply to any copy of the
- * request completes a call, however slow the network is. Fails only if the request itself is refused, as `NotSupported`
- * or `MalformedRequest`: every retry would be refused too.
+ * Repeats {@link idempotent} calls until they succeed. The calls have no timeout, because a reply to any transmission
+ * of the request completes a call, however slow the network is. Fails only if the request itself is refused, as
+ * `NotSupported` or `MalformedRequest`: every retry would be refused too.
  *
  * This holds for every call that the effect makes, however deeply nested, and also in the fibers and timers that it
  * starts, even after it has returned. So wrap only the calls that may be repeated. A call with a `schedule` of its own

@@ -27,7 +27,7 @@ const hasTracer = ({ cache: { tracer, tracerEnabled } }: Fiber.Fiber<unknown, un
  * Drops log entries while stderr is not read, instead of blocking or filling the memory. Logs the number of dropped
  * entries when stderr is read again.
  */
-export const whileRead = (logger: Logger.Logger<unknown, void>): Logger.Logger<unknown, void> => {
+export const dropWhenStderrIsFull = (logger: Logger.Logger<unknown, void>): Logger.Logger<unknown, void> => {
   // Not a `Ref`: a logger is a synchronous callback.
   let dropped = 0
   return Logger.make((options) => {

@@ -1,5 +1,5 @@
 /**
- * What a solution builds on. Replication and Raft are not included, so only the strategies that use them import them:
+ * The services of solutions. Replication and Raft are not included, so only the strategies that use them import them:
  * see `replication/index.ts` and `raft/Raft.ts`.
  */
 

@@ -38,7 +38,7 @@ export const takeOver = Effect.fn("StoredTotal.takeOver")(function* <K, A>(
   totals: Collection<K, StoredTotal<A>>,
   key: K,
   first: StoredTotal<A>,
-  next: (left: A) => A
+  next: (previous: A) => A
 ): Effect.fn.Return<StoredTotal<A>, RpcError> {
   const isCreated = yield* totals.createIfNotExists(key, first).pipe(
     Effect.as(true),
@@ -47,12 +47,12 @@ export const takeOver = Effect.fn("StoredTotal.takeOver")(function* <K, A>(
   if (isCreated) {
     return first
   }
-  const left = yield* totals.read(key)
-  if (left.incarnation === first.incarnation) {
-    return left
+  const previous = yield* totals.read(key)
+  if (previous.incarnation === first.incarnation) {
+    return previous
   }
-  const taken = { ...first, total: next(left.total), version: Math.max(left.version + 1, first.version) }
-  yield* totals.cas(key, left, taken)
+  const taken = { ...first, total: next(previous.total), version: Math.max(previous.version + 1, first.version) }
+  yield* totals.cas(key, previous, taken)
   return taken
 })
 
@@ -71,12 +71,12 @@ export const replace = <K, A>(
     Effect.catchTag(
       "PreconditionFailed",
       Effect.fnUntraced(function* (error) {
-        const left = yield* totals.read(key)
-        if (left.incarnation === to.incarnation && left.version === to.version) {
+        const previous = yield* totals.read(key)
+        if (previous.incarnation === to.incarnation && previous.version === to.version) {
           return
         }
         // A read may be stale, but only the newest value can be replaced.
-        yield* left.version < from.version ? totals.cas(key, left, to) : error
+        yield* previous.version < from.version ? totals.cas(key, previous, to) : error
       })
     )
   )

@@ -40,16 +40,14 @@ export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.
   const roundTrip = (yield* LinKv).collection({ key: Schema.String, value: Schema.Json }).readOption("ping")
   yield* node.handle(Ping, () => Effect.as(roundTrip, {}))
 
-  const deadline = Effect.zip(
-    sleep(timers, "fall back", policy.pingTimeout),
-    Effect.replicateEffect(Effect.ignore(roundTrip), policy.roundTrips),
-    { concurrent: true }
-  )
+  const roundTrips = Effect.replicateEffect(Effect.ignore(roundTrip), policy.roundTrips)
+  const deadline = (peer: NodeId) =>
+    Effect.zip(roundTrips, sleep(timers, `fall back from ${peer}`, policy.pingTimeout), { concurrent: true })
 
   /** Pings a peer until it answers, unless another request is already doing so. */
   const ping = (peer: NodeId, isSilent: Latch.Latch) =>
     Effect.ignore(Policy.retryForever(node.call(Ping, peer, {}))).pipe(
-      Effect.raceFirst(Effect.all([deadline, isSilent.open, Effect.never])),
+      Effect.raceFirst(Effect.all([deadline(peer), isSilent.open, Effect.never])),
       Effect.ensuring(isSilent.close),
       FiberMap.run(pings, peer, { onlyIfMissing: true })
     )

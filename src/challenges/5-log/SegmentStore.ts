@@ -1,11 +1,11 @@
 /**
- * The segments of one write-ahead log in `lin-kv`, and this node's copy of them.
+ * The segments of one write-ahead log in `lin-kv`, and this node's replica of them.
  *
  * Segments have consecutive numbers. A segment is a key that is created once and never changes. To append, a node
- * creates the next segment. If it exists already, another node was faster: the node reads and applies that segment, and
+ * creates the next segment. If it already exists, another node was faster: the node reads and applies that segment, and
  * tries the next number. So all nodes have the same segments in the same order, and derive the same offsets from them.
- * A create that timed out can be repeated, since it cannot change a segment. Every record carries the id of its send, so
- * no node appends the record a second time, even after a restart.
+ * A create that timed out can be repeated, since it cannot change a segment. Every record carries the id of its send,
+ * so no node appends the record a second time, even after a restart.
  *
  * A busy node creates a segment in every round trip, so a node that reads first would always be too late. After a lost
  * race a node therefore _leaps_: it creates its segment at a later number, and empty segments before it. The log ends
@@ -13,8 +13,8 @@
  * the replay skips the duplicate. A node other than the owner leaps only after a second lost race: by then an owner
  * that is merely slow has stored the same sends, and need not be disturbed.
  *
- * A store that was away may have lost its last segments. A node that still counted them would append after a gap, where
- * every replay stops. So a node's copy is valid for one connection, and is then replaced by a full replay.
+ * A store that was down may have lost its last segments. A node that still counted them would append after a gap, where
+ * every replay stops. So a node's replica is valid for one connection, and is then replaced by a full replay.
  *
  * Every 64 segments are merged into a block, so a node that is far behind reads few keys, 32 at a time.
  *
@@ -28,20 +28,20 @@ import * as Topics from "../shared/Topics.ts"
 
 /** Operations wait until the store answers. */
 export interface SegmentStore {
-  /** The state of this node's copy. */
+  /** The state of this node's replica. */
   readonly state: Effect.Effect<Segment.State>
   /** Whether the store is known to have these committed offsets, or higher ones. */
   hasCommitted(offsets: Offsets): Effect.Effect<boolean>
   /**
-   * Stores the sends and commits that the log lacks, in one segment. With `mustSeeEnd`, the copy is brought up to date
-   * even if there is nothing to store. Fails if the segment is too long. Only one fiber at a time may run this.
+   * Stores the sends and commits that the log lacks, in one segment. With `mustSeeEnd`, the replica is brought up to
+   * date even if there is nothing to store. Fails if the segment is too long. Only one fiber at a time may run this.
    */
   store(
     sends: ReadonlyArray<Segment.Send>,
     commits: ReadonlyArray<Offsets>,
     options: { readonly mustSeeEnd: boolean }
   ): Effect.Effect<void, RpcError>
-  /** Stores all complete blocks of the copy. A block that is too long is skipped: a replay then reads its segments. */
+  /** Stores all complete blocks. A block that is too long is skipped, and a replay then reads its segments. */
   readonly mergeBlocks: Effect.Effect<void>
 }
 
@@ -64,11 +64,11 @@ export const make = Effect.fnUntraced(function* (
   const values = (yield* LinKv).collection({ key: Schema.String, value: Segment.Segment, hasLongValues: true })
   const connection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
-  const copy = yield* Ref.make(emptyCopy(undefined))
+  const replica = yield* Ref.make(emptyReplica(undefined))
 
   const segmentKey = (number: number): string => `segment ${number} of ${name}`
   const blockKey = (number: number): string => `block ${number} of ${name}`
-  const isValid = (known: Copy): Effect.Effect<boolean> => Effect.map(connection, (now) => now === known.connection)
+  const isValid = (known: Replica): Effect.Effect<boolean> => Effect.map(connection, (now) => now === known.connection)
   const read = (key: string) => Policy.retryForever(values.readOption(key))
 
   /** Reads up to `count` values from a number on, until one is missing. Any later value was stored in the meantime. */
@@ -93,27 +93,28 @@ export const make = Effect.fnUntraced(function* (
   const readBlocks: Replay = Effect.fnUntraced(function* (from) {
     limits.reached("readAhead")
     const blocks = yield* readFrom(Math.floor(from.length / blockSize), blockKey, Infinity)
-    return yield* readSegments(4 * readAhead, readBlocks)(blocks.reduce(withBlock(blockSize), from))
+    const read = blocks.reduce((old, block) => withBlock(old, block, blockSize), from)
+    return yield* readSegments(4 * readAhead, readBlocks)(read)
   })
   // A node reads further ahead the further it turns out to be behind.
   const readRecent = readSegments(Math.min(recentSegments, readAhead), readBlocks)
   const checkEnd = readSegments(1, readRecent)
   const readAll = readSegments(1, readBlocks)
 
-  /** Replaces the copy only after the replay, so polls never see a part of the log. */
-  const replay = (from: Copy, toEnd: Replay): Effect.Effect<void, RpcError> =>
-    Effect.flatMap(toEnd(from), (read) => Effect.asVoid(Effect.when(Ref.set(copy, read), isValid(from))))
+  /** Replaces the replica only after the replay, so polls never see a part of the log. */
+  const replay = (from: Replica, toEnd: Replay): Effect.Effect<void, RpcError> =>
+    Effect.flatMap(toEnd(from), (read) => Effect.asVoid(Effect.when(Ref.set(replica, read), isValid(from))))
 
-  /** Creates a value that follows from a copy. Returns false if the key exists, or if the copy is no longer valid. */
-  const create = (known: Copy, key: string, value: Segment.Segment): Effect.Effect<boolean, RpcError> =>
+  /** Creates a value that follows from a replica. Returns false if the key exists or the replica is invalid. */
+  const create = (known: Replica, key: string, value: Segment.Segment): Effect.Effect<boolean, RpcError> =>
     Effect.when(values.createIfNotExists(key, value), isValid(known)).pipe(
       Effect.map(Option.isSome),
       Effect.catchTag("KeyAlreadyExists", () => Effect.succeed(false)),
       Policy.retryForever
     )
 
-  /** Creates `leap` empty segments and then this one, and brings the copy up to date. Returns whether all were free. */
-  const tryAppend = Effect.fnUntraced(function* (known: Copy, segment: Segment.Segment, leap: number) {
+  /** Creates `leap` empty segments and then this one, and updates the replica. Returns whether all were free. */
+  const tryAppend = Effect.fnUntraced(function* (known: Replica, segment: Segment.Segment, leap: number) {
     const segments = [...(leap > 0 ? Array.replicate({ name: segment.name, records: [] }, leap) : []), segment]
     const created = yield* Effect.forEach(
       segments,
@@ -121,7 +122,7 @@ export const make = Effect.fnUntraced(function* (
       { concurrency: segments.length }
     )
     const wereFree = !created.includes(false)
-    yield* wereFree ? Ref.update(copy, (current) => segments.reduce(withSegment, current)) : replay(known, readRecent)
+    yield* wereFree ? Ref.update(replica, (old) => segments.reduce(withSegment, old)) : replay(known, readRecent)
     return wereFree
   })
 
@@ -130,9 +131,9 @@ export const make = Effect.fnUntraced(function* (
   const store: SegmentStore["store"] = Effect.fnUntraced(function* (sends, commits, { mustSeeEnd }) {
     // There is no delay between attempts, because the other node would be faster again after one.
     for (let lost = 0; ;) {
-      const known = yield* Ref.get(copy)
+      const known = yield* Ref.get(replica)
       if (!(yield* isValid(known))) {
-        yield* replay(emptyCopy(yield* connection), readAll)
+        yield* replay(emptyReplica(yield* connection), readAll)
         continue
       }
       const segment = Segment.next(known.state, yield* nextId, sends, commits)
@@ -149,14 +150,14 @@ export const make = Effect.fnUntraced(function* (
   })
 
   return {
-    state: Effect.map(Ref.get(copy), ({ state }) => state),
+    state: Effect.map(Ref.get(replica), ({ state }) => state),
     hasCommitted: Effect.fnUntraced(function* (offsets) {
-      const known = yield* Ref.get(copy)
+      const known = yield* Ref.get(replica)
       return (yield* isValid(known)) && Option.isNone(Topics.uncommitted(known.state.topics, offsets))
     }),
     store,
     mergeBlocks: Effect.gen(function* () {
-      const known = yield* Ref.getAndUpdate(copy, withoutCompleteBlocks(blockSize))
+      const known = yield* Ref.getAndUpdate(replica, (old) => withoutCompleteBlocks(old, blockSize))
       const first = (known.length - known.unmerged.length) / blockSize
       const blocks = Array.chunksOf(known.unmerged, blockSize).filter(({ length }) =>
         limits.isReached("blockSegments", length)
@@ -177,7 +178,7 @@ export const make = Effect.fnUntraced(function* (
 const recentSegments = 8
 
 /** The log as a node has read and written it on one connection to the store. */
-interface Copy {
+interface Replica {
   /** Undefined before the first replay. */
   readonly connection: number | undefined
   readonly state: Segment.State
@@ -187,36 +188,32 @@ interface Copy {
   readonly unmerged: Chunk.Chunk<Segment.Segment>
 }
 
-/** Reads the rest of the log, and returns the copy with it. */
-type Replay = (from: Copy) => Effect.Effect<Copy, RpcError>
+/** Reads the rest of the log, and returns the replica with it. */
+type Replay = (from: Replica) => Effect.Effect<Replica, RpcError>
 
-const emptyCopy = (connection: number | undefined): Copy => ({
+const emptyReplica = (connection: number | undefined): Replica => ({
   connection,
   state: Segment.initial,
   length: 0,
   unmerged: Chunk.empty()
 })
 
-/** Applies the block that has the copy's next segment. Its earlier segments change nothing. */
-const withBlock =
-  (blockSize: number) =>
-  (copy: Copy, block: Segment.Segment): Copy => ({
-    ...copy,
-    state: Segment.apply(copy.state, block),
-    length: copy.length - (copy.length % blockSize) + blockSize,
-    unmerged: Chunk.empty()
-  })
-
-const withSegment = (copy: Copy, segment: Segment.Segment): Copy => ({
-  ...copy,
-  state: Segment.apply(copy.state, segment),
-  length: copy.length + 1,
-  unmerged: Chunk.append(copy.unmerged, segment)
+/** Applies the block that has the replica's next segment. Its earlier segments change nothing. */
+const withBlock = (replica: Replica, block: Segment.Segment, blockSize: number): Replica => ({
+  ...replica,
+  state: Segment.apply(replica.state, block),
+  length: replica.length - (replica.length % blockSize) + blockSize,
+  unmerged: Chunk.empty()
 })
 
-const withoutCompleteBlocks =
-  (blockSize: number) =>
-  (copy: Copy): Copy => ({
-    ...copy,
-    unmerged: Chunk.takeRight(copy.unmerged, copy.length % blockSize)
-  })
+const withSegment = (replica: Replica, segment: Segment.Segment): Replica => ({
+  ...replica,
+  state: Segment.apply(replica.state, segment),
+  length: replica.length + 1,
+  unmerged: Chunk.append(replica.unmerged, segment)
+})
+
+const withoutCompleteBlocks = (replica: Replica, blockSize: number): Replica => ({
+  ...replica,
+  unmerged: Chunk.takeRight(replica.unmerged, replica.length % blockSize)
+})

@@ -1,5 +1,5 @@
 /**
- * Challenge 5c: logs in memory without owners, with a copy at every node.
+ * Challenge 5c: logs in memory without owners, with a replica at every node.
  *
  * A node that receives a send assigns the offset by its own Lamport clock, and forwards nothing. Offsets are
  * `tick × n + node`, so no two nodes assign the same offset. They have gaps, which Kafka allows. Records are sent to

@@ -2,8 +2,8 @@
  * Transactions over lists by Raft: each is a command of one replicated log, which all nodes run in the same order.
  *
  * Why it is correct: a transaction that appends runs in one step when its command is applied, after all earlier ones.
- * It is answered then, when a majority has the command. A read-only transaction runs on a node's own copy, once the
- * copy contains everything that was committed when the request arrived. So there is one order for all transactions,
+ * It is answered then, when a majority has the command. A read-only transaction runs on a node's own replica, once the
+ * replica contains everything that was committed when the request arrived. So there is one order for all transactions,
  * which respects real time: strictly serializable.
  *
  * Cost with n nodes: 2 (n − 1) messages, and up to three more if the client's node is not the leader.

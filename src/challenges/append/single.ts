@@ -19,7 +19,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
   Effect.gen(function* () {
     const node = yield* Node
     const [first] = node.nodeIds
-    const copy = yield* Folded.local("appends", {
+    const replica = yield* Folded.local("appends", {
       initial: Lists.empty,
       item: Schema.Array(ListOperation),
       apply: (lists, appends) => appends.reduce(Lists.apply, lists)
@@ -35,7 +35,7 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Storage>
           Array.isArrayNonEmpty
         )
         const ending = yield* AbortRate.draw(txn)
-        return yield* copy.modifyOrFail((lists) => {
+        return yield* replica.modifyOrFail((lists) => {
           const [outcome] = Lists.execute(lists, txn)
           return Result.map(AbortRate.finish(outcome, ending), (completed) => [{ txn: completed }, appends])
         })

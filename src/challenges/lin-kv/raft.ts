@@ -4,8 +4,8 @@
  *
  * Why it is correct: a write or a compare-and-set is a command of the log. It takes effect once a majority has it, at
  * one position in the order in which all nodes apply commands, and only once, however often it is sent. A read is
- * answered from a node's own copy, once the copy contains everything that was committed when the request arrived. The
- * leader reports that position after a majority has confirmed that it still is the leader.
+ * answered from a node's own replica, once the replica contains everything that was committed when the request arrived.
+ * The leader reports that position after a majority has confirmed that it still is the leader.
  *
  * Cost with n nodes: 2 (n − 1) messages for a request, and up to three more if the client's node is not the leader. An
  * idle cluster sends some 8 (n − 1) pairs of heartbeats a second.

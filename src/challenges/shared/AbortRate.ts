@@ -13,7 +13,7 @@ import type { NodeLayer } from "../../services/index.ts"
 export const withAborts = (node: NodeLayer, rate: number): NodeLayer =>
   Layer.provide(node, Layer.succeed(AbortRate, rate))
 
-/** What becomes of a transaction after it has run. */
+/** Whether a transaction commits or aborts after it has run. */
 export type Ending = "commit" | "abort"
 
 /** Draws the ending of a transaction. One that only reads always commits. */
@@ -24,7 +24,7 @@ export const draw = Effect.fnUntraced(function* (
   return rate > 0 && txn.some(([f]) => f !== "r") && (yield* Random.next) < rate ? "abort" : "commit"
 })
 
-/** Keeps what a transaction has done, or replaces it by the definite error `TxnConflict`. */
+/** Keeps the outcome of a transaction, or replaces it by the definite error `TxnConflict`. */
 export const finish = <A, E>(executed: Result.Result<A, E>, ending: Ending): Result.Result<A, E | TxnConflict> =>
   ending === "abort" && Result.isSuccess(executed) ? Result.fail(new TxnConflict({ text: "aborted" })) : executed
 

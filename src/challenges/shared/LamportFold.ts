@@ -28,8 +28,8 @@ export interface Contents<Item extends object, Element> {
   readonly merge: (topics: Topics.Topics, element: Element) => Topics.Topics
 }
 
-/** A node's copy of the logs. */
-export interface Copy<Item> {
+/** A node's replica of the logs. */
+export interface Replica<Item> {
   readonly shared: Replicated.Shared<State, Item | number>
   /** Waits until the node knows the watermarks that its peers report, or that are on its disk. */
   readonly caughtUp: Effect.Effect<void, TemporarilyUnavailable>
@@ -44,7 +44,7 @@ export const open = Effect.fnUntraced(function* <Item extends object, Element>(
   name: string,
   contents: Contents<Item, Element>,
   maxFirstTick?: number
-): Effect.fn.Return<Copy<Item>, StorageError, Replicated.Gossip | Scope.Scope> {
+): Effect.fn.Return<Replica<Item>, StorageError, Replicated.Gossip | Scope.Scope> {
   const { nodeIds } = yield* Node
   const isSynced = (yield* Durability) === "synced"
   const shared = yield* Replicated.gossip(name, fold(contents), { outputCommit: true })

@@ -3,11 +3,11 @@
  * compare-and-set, which succeeds only if no other node has changed that state. A node makes one attempt at a time, for
  * all transactions that have arrived so far and fit into a message.
  *
- * No error of a compare-and-set proves that it was not applied: its reply may be lost, or a copy of the request may
- * have succeeded. So after any error the node reads the root, and finds one of three cases.
+ * No error of a compare-and-set proves that it was not applied: its reply may be lost, or a duplicate of the request
+ * may have succeeded. So after any error the node reads the root, and finds one of three cases.
  *
  * - The root includes the batch. The transactions have succeeded.
- * - The root has moved on without the batch. No root ever returns, so no copy of the request can succeed, and the
+ * - The root has moved on without the batch. No root ever returns, so no duplicate of the request can succeed, and the
  *   transactions may run again.
  * - The root is unchanged or cannot be read. The write is in doubt: only the same compare-and-set is repeated, and if
  *   the doubt remains, the transactions fail with an indefinite error.

@@ -57,7 +57,7 @@ export const make = (
       options?: CallOptions
     ) {
       const payload = encoder(rpc.request)(request)
-      // All copies are the same object, so a transport can recognise a request that it has not written yet.
+      // A retransmission is the same object, so a transport can recognise a request that it has not written yet.
       let message: Message | undefined
       const send = (msg_id: MessageId) =>
         transport.send((message ??= { src: node_id, dest, body: { ...payload, type: rpc.type, msg_id } }))

@@ -10,7 +10,7 @@ import * as NodeStdio from "@effect/platform-node/NodeStdio"
 import { Cause, Console, Effect, Exit, Layer, Logger } from "effect"
 import type { Node } from "../Node.ts"
 import * as NodeProgram from "./NodeProgram.ts"
-import { whileRead } from "../Tracing.ts"
+import { dropWhenStderrIsFull } from "../Tracing.ts"
 import { Transport } from "../transport/Transport.ts"
 
 /** Runs a node on this process's stdin and stdout until its input ends. */
@@ -41,4 +41,4 @@ export const runMain = <E>(
   })
 }
 
-const layerLogs = Logger.layer([whileRead(Logger.withConsoleError(Logger.formatLogFmt))])
+const layerLogs = Logger.layer([dropWhenStderrIsFull(Logger.withConsoleError(Logger.formatLogFmt))])

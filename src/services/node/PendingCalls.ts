@@ -11,8 +11,8 @@ import { NodeLimits } from "../shared/NodeLimits.ts"
 export interface PendingCalls {
   /**
    * Sends a request with a new id by `send`, as the schedule decides, and waits for the body of its reply. Fails with
-   * the error in the reply, or with `Timeout`. All copies of a request have the same id, as if the network had
-   * duplicated the message, so a late reply to an earlier copy completes the call too.
+   * the error in the reply, or with `Timeout`. A retransmission has the same id, as if the network had
+   * duplicated the message, so a late reply to an earlier transmission completes the call too.
    *
    * Under the default schedule, a request that is probably still in flight is not repeated, see {@link sendIfLost}.
    * The length of `payload` decides whether the call uses its `Policy.Probe`.
@@ -75,7 +75,7 @@ export const makePendingCalls = (firstId = 1): PendingCalls => {
   }
 }
 
-/** What all calls to one node or store have learned about it. */
+/** The state that all calls to one node or store share. */
 interface Receiver {
   /** How many replies it has sent, and how often it was probed. */
   replies: number
@@ -91,9 +91,9 @@ interface Sender {
 }
 
 /**
- * A call is lost once a later call to the same receiver has been answered, as in TCP's RACK-TLP (RFC 8985). Silence does
- * not prove a loss, and retransmitting a request that is only queued would keep a slow link full. So each step after
- * the first finds one of three cases:
+ * A call is lost once a later call to the same receiver has been answered, as in TCP's RACK-TLP (RFC 8985). Silence
+ * does not prove a loss, and retransmitting a request that is only queued would keep a slow link full. So each step
+ * after the first finds one of three cases:
  *
  * - A later call has been answered. The step retransmits the request.
  * - The call is long. The step sends a probe, which is a later call, unless another call has just done so.
@@ -122,10 +122,8 @@ const sendIfLost = (
       yield* receiver.replies === atLastStep.replies ? transmit() : Effect.void
     } else if (receiver.probes === atLastStep.probes) {
       receiver.probes += 1
-      // The probe is sent twice, or its own loss would halve the speed of recovery. The fiber ends with this step, and
-      // a late reply counts at the next step.
-      const once = Effect.ignore(Effect.provideService(probe.call, Policy.Idempotent, false))
-      yield* Effect.forkChild(Effect.flatMap(Effect.raceFirst(once, once), transmit))
+      // The fiber ends with this step. A late reply to the probe still counts at the next step.
+      yield* Effect.forkChild(Effect.flatMap(Effect.ignore(probe.call), transmit))
     }
     atLastStep = { ...receiver }
   })

@@ -1,7 +1,7 @@
 /**
  * The commands of a node's clients. `Proposals` sends a command to the leader until the node has applied the command
  * itself, and the node answers the client then. So the log may have a command several times, and `Sessions` skip the
- * copies.
+ * duplicates.
  */
 import type { Schema } from "effect"
 import { above } from "../shared/Incarnation.ts"

@@ -11,7 +11,7 @@ import type { Server } from "./ServerState.ts"
 
 type AppendEntries = RaftMessage.Of<"AppendEntries">
 
-/** Keeps a message that begins after the end of the log, unless a whole window is kept already. */
+/** Keeps a message that begins after the end of the log, unless a whole window is already kept. */
 export const keep = (server: Server, message: AppendEntries): void => {
   const { log, settings } = server
   if (message.entries.length === 0 || message.previous.index <= RaftLog.lastIndex(log)) {

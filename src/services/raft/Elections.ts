@@ -48,7 +48,7 @@ export const onElectionTimer = (server: Server): void => {
   for (const peer of server.peers) {
     send(server, peer, { _tag: "RequestVote", term: server.term + 1, isPreVote: true, last })
   }
-  campaignIfPromising(server)
+  campaignIfPreVoteWon(server)
 }
 
 export const onRequestVote = (server: Server, from: NodeId, request: RaftMessage.Of<"RequestVote">): void => {
@@ -78,7 +78,7 @@ export const onVote = (server: Server, from: NodeId, { isGranted, isPreVote, ter
   } else if (isPreVote && term === server.term + 1 && server.leader === undefined && !hasLiveLeader(server)) {
     // After a restart the leader is unknown, but its lease may still rely on this server.
     server.preVotes.add(from)
-    campaignIfPromising(server)
+    campaignIfPreVoteWon(server)
   } else if (!isPreVote && term === server.term && server.role._tag === "Candidate") {
     server.role.votes.add(from)
     leadIfElected(server, server.role.votes)
@@ -91,7 +91,7 @@ const hasLiveLeader = ({ leaderSeenAt, now, role, settings }: Server): boolean =
 const isMajority = ({ settings }: Server, nodes: ReadonlySet<NodeId>): boolean =>
   2 * nodes.size > settings.nodeIds.length
 
-const campaignIfPromising = (server: Server): void => {
+const campaignIfPreVoteWon = (server: Server): void => {
   if (isMajority(server, server.preVotes)) {
     campaign(server)
   }

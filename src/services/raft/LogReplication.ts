@@ -3,7 +3,7 @@
  *
  * A leader sends new entries as if no message were ever lost. A follower that lacks the entry before them refuses them.
  * The leader then searches for the point where the logs diverge, with one message at a time, and continues from there.
- * Nothing here has a timer for retries: the response to the next heartbeat shows what a follower lacks.
+ * Nothing here has a timer for retries: the response to the next heartbeat shows which entries a follower lacks.
  */
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"

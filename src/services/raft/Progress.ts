@@ -1,4 +1,4 @@
-/** A leader's record of how far each peer has come, after the tracker of etcd's raft. */
+/** A leader's record of each peer's replication progress, after the tracker of etcd's raft. */
 import type { Snapshot } from "./Persistent.ts"
 import * as RaftLog from "./RaftLog.ts"
 

@@ -1,5 +1,5 @@
 /**
- * Brings the commands of a node's clients to the leader, and never floods the link.
+ * Forwards the commands of a node's clients to the leader, and never floods the link.
  *
  * - The commands on their way have at most a window of characters. The others wait in a queue, so a command whose
  *   client gives up in the meantime is never sent.
@@ -62,7 +62,7 @@ export const retry = (server: Server): void => {
   return leader === settings.self ? onInquire(server, leader, inquiry) : send(server, leader, inquiry)
 }
 
-/** Queues the missing commands again, except for those whose last copy was sent after the inquiry. */
+/** Queues the missing commands again, except for those that were last sent after the inquiry. */
 export const onMissing = (server: Server, { incarnation, numbers, sent }: RaftMessage.Of<"Missing">): void => {
   const { outgoing, pending } = server
   if (incarnation === server.incarnation && sent <= outgoing.sent) {

@@ -6,12 +6,12 @@ import type { Timing } from "./Timing.ts"
 
 /** The schedule of each timer. */
 export const make = ({ election, heartbeat, retry }: Timing): Record<Timer, Schedule.Schedule<unknown>> => ({
-  // Each timeout is drawn anew, so servers that have split the votes once rarely split them again (§ 3.4).
+  // Each timeout is drawn at random, so servers that have split the votes once rarely split them again (§ 3.4).
   election: Schedule.modifyDelay(Schedule.spaced(election), ({ duration }) =>
     Effect.map(Random.nextBetween(1, 2), (factor) => Math.ceil(Duration.toMillis(duration) * factor))
   ),
   heartbeat: Schedule.spaced(heartbeat),
-  // After ten attempts without any answer, more than single messages are lost, and further copies would only pile up.
+  // After ten attempts without any answer, more than single messages are lost, and retransmissions would only pile up.
   retry: Schedule.concat(
     Schedule.upTo(Schedule.spaced(retry), { times: 10 }),
     backOff(Duration.times(retry, 2), Duration.times(retry, 4))

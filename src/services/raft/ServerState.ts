@@ -108,7 +108,7 @@ export interface PendingCommand {
   readonly command: Schema.Json
   readonly characters: number
   isSent: boolean
-  /** How often the command was sent, and `Outgoing.sent` after its last copy. */
+  /** How often the command was sent, and `Outgoing.sent` after its last transmission. */
   copies: number
   sentUpTo: number
 }
@@ -117,7 +117,7 @@ export interface PendingCommand {
 interface Outgoing {
   /** The numbers of the commands that wait for a leader, or for room in the window. */
   queued: Set<number>
-  /** The characters in all copies that were sent, and how many of those are known to have arrived or to be lost. */
+  /** The characters in all transmissions, and how many of those are known to have arrived or to be lost. */
   sent: number
   arrived: number
   /** Whether the leader has answered a command or a read since the last retry. */
@@ -161,7 +161,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
 })
 
 /**
- * What fits into one message: an eighth of the window. Heartbeats wait behind a message, and a follower starts an
+ * The budget of one message: an eighth of the window. Heartbeats wait behind a message, and a follower starts an
  * election if that takes too long. So messages are much shorter than those of other protocols.
  */
 export const budgetOf = ({ settings: { limits, maxItems } }: Server): MessageBudget.MessageBudget =>

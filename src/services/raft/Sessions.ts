@@ -21,7 +21,7 @@ export const RequestId = Schema.Struct({
 })
 export interface RequestId extends Schema.Schema.Type<typeof RequestId> {}
 
-/** A text that all copies of a request share. */
+/** A text that all transmissions of a request share. */
 export const nameOf = ({ incarnation, node, number }: RequestId): string => `${node} ${incarnation} ${number}`
 
 /** Whether a request has been applied, or has been abandoned by its node. Either way it must not be applied now. */

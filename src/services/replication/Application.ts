@@ -65,7 +65,7 @@ export const make = <A, S>(
         merge(action.elements)
       } else if (action._tag === "Settled") {
         action.closed.forEach((log) => retire?.(originOf(log)))
-        settle?.(action.present.map(originOf))
+        settle?.(action.current.map(originOf))
       }
       return action._tag === "Deliver" ? deliverAll(action) : []
     },

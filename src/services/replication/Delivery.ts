@@ -77,7 +77,7 @@ const isAsking = (replica: Replica): boolean => {
 /** Sends each target the new items that it has not reported, except for those of its own log. */
 const sendToEach = (replica: Replica, role: Role, fresh: ReadonlyArray<Range>, asked: Peer | undefined): void => {
   const { logs, settings } = replica
-  // If all targets receive a log directly from its node, only a few of them get spare copies, in case of a loss.
+  // If all targets receive a log directly from its node, only a few of them get duplicates, in case of a loss.
   const needed = fresh.filter(([position]) => role.isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) !== true)
   const spares = needed.length < fresh.length ? someOf(replica, role.targets, maxSpares) : []
   for (const target of role.targets) {
@@ -134,14 +134,14 @@ export const forward = (replica: Replica, { index: from }: Peer, message: Gossip
 }
 
 /** Expects the hub to report everything that this node has pushed so far, if this node is a leaf. */
-const watchHub = (replica: Replica, { replaceable }: Role, timer: "anew" | "next" = "anew"): void => {
+const watchHub = (replica: Replica, { replaceable }: Role, timer: "restart" | "next" = "restart"): void => {
   if (replaceable && replica.hubWatch._tag === "Idle") {
     replica.hubWatch = { _tag: "Expecting", counts: pushedCounts(replica) }
     arm(replica, "hub", timer)
   }
 }
 
-/** Asks a hub that has not reported the expected items. If it has been asked already, suspects it. */
+/** Asks a hub that has not reported the expected items. If it has already been asked, suspects it. */
 export const onHub = (replica: Replica): void => {
   const watch = replica.hubWatch
   const role = roleOf(replica)
@@ -216,5 +216,5 @@ export const confirm = (replica: Replica, have: ReplicaLogs.Counts): void => {
   }
 }
 
-/** The number of targets that receive spare copies of items. */
+/** The number of targets that receive duplicates of items. */
 const maxSpares = 4

@@ -33,7 +33,7 @@ const gossipFields = {
    */
   logs: Schema.Union([Count, Schema.Array(LogName)]),
   /**
-   * How many items the sender has of each named log. After an id, how many it has of each node's present log, in the
+   * How many items the sender has of each named log. After an id, how many it has of each node's current log, in the
    * order of nodes.
    */
   have: Schema.Array(Count),

@@ -2,7 +2,7 @@
 import { Effect, TxRef } from "effect"
 
 export interface HighWaterMark {
-  /** Raises the mark to `level`, unless it is higher already. */
+  /** Raises the mark to `level`, unless it is already higher. */
   raise(level: number): Effect.Effect<void>
   /** Completes once the mark is at least `level`. */
   await(level: number): Effect.Effect<void>

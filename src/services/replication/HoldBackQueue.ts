@@ -8,7 +8,7 @@ import type { Incarnation } from "../shared/Incarnation.ts"
 import type { Origin } from "./Replication.ts"
 
 export interface HoldBackQueue<A> {
-  /** How many items this node has appended to its present log. Undefined before the first. */
+  /** How many items this node has appended to its current log. Undefined before the first. */
   readonly own: Position | undefined
   /** How many items of each other log were released. With `own`, this is the node's vector clock. */
   readonly released: HashMap.HashMap<LogKey, Position>

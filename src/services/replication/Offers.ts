@@ -21,7 +21,7 @@ import type { Range, Run } from "./ReplicaLogs.ts"
 import { type Content, partsOf, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
-/** The content of a message that brings a peer what it lacks: the items if they are short, and else an offer. */
+/** The content of a message that supplies a peer's missing items: the items if they are short, or else an offer. */
 export const itemsOrOffer = (replica: Replica, peer: Peer): Content => {
   const { isAll, runs } = shortPart(replica, peer.have)
   return isAll ? { runs } : { runs, offer: peer.offer }
@@ -62,7 +62,7 @@ export const onProgress = (replica: Replica, peer: Peer): void => {
   }
 }
 
-/** Sends the items with which a peer has accepted the present offer, and then the next offer. */
+/** Sends the items with which a peer has accepted the current offer, and then the next offer. */
 export const onAccept = (replica: Replica, peer: Peer, offer: number, missing: ReadonlyArray<Range>): void => {
   if (offer === peer.offer) {
     peer.offer += 1

@@ -22,7 +22,7 @@ export const answer = (replica: Replica, peer: Peer, request: Received): void =>
     ? { answer: "snapshot" }
     : { ...Offers.itemsOrOffer(replica, peer), answer: "items" }
   const isLacking = content.runs?.length !== 0 || content.offer !== undefined
-  // After an offer or a snapshot was announced, a request would only bring the same announcement again.
+  // After an offer or a snapshot was announced, a request would only cause the same announcement again.
   const isAnnounced = request.offer !== undefined || request.answer === "snapshot"
   const isBehind = !isAnnounced && isAhead(peer.have, ReplicaLogs.counts(logs))
   if (isAhead(repaired, peer.have)) {
@@ -78,8 +78,8 @@ const isReportDue = (replica: Replica): boolean =>
  * last request are avoided, as they may be out of reach.
  */
 const choosePeer = (replica: Replica): Peer => {
-  const present = ReplicaLogs.counts(replica.logs)
-  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && isAhead(present, have))
+  const current = ReplicaLogs.counts(replica.logs)
+  const behind = peersOf(replica).filter(({ asked, have }) => asked === undefined && isAhead(current, have))
   return oneOf(replica, behind.length > 0 ? behind : peersOf(replica))
 }
 

@@ -67,15 +67,15 @@ export type Action =
   | { readonly _tag: "FetchSnapshot"; readonly from: NodeId }
   | { readonly _tag: "Deliver"; readonly log: LogName; readonly first: number; readonly items: Items }
   | { readonly _tag: "Merge"; readonly elements: Items }
-  /** All nodes agree on the present logs, and have all items of the closed logs. */
-  | { readonly _tag: "Settled"; readonly present: ReadonlyArray<LogName>; readonly closed: ReadonlyArray<LogName> }
+  /** All nodes agree on the current logs, and have all items of the closed logs. */
+  | { readonly _tag: "Settled"; readonly current: ReadonlyArray<LogName>; readonly closed: ReadonlyArray<LogName> }
   /** A peer has this many of the items that this node has appended since it started. */
   | { readonly _tag: "Confirmed"; readonly count: number }
   | { readonly _tag: "CaughtUp" }
   /** Fires the timer `flush` when the flush policy says so. */
   | { readonly _tag: "Flush"; readonly as: keyof Flush; readonly news: News }
-  /** Fires a timer after the next delay of its schedule. With `anew`, the schedule starts again. */
-  | { readonly _tag: "Arm"; readonly timer: Exclude<Timer, "flush">; readonly anew: boolean }
+  /** Fires a timer after the next delay of its schedule. With `isRestart`, the schedule starts again. */
+  | { readonly _tag: "Arm"; readonly timer: Exclude<Timer, "flush">; readonly isRestart: boolean }
   | { readonly _tag: "Log"; readonly level: "Info" | "Warn"; readonly text: string; readonly details?: Items }
 
 /**
@@ -103,7 +103,7 @@ export interface Peer {
   receivedView: ReplicaLogs.View | undefined
   /** The id of the last view that this replica has sent to the peer in full. */
   sentView: ReplicaLogs.ViewId | undefined
-  /** The peer's first report that names this node's present log, and so was sent after this node's start. */
+  /** The peer's first report that names this node's current log, and so was sent after this node's start. */
   firstReport: ReplicaLogs.Counts | undefined
   /**
    * Why the peer was asked for a reply, if it has sent nothing since. After a `loss`, items in the reply are known to
@@ -141,7 +141,7 @@ export interface Replica {
    */
   readonly own: Array<ReplicaLogs.Position>
 
-  /** The time, the actions and the random state of the present step. */
+  /** The time, the actions and the random state of the current step. */
   now: number
   actions: Array<Action>
   random: number
@@ -292,7 +292,7 @@ export const learn = ({ logs, peers, settings }: Replica, name: LogName): Replic
   return position
 }
 
-/** What fits into one message. */
+/** The budget of one message. */
 export const budgetOf = ({ settings }: Replica): MessageBudget.MessageBudget =>
   MessageBudget.of(settings.limits, "gossipItems", settings.maxItems)
 
@@ -352,10 +352,10 @@ export const emitLog = (replica: Replica, level: "Info" | "Warn", text: string):
 export const arm = (
   replica: Replica,
   timer: Exclude<Timer, "flush">,
-  when: "anew" | "next" | "if idle" = "anew"
+  when: "restart" | "next" | "if idle" = "restart"
 ): void => {
-  if (when === "anew" || !replica.armed.has(timer)) {
+  if (when === "restart" || !replica.armed.has(timer)) {
     replica.armed.add(timer)
-    emit(replica, { _tag: "Arm", timer, anew: when !== "next" })
+    emit(replica, { _tag: "Arm", timer, isRestart: when !== "next" })
   }
 }

@@ -14,14 +14,14 @@ import type { Options, Origin } from "./ReplicationOptions.ts"
 import { step } from "./Step.ts"
 
 export interface ReplicaCore<A> {
-  /** The log to which this node appends at present. */
+  /** The log to which this node currently appends. */
   origin(): Origin
   /** Takes the first step, with the state that the journal has recovered. */
   start(): Actions
   handle(event: Replica.Event): Actions
   /** Runs `decide`, and appends its item. If `decide` throws or its item is invalid, only this call throws. */
   appendIf<B>(decide: (origin: Origin) => readonly [B, Option.Option<A>]): readonly [B, Actions]
-  /** Why the core has stopped, if it has. */
+  /** Returns the defect if the core has stopped. */
   stopped(): Stop | undefined
 }
 
@@ -62,7 +62,7 @@ export const make = <A>(
     return advance({ _tag: "Appended", item: json, isFlushing })
   }
 
-  /** After a change of the view, an item of `atFlush` brings the view to all nodes. */
+  /** After a change of the view, an item of `atFlush` carries the view to all nodes. */
   const wantsItem = () => Replica.hasNewView(replica) || atFlush?.isWanted(origin())
   const appendAtFlush = (item: A) => append(item, application.encode(item), true)
 

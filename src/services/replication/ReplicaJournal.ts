@@ -90,7 +90,7 @@ export const open = Effect.fnUntraced(function* (
     recovered: isNew ? undefined : recover(recovered, elements, nodeIds),
     record: (event, actions) => {
       if (event._tag === "Started") {
-        // The items that a node delivers at its start are in its journal already.
+        // The items that a node delivers at its start are already in its journal.
         return isNew ? undefined : checkpoint()
       }
       if (event._tag === "Appended") {

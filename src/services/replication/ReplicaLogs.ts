@@ -1,11 +1,11 @@
 /**
- * The logs that a replica knows: one for each incarnation of each node. A node's _present_ log belongs to its newest
+ * The logs that a replica knows: one for each incarnation of each node. A node's _current_ log belongs to its newest
  * incarnation. Its earlier logs are _closed_: nothing is appended to them again.
  *
  * A _view_ consists of the names of all logs and the counts of the closed logs. Most of the time all nodes are in the
  * same view, and it changes only after a restart. It has two uses:
  *
- * - Messages contain the id of the view and the counts of the present logs. Otherwise each message would have to name
+ * - Messages contain the id of the view and the counts of the current logs. Otherwise each message would have to name
  *   all logs, and would become longer with every restart. Even without restarts, that doubles the traffic of 3d.
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
@@ -52,8 +52,8 @@ export type ViewId = Brand.Branded<number, "ViewId">
 
 export interface View {
   readonly id: ViewId
-  /** The positions of the present logs, in the order of their nodes. */
-  readonly present: ReadonlyArray<Position>
+  /** The positions of the current logs, in the order of their nodes. */
+  readonly current: ReadonlyArray<Position>
   readonly closed: ReadonlyArray<readonly [log: Position, count: number]>
 }
 
@@ -61,7 +61,7 @@ export interface Logs {
   /** In the order in which this replica has learned of them. A log keeps its position, as the list only grows. */
   readonly all: Array<Log>
   readonly positions: Map<string, Position>
-  /** The position of each node's present log, by the index of the node. */
+  /** The position of each node's current log, by the index of the node. */
   readonly newest: Array<Position>
   /** A cache for {@link currentView}. Undefined after a change. */
   view: View | undefined
@@ -225,15 +225,15 @@ export const viewOf = (logs: Logs, positions: ReadonlyArray<Position>, counts: C
   let id = 0
   for (const [index, position] of positions.entries()) {
     const { incarnation, node } = all[position]!
-    const isPresent = newest[node] === position
-    if (!isPresent) {
+    const isCurrent = newest[node] === position
+    if (!isCurrent) {
       closed.push([position, counts[index]!])
     }
     // A sum does not depend on the order, and nodes list their logs in different orders.
-    id = (id + hash(node, incarnation, isPresent ? -1 : counts[index]!)) >>> 0
+    id = (id + hash(node, incarnation, isCurrent ? -1 : counts[index]!)) >>> 0
   }
   // The list has holes for nodes without a known log.
-  return { id: id as ViewId, present: newest.filter(() => true), closed }
+  return { id: id as ViewId, current: newest.filter(() => true), closed }
 }
 
 /** The view of this replica. */

@@ -1,9 +1,9 @@
 /**
- * The shell of a replica: it brings events to `ReplicaCore`, and performs the actions that the core returns. Timers and
+ * The shell of a replica: it passes events to `ReplicaCore`, and performs the actions that the core returns. Timers and
  * wake-ups come first, and messages last. Only sending a message can wait or be interrupted, and the protocol survives
  * a lost message.
  *
- * The fiber that brings an event also performs its actions. With a fiber of its own and a queue, as Raft has in
+ * The fiber that dispatches an event also performs its actions. With a fiber of its own and a queue, as Raft has in
  * `Machine`, a transaction of 6c took almost twice the CPU time.
  */
 import { Clock, Deferred, Effect, type Option, Random, type Scope } from "effect"
@@ -32,7 +32,7 @@ import { NodeLimits } from "../shared/NodeLimits.ts"
 export interface ReplicaShell<A> {
   /** For reading only. */
   readonly replica: Replica.Replica
-  /** The log to which this node appends at present. */
+  /** The log to which this node currently appends. */
   origin(): Origin
   dispatch(event: Replica.Event): Effect.Effect<void>
   /** Runs `decide` and appends its item before any other fiber runs. If `decide` throws, only the caller dies. */
@@ -110,7 +110,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const dispatch = (event: Replica.Event): Effect.Effect<void> => run(() => [undefined, core.handle(event)])
   const appendIf: ReplicaShell<A>["appendIf"] = (decide) => run(() => core.appendIf(decide))
 
-  // Actions. They start timers and fetches, which bring further events.
+  // Actions. They start timers and fetches, which cause further events.
 
   const confirmed = yield* HighWaterMark.make
   const caughtUp = yield* Deferred.make<void>()
@@ -148,7 +148,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
       case "FetchSnapshot":
         return annotated(fetchSnapshot(action.from))
       case "Settled":
-        return annotated(warnOfClocks(action.present.map(application.originOf)))
+        return annotated(warnOfClocks(action.current.map(application.originOf)))
       case "Log":
         return annotated(Effect.logWithLevel(action.level)(action.text, ...(action.details ?? [])))
       case "Stop":
@@ -177,9 +177,9 @@ type Action = ReplicaCore.Action
 type Send = Extract<Action, { _tag: "Send" }>
 
 /** Items are delivered whatever the clocks show, but an application that derives times from incarnations may suffer. */
-const warnOfClocks = Effect.fnUntraced(function* (present: ReadonlyArray<Origin>) {
+const warnOfClocks = Effect.fnUntraced(function* (current: ReadonlyArray<Origin>) {
   const now = yield* Clock.currentTimeMillis
-  for (const { incarnation, node } of present) {
+  for (const { incarnation, node } of current) {
     const hours = Math.floor((Incarnation.startedAt(incarnation) - now) / 3_600_000)
     if (hours > 0) {
       yield* Effect.logWarning(`${node} started ${hours} h in the future: its clock was wrong, or this node's is`)

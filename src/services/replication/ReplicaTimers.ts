@@ -33,9 +33,9 @@ export const make = Effect.fnUntraced(function* (
     Effect.tap(start(scheduleOf(timer, repair)), (next) => Ref.update(started, HashMap.set(timer, next)))
 
   return {
-    arm: Effect.fnUntraced(function* ({ anew, timer }) {
+    arm: Effect.fnUntraced(function* ({ isRestart, timer }) {
       const running = HashMap.get(yield* Ref.get(started), timer)
-      const next = anew || Option.isNone(running) ? yield* restart(timer) : running.value
+      const next = isRestart || Option.isNone(running) ? yield* restart(timer) : running.value
       const delay = yield* next(clock.currentTimeMillisUnsafe(), undefined)
       yield* alarms.set(timer, Duration.max(delay, minDelay), fire(timer))
     }),

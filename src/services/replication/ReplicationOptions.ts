@@ -1,4 +1,4 @@
-/** What an application tells `Replication.make`: its items, its policies and its callbacks. */
+/** The options of `Replication.make`: an application's items, policies and callbacks. */
 import type { Schema } from "effect"
 import type { Origin } from "../shared/Incarnation.ts"
 import type * as Flush from "./Flush.ts"
@@ -53,7 +53,7 @@ export interface Options<A, S = never> {
   /** Called when all nodes have all items of a closed log. */
   readonly retire?: (origin: Origin) => void
   /**
-   * Called when all nodes agree that these are their present logs, and no item of an earlier log can arrive anywhere.
+   * Called when all nodes agree that these are their current logs, and no item of an earlier log can arrive anywhere.
    * Called again after a node has restarted. Requires `snapshots`.
    */
   readonly settle?: (logs: ReadonlyArray<Origin>) => void

@@ -45,15 +45,15 @@ export const write = (
   include: { readonly isInFull: boolean; readonly hasStable: boolean; readonly hasSettled: boolean }
 ): Gossip => {
   const { logs, settled } = replica
-  const { id, present } = ReplicaLogs.reportView(logs, replica.settings.limits)
-  // After an id, a message can only refer to present logs.
+  const { id, current } = ReplicaLogs.reportView(logs, replica.settings.limits)
+  // After an id, a message can only refer to current logs.
   const isClosed = ([position]: Range | Run) => ReplicaLogs.isClosed(logs, position)
   const isInFull = include.isInFull || runs.some(isClosed) || missing?.some(isClosed) === true
-  const positions = isInFull ? ReplicaLogs.allPositions(logs) : present
+  const positions = isInFull ? ReplicaLogs.allPositions(logs) : current
   return {
     logs: isInFull ? logs.all.map(ReplicaLogs.nameOf) : id,
     have: positions.map((position) => reportedCount(replica, position)),
-    runs: isInFull ? runs : runs.map(([position, ...run]) => [present.indexOf(position), ...run]),
+    runs: isInFull ? runs : runs.map(([position, ...run]) => [current.indexOf(position), ...run]),
     ...(missing && { missing: missing.map(([position, ...range]) => [positions.indexOf(position), ...range]) }),
     ...(fields.answer === "snapshot" && { dropped: positions.map((position) => logs.all[position]!.start) }),
     ...(include.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
@@ -122,10 +122,10 @@ export const read = (
   if (view === undefined) {
     return "unknown view"
   }
-  if (!view.present.includes(logs.newest[peer.index]!)) {
+  if (!view.current.includes(logs.newest[peer.index]!)) {
     return "earlier incarnation"
   }
-  const positions = named ?? view.present
+  const positions = named ?? view.current
   if (positions.length !== have.length) {
     return "wrong number of counts"
   }
@@ -144,7 +144,7 @@ export const read = (
 const findView = (logs: ReplicaLogs.Logs, peer: Peer, { logs: id }: Gossip): View | undefined =>
   [ReplicaLogs.currentView(logs), peer.receivedView, ...logs.reported].find((view) => view?.id === id)
 
-/** Brings the counts of the logs at these positions, and of closed logs, into the order of this replica's logs. */
+/** Sorts the counts of the logs at these positions, and of closed logs, into the order of this replica's logs. */
 const align = (
   { all }: ReplicaLogs.Logs,
   positions: ReadonlyArray<Position>,
@@ -174,7 +174,7 @@ export const noteReport = (replica: Replica, peer: Peer, { forward, from, have, 
   if (from !== undefined || forward !== undefined) {
     replica.multicastView = view.id
   }
-  if (view.present.includes(replica.own.at(-1)!)) {
+  if (view.current.includes(replica.own.at(-1)!)) {
     peer.firstReport ??= have
   }
 }

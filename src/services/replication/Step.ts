@@ -1,5 +1,5 @@
 /**
- * The protocol that brings the items of every node to all nodes, as a state machine: `step(replica, event, now)`
+ * The protocol that delivers the items of every node to all nodes, as a state machine: `step(replica, event, now)`
  * changes the replica and returns the actions to carry out. It has no clock, network or disk of its own: `ReplicaCore`
  * and `ReplicaShell` provide them.
  *
@@ -63,7 +63,7 @@ const handle = (replica: Replica, event: Event): void => {
     case "Fetched": {
       const peer = replica.peers.get(event.src)
       if (peer === undefined) {
-        return emitLog(replica, "Warn", `Dropped a message of another cluster from ${event.src}`)
+        return emitLog(replica, "Warn", `Dropped a message of ${event.src}, which is from another cluster`)
       }
       return event._tag === "Received" ? receive(replica, peer, event.message) : mergeSnapshot(replica, peer, event)
     }
@@ -164,7 +164,7 @@ const endIfCaughtUp = (replica: Replica) => {
 const receive = (replica: Replica, sender: Peer, gossip: Gossip) => {
   const { nodeIds } = replica.settings
   if (!isSound(gossip, sender.index, replica.self, nodeIds.length)) {
-    return emitLog(replica, "Warn", `Dropped a message of another cluster from ${sender.id}`)
+    return emitLog(replica, "Warn", `Dropped a message of ${sender.id}, which is from another cluster`)
   }
   Delivery.forward(replica, sender, gossip)
   const peer = gossip.from === undefined ? sender : replica.peers.get(nodeIds[gossip.from]!)!
@@ -188,14 +188,14 @@ const receive = (replica: Replica, sender: Peer, gossip: Gossip) => {
       }
       return
     case "wrong number of counts":
-      return emitLog(replica, "Warn", `Dropped a message of another cluster from ${peer.id}`)
+      return emitLog(replica, "Warn", `Dropped a message of ${peer.id}, which is from another cluster`)
     default:
       return accept(replica, peer, message)
   }
 }
 
 /**
- * Accepts a message of the peer's present incarnation, in four phases. Each phase reads the state that the earlier
+ * Accepts a message of the peer's current incarnation, in four phases. Each phase reads the state that the earlier
  * phases have left.
  */
 const accept = (replica: Replica, peer: Peer, message: Received) => {
@@ -233,7 +233,7 @@ const accept = (replica: Replica, peer: Peer, message: Received) => {
       Delivery.scheduleFlush(replica, "heard")
     }
   }
-  // On a slow link, many replies follow the snapshot that they announce, so it may have been merged already.
+  // On a slow link, many replies follow the snapshot that they announce, so it may already have been merged.
   if (dropped !== undefined && isAhead(dropped, ReplicaLogs.counts(logs))) {
     emit(replica, { _tag: "FetchSnapshot", from: peer.id })
   }
@@ -298,7 +298,7 @@ const mergeSnapshot = (replica: Replica, peer: Peer, snapshot: Extract<Event, { 
   const { elements, from, includes } = snapshot
   const names = includes.map(([name]) => name)
   if (names.some(([node]) => node >= settings.nodeIds.length)) {
-    return emitLog(replica, "Warn", `Dropped a snapshot of another cluster from ${peer.id}`)
+    return emitLog(replica, "Warn", `Dropped a snapshot of ${peer.id}, which is from another cluster`)
   }
   const newest = logs.all[logs.newest[peer.index] ?? -1]?.incarnation ?? -Infinity
   if (from < newest) {
@@ -378,7 +378,7 @@ const settleIfAgreed = (replica: Replica, peer: Peer) => {
 
 const settle = (replica: Replica) => {
   const { logs } = replica
-  const { closed, id, present } = ReplicaLogs.currentView(logs)
+  const { closed, id, current } = ReplicaLogs.currentView(logs)
   const namesOf = (positions: ReadonlyArray<Position>) =>
     positions.map((position) => ReplicaLogs.nameOf(logs.all[position]!))
   replica.settled = id
@@ -388,7 +388,7 @@ const settle = (replica: Replica) => {
     // Drops items that arrived early, after a gap that no node can fill.
     log.items.length = count - log.start
   }
-  emit(replica, { _tag: "Settled", present: namesOf(present), closed: namesOf(closed.map(([position]) => position)) })
+  emit(replica, { _tag: "Settled", current: namesOf(current), closed: namesOf(closed.map(([position]) => position)) })
 }
 
 /** How often a node asks its peers after its start before it continues without those that do not reply. */

@@ -1,4 +1,4 @@
-/** What a solution needs of replication: a shared state, the way and the time of its messages, and orders of items. */
+/** Replication as solutions use it: a shared state, its topology and flush policy, and orders of items. */
 export * as CausalOrder from "./CausalOrder.ts"
 export * as Flush from "./Flush.ts"
 export * as HybridLogicalClock from "./HybridLogicalClock.ts"

@@ -3,7 +3,7 @@ import { isLongerThan } from "../../protocol/JsonText.ts"
 import { maxJsonDepth } from "../../protocol/Limits.ts"
 import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 
-/** What still fits into a message. */
+/** The room that is left in a message. */
 export interface MessageBudget {
   readonly items: number
   readonly characters: number

@@ -51,7 +51,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   // Mutable, because `offerUnsafe` runs outside of a fiber. `queued` and `written` are totals of characters.
   const [queued, written] = [MutableRef.make(0), MutableRef.make(0)]
   const unencoded = Quota.make(limits, "replies", "waitingRequests", "waitingCharacters")
-  /** For each request, the value of `written` at which its last copy has left the queue. */
+  /** For each request, the value of `written` at which its last transmission has left the queue. */
   const leavesAt = new WeakMap<Message, number>()
   const waiting = () => queued.current - written.current
   const isOverfull = () => !room.isOpen() && (unencoded.items > 0 || limits.isReached("overfullCharacters", waiting()))

@@ -62,7 +62,7 @@ const receive = Effect.fnUntraced(function* <R>(
     }
   }
   if (dropped > maxLogged) {
-    yield* Effect.logWarning(`Dropped ${dropped - maxLogged} more lines that are no messages`).pipe(Output.ofTransport)
+    yield* Effect.logWarning(`Dropped ${dropped - maxLogged} more lines that are not messages`).pipe(Output.ofTransport)
   }
 })
 

@@ -22,8 +22,8 @@ export class Transport extends Context.Service<Transport, Connection>()("glomers
    * message is logged and dropped. Messages that wait while stdout is busy are written together. When too many wait,
    * stdin is not read until there is room again, and senders wait too. Behind 16 Mi characters, messages wait without
    * being encoded. If 10,000 senders wait there, a further message is lost, unless it is a reply. A call's request is
-   * not repeated while its last copy waits. Closing the layer's scope writes the waiting messages first, unless stdout
-   * accepts nothing for `Policy.OutputGrace`.
+   * not repeated while its last transmission waits. Closing the layer's scope writes the waiting messages first, unless
+   * stdout accepts nothing for `Policy.OutputGrace`.
    */
   static readonly layerStdio: Layer.Layer<Transport, never, Stdio.Stdio> = Layer.effect(Transport, StdioTransport.make)
 

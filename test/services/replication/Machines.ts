@@ -27,7 +27,7 @@ export interface Machine {
   /** Whether the node wants to catch up with its peers, and has done so. */
   catchesUp: boolean
   caughtUp: boolean
-  /** The present log of each node when the logs were settled here last. */
+  /** The current log of each node when the logs were settled here last. */
   settled: Map<number, number>
 }
 
@@ -111,11 +111,11 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
    */
   const isNotClosed = ({ settled }: Machine, log: LogName) => {
     const [node, incarnation] = log
-    const present = settled.get(node)
+    const current = settled.get(node)
     if (sender !== undefined && !machines.includes(sender)) {
       forgotten.add(textOf(log))
     }
-    if (incarnation < present! && startOf(incarnation) <= startOf(present!)) {
+    if (incarnation < current! && startOf(incarnation) <= startOf(current!)) {
       assert.isTrue(forgotten.has(textOf(log)), `${textOf(log)} is closed`)
     }
   }
@@ -158,7 +158,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
         return
       }
       case "Settled":
-        machine.settled = new Map(action.present)
+        machine.settled = new Map(action.current)
         return
       case "CaughtUp":
         machine.caughtUp = true
@@ -297,7 +297,7 @@ const startOf = (incarnation: number) => incarnation % 2 ** 14
 
 export type Machines = ReturnType<typeof make>
 
-/** Invariants: a node appends to its present log, has the items that it counts, and they are a prefix of each log. */
+/** Invariants: a node appends to its current log, has the items that it counts, and they are a prefix of each log. */
 export const isConsistent = ({ machines, written }: Machines): void => {
   for (const [index, { replica, state }] of machines.entries()) {
     assert.isFalse(ReplicaLogs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)

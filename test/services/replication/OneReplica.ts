@@ -42,7 +42,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
   )
   // Skips the requests that the node sends when it starts.
   const before = node.sent.length
-  /** The present log of each node, so a report counts items of n0, n1 and n2. */
+  /** The current log of each node, so a report counts items of n0, n1 and n2. */
   const logs = [
     [0, 1],
     [1, replication.origin.incarnation],

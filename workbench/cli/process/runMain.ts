@@ -112,7 +112,7 @@ const isPrintable = (console: Console.Console): console is PrintableConsole => "
 const levels = ["trace", "debug", "info", "warn", "error", "fatal", "none"] as const
 
 /** Writes logs to stderr, since the stdout of a node belongs to the protocol. */
-const layerStderr = Logger.layer([Tracing.whileRead(Logger.withConsoleError(Logger.formatLogFmt))])
+const layerStderr = Logger.layer([Tracing.dropWhenStderrIsFull(Logger.withConsoleError(Logger.formatLogFmt))])
 
 /** The log level from the environment. Fails with `CannotRun` if it is unknown. */
 const level = Config.Literals(levels, "GLOMERS_LOG").pipe(

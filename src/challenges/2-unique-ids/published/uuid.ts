@@ -6,7 +6,7 @@
  * random bits, the chance of any duplicate among a billion ids is about one in 10^19.
  *
  * Not guaranteed: uniqueness, which is only probable, and only as good as `Random`. Two nodes whose generators have the
- * same seed return the same ids. The default generator is not cryptographic, so these ids are no secrets.
+ * same seed return the same ids. The default generator is not cryptographic, so these ids are not secret.
  */
 import { Effect, type Layer, Random } from "effect"
 import { type RpcServer, UniqueIds } from "../../../protocol/index.ts"

@@ -3,7 +3,7 @@
  * neighbours. A neighbour floods those that are new to it.
  *
  * After a published solution of 3c, of which only the description is known; its successor is `primaryBackup.ts`.
- * Flooding makes a value fast, and the next sync repairs what a partition or a restart has lost, so nothing needs an
+ * Flooding makes a value fast, and the next sync restores values lost in a partition or a restart, so nothing needs an
  * acknowledgement. The sync costs two messages a second on every edge, with or without load, and each has all values.
  */
 import { Effect, type Layer, Schedule } from "effect"

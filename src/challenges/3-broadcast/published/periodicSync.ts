@@ -30,7 +30,7 @@ export const layer = (receivers: Receivers): Layer.Layer<never, never, RpcServer
     })
   )
 
-/** Chooses the nodes that are sent all values, anew for each period. */
+/** Chooses the nodes that are sent all values in the next period. */
 export type Receivers = (peers: ReadonlyArray<NodeId>) => Effect.Effect<ReadonlyArray<NodeId>>
 
 /** All other nodes. */

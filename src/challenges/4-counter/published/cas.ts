@@ -2,7 +2,7 @@
  * A counter in one key of `seq-kv`. A node repeats its compare-and-set until it succeeds.
  *
  * A compare-and-set that changes the store is applied to the newest state, so no addition is lost. But a timeout does
- * not prove that it was not applied. Neither does a refusal: if the network delivers a request twice, the second copy
+ * not prove that it was not applied. Neither does a refusal: if the network delivers a request twice, the duplicate
  * is refused. Therefore the value also names the latest compare-and-set of each node, and a node checks that name
  * before it retries. Since every value is unique, an old request can no longer succeed by then.
  *

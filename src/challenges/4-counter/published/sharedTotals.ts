@@ -36,7 +36,7 @@ const handlers: Layer.Layer<never, never, RpcServer | Node | SeqKv | Timers | Ow
     const share = Effect.flatMap(own.stored, (total) =>
       Effect.forEach(node.peers, (peer) => node.send(Share, peer, { own: total }), { discard: true })
     )
-    yield* timers.recur("share the own total", Schedule.spaced("1 second"), share)
+    yield* timers.recur("share this node's total", Schedule.spaced("1 second"), share)
     yield* node.receive(Share, (shared, { src }) => (node.peers.includes(src) ? merge(src, shared.own) : Effect.void))
 
     const fetch = Effect.fnUntraced(function* (peer: NodeId) {

@@ -59,7 +59,7 @@ export const append = (
   return [offset, Option.some(itemOf(order, log, id === undefined ? [key, offset, record] : [key, offset, record, id]))]
 }
 
-/** The item that commits offsets. There is none if they are all committed already. */
+/** The item that commits offsets. There is none if they are all already committed. */
 export const commit = (order: State, log: Origin, offsets: Offsets): Option.Option<Item> =>
   Option.map(Topics.uncommitted(order.state.topics, offsets), (change) => itemOf(order, log, change))
 

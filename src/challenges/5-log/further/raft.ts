@@ -3,8 +3,8 @@
  *
  * Why it is correct: a record gets its offset when its command is applied, after all earlier ones, so the offset is the
  * same at every node. It is acknowledged then, when a majority has the command. Committed offsets are commands too.
- * Polls are answered from a node's own copy, which is a prefix of every log and contains everything that this node has
- * acknowledged. After a restart, polls wait until a leader has brought the copy up to date.
+ * Polls are answered from a node's own replica, which is a prefix of every log and contains everything that this node
+ * has acknowledged. After a restart, polls wait until a leader has brought the replica up to date.
  *
  * Cost with n nodes: 2 (n − 1) messages for each record, and up to two more if its node is not the leader. Polls are
  * free.
@@ -24,7 +24,7 @@ import { NodeLimits } from "../../../services/index.ts"
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Kafka.toLayer(
   Effect.gen(function* () {
     const limits = yield* NodeLimits
-    const copy = yield* Raft.replicate({
+    const replica = yield* Raft.replicate({
       name: "log",
       initial: Topics.empty,
       command: Topics.Change,
@@ -37,12 +37,12 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
       snapshot: Topics.snapshot,
       restore: (elements) => elements.reduce(Topics.merge, Topics.empty)
     })
-    const recovered = yield* Startup.begin(Effect.asVoid(copy.getLocal))
-    const read = Effect.andThen(recovered, copy.getLocal)
+    const recovered = yield* Startup.begin(Effect.asVoid(replica.getLocal))
+    const read = Effect.andThen(recovered, replica.getLocal)
     return {
-      send: ({ key, msg }) => Effect.map(copy.submit([key, msg]), (offset) => ({ offset })),
+      send: ({ key, msg }) => Effect.map(replica.submit([key, msg]), (offset) => ({ offset })),
       poll: ({ offsets }) => Effect.map(read, (topics) => ({ msgs: Topics.poll(limits, topics, offsets) })),
-      commit_offsets: ({ offsets }) => Effect.as(copy.submit(offsets), {}),
+      commit_offsets: ({ offsets }) => Effect.as(replica.submit(offsets), {}),
       list_committed_offsets: ({ keys }) => Effect.map(read, (topics) => ({ offsets: Topics.committed(topics, keys) }))
     }
   })

@@ -1,15 +1,15 @@
 /**
- * Challenge 5c: logs in memory, each with one owner and a copy at every node.
+ * Challenge 5c: logs in memory, each with one owner and a replica at every node.
  *
  * The owner assigns the offsets of its logs one after another, so they are unique and have no gaps. Other nodes forward
  * sends to the owner, each with an id, and the owner appends a record once for each id. It sends records to all nodes
- * in batches and in order, so every copy is a prefix of the owner's log, and any node can answer polls at once without
- * skipping a record. Committed offsets travel with the records and are merged by maximum. A node that lacks a commit
- * returns a lower offset, which is safe.
+ * in batches and in order, so every replica is a prefix of the owner's log, and any node can answer polls at once
+ * without skipping a record. Committed offsets travel with the records and are merged by maximum. A node that lacks a
+ * commit returns a lower offset, which is safe.
  *
  * With `Durability` `synced`, a restarted node has its logs. Otherwise it catches up from its peers before it accepts
- * sends. At every level it then skips many offsets, because without a disk it may have assigned the next ones to records
- * that it never sent. Consumers see a gap, which Kafka allows. Its new records depend on its earlier records
+ * sends. At every level it then skips many offsets, because without a disk it may have assigned the next ones to
+ * records that it never sent. Consumers see a gap, which Kafka allows. Its new records depend on its earlier records
  * (`CausalOrder`), so other nodes show them in that order.
  *
  * Not guaranteed: sends to a log whose owner is unreachable. With `memory`, a record is lost if its owner crashes
@@ -46,7 +46,7 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
     const forward = Effect.fnUntraced(function* (key: string, msg: Schema.Json) {
       const call = node.call(Forward, ownerOf(key), { key, msg, name: yield* nextId })
       return yield* Policy.retry(call, whileRefused).pipe(
-        // The error must be indefinite: the owner may still accept a copy of the request that the network has made.
+        // The error must be indefinite: the owner may still accept a duplicate of the request.
         Effect.catchTag("TemporarilyUnavailable", ({ text }) => Effect.fail(new Timeout({ text })))
       )
     })

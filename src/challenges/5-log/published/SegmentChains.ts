@@ -41,7 +41,7 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
 
   const fetch = (name: SegmentName): Effect.Effect<Segment, RpcError> => Effect.map(store.readOption(name), orEmpty)
 
-  /** Returns the segment with the record at its end, or unchanged if it has the record already. */
+  /** Returns the segment with the record at its end, or unchanged if it already has the record. */
   const withRecord = Effect.fnUntraced(function* ([key, index]: SegmentName, segment: Segment, [id, record]: Stored) {
     yield* cache.remember([key, index], segment)
     if (indexIn(segment, id) >= 0) {

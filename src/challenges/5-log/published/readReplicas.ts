@@ -1,6 +1,6 @@
 /**
  * One leader and read replicas: the first node makes all changes, and every node answers polls and lists committed
- * offsets from its own copy. Suggested in algao1/gossip-glomers.
+ * offsets from its own replica. Suggested in algao1/gossip-glomers.
  *
  * The leader keeps all records and commits in the order in which it applied them, across all logs. Ten times a second,
  * it sends each replica the changes that the replica lacks. A replica always has a prefix of that order, so it derives

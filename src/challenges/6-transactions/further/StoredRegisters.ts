@@ -1,4 +1,4 @@
-/** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's copy of them. */
+/** Registers as a `PagedLog` of their writes in `lin-kv`, and this node's replica of them. */
 import { Context, Duration, Effect, HashMap, Layer, Option, Ref, Schema } from "effect"
 import { canonicalText, type RpcError } from "../../../protocol/index.ts"
 import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
@@ -10,13 +10,13 @@ import * as PagedLog from "./PagedLog.ts"
 export class StoredRegisters extends Context.Service<
   StoredRegisters,
   {
-    /** This node's copy, which may be stale. There is none until the node has read the root on this connection. */
-    readonly copy: Effect.Effect<Option.Option<Copy>>
-    /** Reads the root, and advances the copy to it. */
-    readonly catchUp: Effect.Effect<Copy, RpcError>
+    /** This node's replica, which may be stale. There is none until the node has read the root on this connection. */
+    readonly replica: Effect.Effect<Option.Option<Replica>>
+    /** Reads the root, and advances the replica to it. */
+    readonly catchUp: Effect.Effect<Replica, RpcError>
     /** Returns the compare-and-set that appends a batch to the root of `before`. `after` is the batch's result. */
     prepareWrite(
-      before: Copy,
+      before: Replica,
       writes: Registers.Writes,
       after: Registers.Registers
     ): Effect.Effect<Optimistic.Write, RpcError>
@@ -28,8 +28,8 @@ export class StoredRegisters extends Context.Service<
   )
 }
 
-/** A copy of the registers, and the root that it corresponds to. */
-export interface Copy {
+/** A replica of the registers, and the root that it corresponds to. */
+export interface Replica {
   readonly root: PagedLog.Root
   readonly registers: Registers.Registers
   /** The connection on which the root was read. On a later connection, the store may have lost that root. */
@@ -48,9 +48,9 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
   const kept = yield* Ref.make(HashMap.empty<string, PagedLog.Page>())
   const currentConnection = Effect.sync(yield* Reconnections)
   const nextId = yield* idGenerator
-  const latest = yield* Ref.make(Option.none<Copy>())
+  const latest = yield* Ref.make(Option.none<Replica>())
 
-  const copy = Effect.zipWith(Ref.get(latest), currentConnection, (known, now) =>
+  const replica = Effect.zipWith(Ref.get(latest), currentConnection, (known, now) =>
     Option.filter(known, ({ connection }) => connection === now)
   )
 
@@ -64,11 +64,11 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
   /** A long root may take longer than a call's timeout. The batch that reads it has a deadline of its own. */
   const readRoot = Effect.provideService(roots.readOption(rootKey), Policy.RpcTimeout, Duration.infinity)
 
-  /** Advances the copy to the stored root. Also returns the names of all batches that the copy lacked. */
+  /** Advances the replica to the stored root. Also returns the names of all batches that the replica lacked. */
   const advance = Effect.gen(function* () {
     const connection = yield* currentConnection
     const root = Option.getOrElse(yield* readRoot, () => PagedLog.empty)
-    const older = Option.getOrElse(yield* copy, () => ({ root: PagedLog.empty, registers: Registers.empty }))
+    const older = Option.getOrElse(yield* replica, () => ({ root: PagedLog.empty, registers: Registers.empty }))
     const missing = PagedLog.since(root, older.root)
     const read = yield* Effect.forEach(missing.pages, ({ name }) => readPage(name), { concurrency: limits.readAhead })
     yield* Ref.update(
@@ -76,7 +76,7 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
       HashMap.filter((_, name) => name === root.pages.at(-1)?.name)
     )
     const registers = [...read, ...missing.batches].map(({ writes }) => writes).reduce(Registers.write, older.registers)
-    const newer: Copy = { root, registers, connection }
+    const newer: Replica = { root, registers, connection }
     yield* Ref.set(latest, Option.some(newer))
     return { newer, names: [...read.flatMap(({ names }) => names), ...missing.batches.map(({ name }) => name)] }
   })
@@ -95,13 +95,13 @@ const make: Effect.Effect<StoredRegisters["Service"], never, Node | LinKv> = Eff
     from === PagedLog.empty ? roots.createIfNotExists(rootKey, to) : roots.cas(rootKey, from, to)
 
   return {
-    copy,
+    replica,
     catchUp: Effect.map(advance, ({ newer }) => newer),
     prepareWrite: Effect.fnUntraced(function* (before, writes, after) {
       const name = yield* nextId
       const longer = PagedLog.append(before.root, { name, writes })
       const root = PagedLog.isOverfull(limits, longer) ? yield* checkpoint(longer) : longer
-      const written: Copy = { root, registers: after, connection: before.connection }
+      const written: Replica = { root, registers: after, connection: before.connection }
       return {
         compareAndSet: Effect.andThen(replaceRoot(before.root, root), Ref.set(latest, Option.some(written))),
         check: Effect.map(advance, ({ names, newer }) => ({

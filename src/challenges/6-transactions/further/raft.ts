@@ -2,9 +2,9 @@
  * Transactions over Raft: each is a command of one replicated log, which all nodes run in the same order.
  *
  * Why it is correct: a transaction that writes runs in one step when its command is applied, after all earlier ones. It
- * is answered then, when a majority has the command. A read-only transaction runs on a node's own copy, once the copy
- * contains everything that was committed when the request arrived. So there is one order for all transactions, which
- * respects real time: strictly serializable.
+ * is answered then, when a majority has the command. A read-only transaction runs on a node's own replica, once the
+ * replica contains everything that was committed when the request arrived. So there is one order for all transactions,
+ * which respects real time: strictly serializable.
  *
  * Cost with n nodes: 2 (n − 1) messages, and up to three more if the client's node is not the leader.
  *
@@ -20,7 +20,7 @@ import * as Registers from "../Registers.ts"
 
 export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers | Storage> = Txn.toLayer(
   Effect.gen(function* () {
-    const copy = yield* Raft.replicate({
+    const replica = yield* Raft.replicate({
       name: "transactions",
       initial: Registers.empty,
       command: Schema.Array(MicroOperation),
@@ -38,8 +38,8 @@ export const layer: Layer.Layer<never, StorageError, RpcServer | Node | Timers |
         // Only writes that commit enter the log.
         const executed =
           ending === "abort" || txn.every(([f]) => f === "r")
-            ? Registers.execute(yield* copy.get, txn)
-            : yield* copy.submit(txn)
+            ? Registers.execute(yield* replica.get, txn)
+            : yield* replica.submit(txn)
         return { txn: (yield* Effect.fromResult(AbortRate.finish(executed, ending))).completed }
       })
     }

@@ -1,7 +1,7 @@
 /**
  * Transactions in one order for the whole cluster, through one key in `lin-kv`: the root of a log of their writes.
  *
- * Why it is correct: a node runs a batch of transactions on its copy of the registers, and adds their writes to the
+ * Why it is correct: a node runs a batch of transactions on its replica of the registers, and adds their writes to the
  * root by compare-and-set. If another node was faster, that fails; the node then catches up and runs the batch again.
  * So transactions are strictly serializable: each takes effect at its compare-and-set, and read-only ones when the root
  * is read. Each batch in the log has a name, which shows whether a failed compare-and-set was applied.
@@ -27,19 +27,19 @@ import type { LinKv, Node } from "../../../services/index.ts"
 import * as AbortRate from "../../shared/AbortRate.ts"
 import * as Registers from "../Registers.ts"
 import * as Optimistic from "../../shared/Optimistic.ts"
-import { type Copy, StoredRegisters } from "./StoredRegisters.ts"
+import { type Replica, StoredRegisters } from "./StoredRegisters.ts"
 
 const handlers: Layer.Layer<never, never, RpcServer | StoredRegisters> = Txn.toLayer(
   Effect.gen(function* () {
     const stored = yield* StoredRegisters
 
     /**
-     * A batch that writes runs on the node's copy, because its compare-and-set fails if that copy is stale. A batch
-     * that only reads has no such check, so the node catches up first.
+     * A batch that writes runs on the node's replica, because its compare-and-set fails if that replica is stale. A
+     * batch that only reads has no such check, so the node catches up first.
      */
     const execute = Effect.fnUntraced(function* (txns: ReadonlyArray<Transaction>) {
-      const onCopy = Option.map(yield* stored.copy, (copy) => executeAll(copy, txns))
-      return Option.isSome(onCopy) && hasWrites(onCopy.value) ? onCopy.value : executeAll(yield* stored.catchUp, txns)
+      const local = Option.map(yield* stored.replica, (replica) => executeAll(replica, txns))
+      return Option.isSome(local) && hasWrites(local.value) ? local.value : executeAll(yield* stored.catchUp, txns)
     })
 
     const prepare = Effect.fnUntraced(function* (txns: ReadonlyArray<Transaction>) {
@@ -56,9 +56,9 @@ export const layer: Layer.Layer<never, never, RpcServer | Node | LinKv> = Layer.
 
 type Transaction = Optimistic.Submitted<ReadonlyArray<MicroOperation>>
 
-/** A batch that has run on the copy `before`. */
+/** A batch that has run on the replica `before`. */
 interface Executed {
-  readonly before: Copy
+  readonly before: Replica
   readonly outcomes: ReadonlyArray<Result.Result<ReadonlyArray<CompletedMicroOperation>, RpcError>>
   readonly writes: Registers.Writes
   readonly after: Registers.Registers
@@ -67,7 +67,7 @@ interface Executed {
 const hasWrites = ({ writes }: Executed): boolean => writes.length > 0
 
 /** Runs transactions in order. A transaction that is refused or aborts writes nothing. */
-const executeAll = (before: Copy, txns: ReadonlyArray<Transaction>): Executed => {
+const executeAll = (before: Replica, txns: ReadonlyArray<Transaction>): Executed => {
   const [after, results] = Array.mapAccum(txns, before.registers, (current, { ending, txn }) => {
     const result = AbortRate.finish(Registers.execute(current, txn), ending)
     return [Result.isSuccess(result) ? Registers.write(current, result.success.writes) : current, result]
