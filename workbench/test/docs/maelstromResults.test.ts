@@ -23,10 +23,10 @@ describe.each(Object.entries(official))("Maelstrom's results of challenge %s", (
     assert.isTrue(withinLimits(written["valid?"] === true, limits, measured).valid)
   })
 
-  it("have the figures of README's table, which links to them", () => {
+  it("have the figures of README's table", () => {
     const { serverMessagesPerOperation: cost, stableLatencyMillis: latency } = measured
     const shown = [cost === 0 ? 0 : cost!.toFixed(2), ...(limits ? [latency!.median, latency!.maximum] : [])]
-    assert.strictEqual(cell("README.md", id, "Version 0.3.0 under Maelstrom"), `[${shown.join(" / ")}](${file})`)
+    assert.strictEqual(cell("README.md", id, "Under Maelstrom"), shown.join(" / "))
   })
 
   it("have the number of operations that their page gives", () => {
@@ -34,9 +34,9 @@ describe.each(Object.entries(official))("Maelstrom's results of challenge %s", (
   })
 })
 
-describe("README", () => {
+describe("the page of figures", () => {
   it("gives the number of Maelstrom's recorded runs", () => {
     const { length } = globSync("workbench/test/recorded/*/expected.json", { cwd: root })
-    assert.include(read("README.md"), `${length} recorded runs of Maelstrom`)
+    assert.include(read("docs/figures.md"), `${length} recorded runs of Maelstrom`)
   })
 })

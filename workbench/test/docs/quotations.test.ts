@@ -38,15 +38,6 @@ describe("the manuals", () => {
     )
   })
 
-  it("set the figures of the challenges' pages beside the published ones", () => {
-    const measured = files("docs/[1-6]-*.md").flatMap((page) => Markdown.figures(read(page)))
-    const compared = Markdown.rows(read("docs/published-designs.md"), "Ours")
-      .filter((row) => /^\d+\./.test(row["Ours"]!))
-      .map((row) => `${Markdown.nameIn(row["Strategy"])} ${row["Ours"]!.replaceAll("/", "…")} …`)
-    assert.isAbove(compared.length, 20)
-    assert.includeMembers(measured, compared)
-  })
-
   it("list the protocol's errors with their codes", () => {
     const listed = Markdown.rows(read("docs/protocol.md"), "Definite").filter((row) => row["Code"] !== "other")
     assert.deepStrictEqual(

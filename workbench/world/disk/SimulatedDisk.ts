@@ -332,7 +332,7 @@ class Cached<State, Change> {
 
 /** A file whose changes are only in the page cache until they are synced. */
 export class SimulatedFile {
-  /** In nanoseconds since 1970. System calls update these times, see `guest/Folders.ts`. */
+  /** In nanoseconds since 1970. System calls update these times, see `guests/Folders.ts`. */
   readonly times = { accessed: 0n, modified: 0n, changed: 0n, created: 0n }
   readonly #content = new Cached<Bytes, Write>(
     new Bytes(),

@@ -89,7 +89,7 @@ export interface Network {
   readonly journal: Journal
 }
 
-/** Cuts chosen links and decides the fate of chosen messages, see `chooseFates` in `nemesis/Faults.ts`. */
+/** Cuts chosen links and decides the fate of chosen messages, see `chooseFates` in `faults/Faults.ts`. */
 export interface Interference {
   /** Whether messages from `src` to `dest` are dropped, as after {@link Network.drop}. */
   isCut(src: NodeId, dest: NodeId): boolean

@@ -3,7 +3,7 @@
  * backup. The backup forwards the value to all nodes again. Every three seconds, a node also sends all its values to
  * all others, which acknowledge them. That full sync restores the values that were lost even then.
  *
- * After a published solution of 3d and 3e, of which only the description is known. A value takes one hop and 2(n − 1)
+ * After the description of 3d and 3e in dstdfx/dist-sys, whose program does less. A value takes one hop and 2(n − 1)
  * messages. The sync adds 2n(n − 1) messages in each period, with or without load.
  *
  * Its author suggested cheaper repairs. With `repeat: "missing"`, a backup asks three random nodes whether they lack

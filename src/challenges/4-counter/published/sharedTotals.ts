@@ -2,7 +2,7 @@
  * A key for each node in `seq-kv`, whose nodes also send each other their totals every second. A read fetches the other
  * nodes' keys, and merges them with the totals that it was sent: of two totals of a node, the newer one counts.
  *
- * After a published solution of which only the description is known; the period is ours. An addition is acknowledged
+ * After the description of challenge 4 in dstdfx/dist-sys; the period is ours. An addition is acknowledged
  * once the store has it, as in `perNode.ts`. The store may show a reader old totals for ever, but the shared ones
  * replace them within a second. A partition stops the sharing, but not the reads from the store.
  *

@@ -6,7 +6,7 @@
  *
  * - `Node`: the names of this node and of all nodes, and `call` and `send` to talk to them
  * - `SeqKv`, `LinKv` and `LwwKv`: key-value stores
- * - `Replication.make` of `glomers/replication`: copies items to all nodes
+ * - `Replicated.gossip` of `glomers/replication`: a state whose changes reach all nodes
  */
 import { Effect } from "effect"
 import { Node } from "glomers"
