@@ -7,6 +7,7 @@ import { Node } from "../../src/services/Node.ts"
 import * as LogRecorder from "./LogRecorder.ts"
 import { isError } from "./replies.ts"
 import { echo } from "./testChallenges.ts"
+import type { Options } from "../../src/services/node/TestNode.ts"
 import * as TestNode from "./TestNode.ts"
 import { settle } from "./settle.ts"
 
@@ -17,9 +18,9 @@ const receiving = <Env>(receiver: OneWay.Receiver<typeof News, Env>) =>
   Layer.effectDiscard(Node.use((node) => node.receive(News, receiver)))
 
 /** A node with this receiver for news, which also echoes, and its log. */
-const start = Effect.fnUntraced(function* (receiver: OneWay.Receiver<typeof News>) {
+const start = Effect.fnUntraced(function* (receiver: OneWay.Receiver<typeof News>, options?: Options) {
   const logs = LogRecorder.make()
-  const node = yield* TestNode.start(Layer.merge(echo, receiving(receiver)), { settings: logs.layer })
+  const node = yield* TestNode.start(Layer.merge(echo, receiving(receiver)), { settings: logs.layer, ...options })
   const logged = (level: string) =>
     logs.entries
       .filter((entry) => entry.level === level)
@@ -89,7 +90,7 @@ describe("OneWay", () => {
   ] as const) {
     it.effect(`logs a receiver that ${how}, and keeps running`, () =>
       Effect.gen(function* () {
-        const { before, logged, node } = yield* start(broken)
+        const { before, logged, node } = yield* start(broken, { onFailure: () => Effect.void })
         yield* node.deliver("n2", "n1", { type: "news", value: 7 })
         yield* settle
         assert.lengthOf(node.sent, before)

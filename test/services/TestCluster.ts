@@ -22,6 +22,7 @@ import { Durability, type DurabilityLevel, StorageOfNode } from "../../src/servi
 import type { TestBody, TestPeer } from "../../src/services/transport/Transport.ts"
 import { pass, withTime } from "./settle.ts"
 import * as TestDisk from "./TestDisk.ts"
+import type { Options as NodeOptions } from "../../src/services/node/TestNode.ts"
 import * as TestNode from "./TestNode.ts"
 import * as TestStore from "./TestStore.ts"
 
@@ -54,7 +55,7 @@ export interface TestCluster {
   restart(id: string, options?: { readonly nodeIds?: ReadonlyArray<string> }): Effect.Effect<Body>
 }
 
-export interface Options {
+export interface Options extends Pick<NodeOptions, "onFailure"> {
   /** The number of nodes, 2 by default. */
   readonly nodes?: number
   readonly durability?: DurabilityLevel
@@ -71,7 +72,7 @@ export interface Options {
 /** Starts and initialises the nodes, with one layer or a layer for each. Dies if a node cannot start. */
 export const start = Effect.fnUntraced(function* (
   layer: NodeLayer<unknown> | ((id: string) => NodeLayer<unknown>),
-  { durability = "memory", latency = 0, nodes = 2, peers = {}, settings = Layer.empty, speed }: Options = {}
+  { durability = "memory", latency = 0, nodes = 2, onFailure, peers = {}, settings = Layer.empty, speed }: Options = {}
 ): Effect.fn.Return<TestCluster, never, Scope.Scope> {
   const scope = yield* Effect.scope
   const nodeIds = Array.from({ length: nodes }, (_, index) => `n${index}`)
@@ -124,6 +125,7 @@ export const start = Effect.fnUntraced(function* (
     const node = yield* TestNode.run(typeof layer === "function" ? layer(id) : layer, {
       id,
       nodeIds: members,
+      ...(onFailure && { onFailure }),
       peers: Object.fromEntries([...nodeIds, ...Object.keys(services)].map((name) => [name, send])),
       settings: Layer.mergeAll(
         Logger.layer([]),

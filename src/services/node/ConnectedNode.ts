@@ -1,5 +1,5 @@
 /** Implements the service `Node` over a connection, its handlers and its pending calls. */
-import { Array, Effect, Function, Layer, Order, Result, Schema } from "effect"
+import { Array, Cause, Effect, Function, Layer, Order, Result, Schema } from "effect"
 import type { Body, Init, Message, MessageId } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { encoder, toJson } from "../../protocol/Payload.ts"
@@ -8,6 +8,7 @@ import { Crash, type RpcError } from "../../protocol/RpcError.ts"
 import { RpcServer } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
 import { type CallOptions, Node } from "../Node.ts"
+import { reportDefect } from "../shared/Supervisor.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
 import type { Handlers } from "./Handlers.ts"
@@ -75,13 +76,17 @@ export const replyOf = <R extends AnyRpc>(rpc: R, src: string, body: Body): Effe
     return Effect.fail(errorOf(body))
   }
   if (body.type !== rpc.replyType) {
-    return Effect.fail(new Crash({ text: `expected ${rpc.replyType} from ${src}, got ${body.type}` }))
+    return malformed(`expected ${rpc.replyType} from ${src}, got ${body.type}`)
   }
   const reply = Schema.decodeUnknownResult(toJson<R["reply"]>(rpc.reply))(body)
   return Result.isSuccess(reply)
     ? Effect.succeed(reply.success)
-    : Effect.fail(new Crash({ text: `malformed ${body.type} from ${src}: ${explain(reply.failure)}` }))
+    : malformed(`malformed ${body.type} from ${src}: ${explain(reply.failure)}`)
 }
+
+/** A caller may retry or ignore this error as it would a timeout, but it is a bug of the sender. */
+const malformed = (text: string): Effect.Effect<never, RpcError> =>
+  Effect.andThen(reportDefect(Cause.die(new TypeError(text))), Effect.fail(new Crash({ text })))
 
 /** Sorts shorter names first, so `n10` follows `n9`. */
 const byLength = Order.make<NodeId>((a, b) => (a.length < b.length || (a.length === b.length && a < b) ? -1 : 1))

@@ -11,6 +11,7 @@ import { Crash, MalformedRequest, NotSupported, type RpcError, toBody } from "..
 import type { Handler } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
+import { reportDefect } from "../shared/Supervisor.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
@@ -230,7 +231,7 @@ const logUnanswered = (message: Message) =>
   Effect.logWarning("No reply to a one-way message", message.body).pipe(fromHandlers(message))
 
 const logDefect = (message: Message, cause: Cause.Cause<unknown>) =>
-  Effect.logError("A handler died", cause).pipe(fromHandlers(message))
+  Effect.logError("A handler died", cause).pipe(fromHandlers(message), Effect.andThen(reportDefect(cause, message)))
 
 const fromHandlers = ({ body, dest, src }: Message) =>
   Effect.annotateLogs({ component: "Handlers", node: dest, from: src, type: body.type })

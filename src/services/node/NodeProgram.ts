@@ -13,6 +13,7 @@ import * as Handlers from "./Handlers.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import { LinKv, LinTso, LwwKv, SeqKv } from "../Kv.ts"
 import { Halt } from "../shared/Halt.ts"
+import { Supervisor } from "../shared/Supervisor.ts"
 import type { Node } from "../Node.ts"
 import { makePendingCalls } from "./PendingCalls.ts"
 import * as Policy from "../Policy.ts"
@@ -152,9 +153,10 @@ export const run = Effect.fnUntraced(function* <E>(
 /** Gives the start and the running handlers time to finish, and then interrupts them. */
 const stop = Effect.fnUntraced(function* (starting: FiberHandle.FiberHandle<void, never>, handlers: Handlers.Handlers) {
   const grace = yield* Policy.ShutdownGrace
+  const { endOfGrace } = yield* Supervisor
   // In a fiber of its own, since this fiber may be interrupted and would not wait.
   const withinGrace = (effect: Effect.Effect<unknown>) =>
-    Effect.flatMap(Effect.forkDetach(Effect.timeoutOption(effect, grace)), Fiber.await)
+    Effect.flatMap(Effect.forkDetach(Effect.raceFirst(Effect.timeoutOption(effect, grace), endOfGrace)), Fiber.await)
   yield* withinGrace(Effect.andThen(FiberHandle.awaitEmpty(starting), handlers.awaitIdle))
   yield* FiberHandle.clear(starting)
   // The handlers are not awaited for longer: a reply that waits for stdout is already in its queue.

@@ -1,5 +1,7 @@
 /**
- * Runs a single node in a test. The test calls the node and controls time.
+ * Runs a single node in a test. The test calls the node and controls time. The test fails if a peer fails, if a reply
+ * to the node breaks its schema, or if a timer or a handler dies. A handler that dies during `call` or `ask` answers
+ * with error 13 instead, as it would to any client.
  *
  * ```ts
  * it.effect("returns a value that was broadcast", () =>
@@ -11,7 +13,7 @@
  * )
  * ```
  */
-import { Context, Effect, type Fiber, Layer, type Scope } from "effect"
+import { type Cause, Clock, type Context, Effect, Fiber, Latch, Layer, type Scope } from "effect"
 import type { Body } from "../../protocol/Message.ts"
 import { NodeId } from "../../protocol/NodeId.ts"
 import { encoder } from "../../protocol/Payload.ts"
@@ -21,7 +23,9 @@ import type { Node } from "../Node.ts"
 import { replyOf } from "./ConnectedNode.ts"
 import * as NodeProgram from "./NodeProgram.ts"
 import { errorOf } from "./PendingCalls.ts"
+import { Supervisor } from "../shared/Supervisor.ts"
 import type { StorageError } from "../storage/StorageError.ts"
+import { make as makeWire } from "../transport/TestTransport.ts"
 import { type TestBody, type TestPeers, TestTransport, Transport } from "../transport/Transport.ts"
 
 /** A running node, and its messages. */
@@ -52,6 +56,8 @@ export interface Options {
   readonly stores?: Layer.Layer<NodeProgram.Stores, never, Node>
   /** Replaces defaults, such as those of `Policy`, and loggers. */
   readonly settings?: Layer.Layer<never>
+  /** Receives the defects of the node and the malformed replies to it, which then do not fail the test. */
+  readonly onFailure?: (cause: Cause.Cause<unknown>) => Effect.Effect<void>
 }
 
 /** Runs a node and initialises it. Dies if it cannot start. */
@@ -67,13 +73,31 @@ export const start = Effect.fnUntraced(function* <E>(
 /** Runs a node, which waits for its `init`. */
 export const run = Effect.fnUntraced(function* <E>(
   layer: NodeProgram.NodeLayer<E>,
-  { id = "n1", nodeIds = [id], peers = {}, settings = Layer.empty, stores = NodeProgram.layerMemory }: Options = {}
+  {
+    id = "n1",
+    nodeIds = [id],
+    onFailure,
+    peers = {},
+    settings = Layer.empty,
+    stores = NodeProgram.layerMemory
+  }: Options = {}
 ): Effect.fn.Return<TestNode<E>, never, Scope.Scope> {
-  const wire = yield* Layer.build(Transport.layerTest(peers))
-  const transport = Context.get(wire, TestTransport)
-  const program = yield* NodeProgram.run(layer, stores).pipe(
-    Effect.provide([Layer.succeedContext(wire), settings]),
-    Effect.forkScoped({ startImmediately: true })
+  const { connection, failTest, isAwaited, test: transport } = yield* makeWire(peers)
+  const isOver = yield* Latch.make()
+  const supervisor: Supervisor = {
+    onFailure:
+      onFailure ?? ((cause, message) => (message !== undefined && isAwaited(message) ? Effect.void : failTest(cause))),
+    endOfGrace: isOver.await
+  }
+  const program = yield* Effect.acquireRelease(
+    NodeProgram.run(layer, stores).pipe(
+      Effect.provide(settings),
+      Effect.provideService(Transport, connection),
+      Effect.provideService(TestTransport, transport),
+      Effect.provideService(Supervisor, supervisor),
+      Effect.forkDetach({ startImmediately: true })
+    ),
+    (program) => Effect.andThen(isOver.open, Effect.catchCause(stop(id, program), failTest))
   )
   const ask = (body: TestBody | string) => transport.request("c1", id, body)
   return {
@@ -89,3 +113,19 @@ export const run = Effect.fnUntraced(function* <E>(
     init: ask({ type: "init", node_id: id, node_ids: nodeIds })
   }
 })
+
+/** The test's clock stands still from now on, so the limit is in real time. It is below Vitest's default timeout. */
+const stop = (id: string, program: Fiber.Fiber<unknown, unknown>): Effect.Effect<void> =>
+  Fiber.interrupt(program).pipe(
+    Effect.timeoutOrElse({
+      duration: "4 seconds",
+      orElse: () =>
+        Effect.die(
+          new Error(
+            `${id} did not stop: a finalizer or an uninterruptible effect still waits. ` +
+              "Use `node.end`, and advance the clock before the test ends."
+          )
+        )
+    }),
+    Effect.provideService(Clock.Clock, Clock.Clock.defaultValue())
+  )

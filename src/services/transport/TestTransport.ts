@@ -1,5 +1,5 @@
 /** The transport of a node in a test, which plays its clients, the other nodes and the services. */
-import { type Cause, Context, Deferred, Effect, Queue, Ref, Scope, Stream } from "effect"
+import { Cause, Context, Deferred, Effect, Queue, Ref, type Scope, Stream } from "effect"
 import { parseJson } from "../../protocol/Json.ts"
 import * as Line from "../../protocol/Line.ts"
 import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
@@ -55,10 +55,20 @@ export class TestTransport extends Context.Service<
   }
 >()("glomers/services/TestTransport") {}
 
+/** Both ends of a test's transport. */
+export interface Wire {
+  readonly connection: Connection
+  readonly test: TestTransport["Service"]
+
+  /** Fails the test when it next waits for the node, or else when the scope closes. The first failure counts. */
+  failTest(cause: Cause.Cause<unknown>): Effect.Effect<void>
+
+  /** Whether the test waits for the reply to this message. */
+  isAwaited(request: Message): boolean
+}
+
 /** Starts without messages. Each of `peers` replies to the messages that the node sends to it. */
-export const make = Effect.fnUntraced(function* (
-  peers: TestPeers
-): Effect.fn.Return<{ readonly connection: Connection; readonly test: TestTransport["Service"] }, never, Scope.Scope> {
+export const make = Effect.fnUntraced(function* (peers: TestPeers): Effect.fn.Return<Wire, never, Scope.Scope> {
   const scope = yield* Effect.scope
   const incoming = yield* Queue.unbounded<Message, Cause.Done>()
   const outgoing = yield* Queue.unbounded<Message>()
@@ -66,26 +76,38 @@ export const make = Effect.fnUntraced(function* (
   const sent: Array<Message> = []
   const waiting = new Map<string, Deferred.Deferred<Body>>()
   const lastId = yield* Ref.make(1000)
+  const failure = yield* Deferred.make<never>()
+  const dieIfFailed = Effect.when(Deferred.await(failure), Deferred.isDone(failure))
+  yield* Effect.addFinalizer(() => dieIfFailed)
 
   const deliver: TestTransport["Service"]["deliver"] = (src, dest, body) =>
     Effect.asVoid(
       Queue.offer(incoming, throughJson({ src: NodeId.make(src), dest: NodeId.make(dest), body: body as Body }))
     )
 
-  /** Peers run in the background, so the test fails when it ends. An error reply ends the node's call meanwhile. */
-  const failTest = Effect.fnUntraced(function* ({ body, dest, src }: Message, text: string) {
-    yield* Effect.logError(text)
-    yield* Scope.addFinalizer(scope, Effect.die(new TypeError(text)))
+  const failTest = Effect.fnUntraced(function* (cause: Cause.Cause<unknown>) {
+    const defect = Cause.die(Cause.squash(cause))
+    if (yield* Deferred.failCause(failure, defect)) {
+      yield* Queue.failCause(outgoing, defect)
+      yield* Effect.forEach([...waiting.values()], (reply) => Deferred.failCause(reply, defect))
+    }
+  }, Effect.uninterruptible)
+
+  /** The error reply ends the node's call, for which the test may be waiting. */
+  const onPeerFailure = Effect.fnUntraced(function* ({ body, dest, src }: Message, cause: Cause.Cause<unknown>) {
+    yield* failTest(cause)
     if (body.msg_id !== undefined) {
-      yield* deliver(dest, src, { type: "error", in_reply_to: body.msg_id, code: 13, text })
+      yield* deliver(dest, src, { type: "error", in_reply_to: body.msg_id, code: 13, text: Cause.pretty(cause) })
     }
   })
 
   const answer = Effect.fnUntraced(function* (peer: TestPeer, message: Message) {
-    const reply = peer(message)
-    // Vitest does not check types, and the node would take such a peer for a silent one.
-    if (reply !== undefined && !Effect.isEffect(reply)) {
-      return yield* failTest(message, `The peer ${message.dest} must return an Effect: use Effect.succeed(reply)`)
+    const reply = peer(message) ?? Effect.undefined
+    // Vitest does not check types.
+    if (!Effect.isEffect(reply)) {
+      return yield* Effect.die(
+        new TypeError(`The peer ${message.dest} must return an Effect: use Effect.succeed(reply)`)
+      )
     }
     const body = yield* reply
     if (body !== undefined) {
@@ -100,7 +122,11 @@ export const make = Effect.fnUntraced(function* (
       sent.push(message)
       const peer = Object.hasOwn(peers, message.dest) ? peers[message.dest] : undefined
       if (peer !== undefined) {
-        return yield* Effect.asVoid(Effect.forkIn(answer(peer, message), scope))
+        return yield* answer(peer, message).pipe(
+          Effect.catchCause((cause) => (Cause.hasInterruptsOnly(cause) ? Effect.void : onPeerFailure(message, cause))),
+          Effect.forkIn(scope),
+          Effect.asVoid
+        )
       }
       const request = waiting.get(`${message.dest} ${message.body.in_reply_to}`)
       if (request !== undefined) {
@@ -119,6 +145,7 @@ export const make = Effect.fnUntraced(function* (
       const id = MessageId.make(yield* Ref.updateAndGet(lastId, (id) => id + 1))
       const reply = yield* Deferred.make<Body>()
       waiting.set(`${src} ${id}`, reply)
+      yield* dieIfFailed
       const envelope = `"src":${JSON.stringify(src)},"dest":${JSON.stringify(dest)}`
       const message = yield* Effect.orDie(
         Line.decode(`{${envelope},"body":${typeof body === "string" ? body : JSON.stringify(body)}}`)
@@ -128,7 +155,7 @@ export const make = Effect.fnUntraced(function* (
     }),
     end: Effect.asVoid(Queue.end(incoming))
   })
-  return { connection, test }
+  return { connection, test, failTest, isAwaited: ({ body, src }) => waiting.has(`${src} ${body.msg_id}`) }
 })
 
 /** A copy of a message, as it arrives after being encoded and decoded. */

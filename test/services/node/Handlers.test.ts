@@ -171,7 +171,8 @@ describe("Handlers", () => {
           Node.serve(Echo.echo, ({ echo }) => Effect.sync(() => ({ echo: handled.push(echo) }))),
           Node.serve(Rpc.make("failing"), () => Effect.fail(new Abort({ text: "no" }))),
           Node.serve(Rpc.make("broken"), () => Effect.die("a bug"))
-        )
+        ),
+        { onFailure: () => Effect.void }
       )
       const before = node.sent.length
       for (const body of [

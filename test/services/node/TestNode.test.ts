@@ -1,33 +1,98 @@
 import { assert, it } from "@effect/vitest"
-import { Cause, Effect, Exit } from "effect"
+import { Cause, Effect, Exit, Layer, Schedule, type Scope } from "effect"
+import { TestClock } from "effect/testing"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as TestNode from "../../../src/services/node/TestNode.ts"
-import type { TestPeers } from "../../../src/services/transport/Transport.ts"
+import { Timers } from "../../../src/services/Timers.ts"
+import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 import { settle } from "../settle.ts"
 
 const forwarding = Echo.toLayer({
   echo: (request) => Node.use((node) => node.call(Echo.echo, node.peers[0]!, request))
 })
 
-/** Vitest does not check types, so a test can pass such a peer. */
-const peers = { n2: () => ({ type: "echo_ok", echo: 1 }) } as unknown as TestPeers
+const everySecond = <E>(work: Effect.Effect<unknown, E, Node>) =>
+  Layer.effectDiscard(Timers.use((timers) => timers.recur("work", Schedule.spaced("1 second"), work)))
 
+const pinging = everySecond(Node.use((node) => node.call(Echo.echo, node.peers[0]!, { echo: 1 })))
+
+const broken = Echo.toLayer({ echo: () => Effect.die(new Error("the handler is broken")) })
+
+const nodeIds = ["n1", "n2"]
 const request = { type: "echo", msg_id: 1, echo: 1 }
 
+/** The text of the failure of a test, which is empty if the test passes. */
+const failureOf = <E>(
+  start: Effect.Effect<TestNode.TestNode<E>, never, Scope.Scope>,
+  use: (node: TestNode.TestNode<E>) => Effect.Effect<unknown>
+) =>
+  Effect.map(Effect.exit(Effect.scoped(Effect.flatMap(start, use))), (exit) =>
+    Exit.isFailure(exit) ? Cause.pretty(exit.cause) : ""
+  )
+
+const deliver = (node: TestNode.TestNode) => node.deliver("c1", "n1", request)
+const wait = () => TestClock.adjust("30 seconds")
+
+// Vitest does not check types, so a test can pass any of these peers.
 it.effect.each([
-  ["waits for a reply", (node: TestNode.TestNode) => node.ask(request)],
-  [
-    "waits for a message",
-    (node: TestNode.TestNode) => Effect.andThen(node.deliver("c1", "n1", request), Effect.replicateEffect(node.take, 2))
-  ],
-  ["waits for nothing", (node: TestNode.TestNode) => Effect.andThen(node.deliver("c1", "n1", request), settle)]
-] as const)("a peer that returns a plain reply fails a test that %s", ([, use]) =>
+  ["returns a plain reply", () => ({ type: "echo_ok", echo: 1 }), "The peer n2 must return an Effect"],
+  ["fails an assertion", () => Effect.sync(() => assert.strictEqual(1, 2)), "expected 1 to equal 2"],
+  ["throws", () => assert.strictEqual(1, 3), "expected 1 to equal 3"],
+  ["fails", () => Effect.fail(new Error("no such key")), "no such key"],
+  ["breaks the reply's schema", () => Effect.succeed({ type: "echo_ok" }), "malformed echo_ok from n2"],
+  ["replies with another type", () => Effect.succeed({ type: "pong" }), "expected echo_ok from n2, got pong"]
+] as const)("a peer that %s fails the test, whatever the test waits for", ([, peer, text]) =>
   Effect.gen(function* () {
-    const test = Effect.flatMap(TestNode.start(forwarding, { nodeIds: ["n1", "n2"], peers }), (node) =>
-      Effect.asVoid<unknown, never, never>(use(node))
+    const options = { nodeIds, peers: { n2: peer as unknown as TestPeer } }
+    const start = TestNode.start(forwarding, options)
+    assert.include(yield* failureOf(start, (node) => node.ask(request)), text)
+    assert.include(yield* failureOf(start, (node) => Effect.andThen(deliver(node), settle)), text)
+    assert.include(yield* failureOf(start, (node) => Effect.andThen(deliver(node), Effect.forever(node.take))), text)
+    assert.include(yield* failureOf(TestNode.start(pinging, options), wait), text)
+  })
+)
+
+it.effect("a timer that dies fails the test, but a timer whose call times out does not", () =>
+  Effect.gen(function* () {
+    assert.include(yield* failureOf(TestNode.start(everySecond(Effect.die("no list"))), wait), "no list")
+    assert.strictEqual(yield* failureOf(TestNode.start(pinging, { nodeIds }), wait), "")
+  })
+)
+
+it.effect("a handler that dies fails the test, unless the test receives the error as its reply", () =>
+  Effect.gen(function* () {
+    const start = TestNode.start(broken)
+    const unheard = yield* failureOf(start, (node) => Effect.andThen(node.deliver("n2", "n1", request), settle))
+    assert.include(unheard, "the handler is broken")
+    assert.strictEqual((yield* (yield* start).ask(request)).code, 13)
+  })
+)
+
+it.effect("a test that expects failures receives them in onFailure", () =>
+  Effect.gen(function* () {
+    const defects: Array<unknown> = []
+    yield* TestNode.start(everySecond(Effect.die("no list")), {
+      onFailure: (cause) => Effect.sync(() => defects.push(Cause.squash(cause)))
+    })
+    yield* TestClock.adjust("2 seconds")
+    assert.deepStrictEqual(defects, ["no list", "no list"])
+  })
+)
+
+it.effect("a test ends while a handler waits, and the request gets an error", () =>
+  Effect.gen(function* () {
+    const node = yield* TestNode.start(forwarding, { nodeIds }).pipe(
+      Effect.tap((node) => Effect.andThen(node.deliver("c1", "n1", request), settle)),
+      Effect.scoped
     )
-    const exit = yield* Effect.exit(Effect.scoped(test))
-    assert.include(Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "", "The peer n2 must return an Effect")
+    assert.deepInclude(node.sent.at(-1)?.body, { in_reply_to: 1, code: 13 })
+  })
+)
+
+it.effect("a test fails with the reason if a finalizer of its node waits for the clock", () =>
+  Effect.gen(function* () {
+    const lingering = Layer.effectDiscard(Effect.addFinalizer(() => Effect.sleep("1 second")))
+    assert.include(yield* failureOf(TestNode.start(lingering), () => Effect.void), "n1 did not stop")
   })
 )

@@ -80,7 +80,7 @@ describe("a machine", () => {
           return Echo.toLayer({ echo: () => Effect.andThen(machine.send("bad"), Effect.never) })
         })
       )
-      const node = yield* TestNode.start(layer, { settings: LogRecorder.make().layer })
+      const node = yield* TestNode.start(layer, { onFailure: () => Effect.void, settings: LogRecorder.make().layer })
       assert.deepInclude(yield* withTime(node.ask({ type: "echo", echo: 1 })), { type: "error", code: 13 })
       const exit = yield* Fiber.await(node.program)
       assert.isTrue(Exit.hasDies(exit))

@@ -229,7 +229,7 @@ describe("the clients that wait at a node", () => {
 describe("a node", () => {
   it.effect("stops if its application throws, and never continues with a state that lacks commands", () =>
     Effect.gen(function* () {
-      const { cluster, lists, submit, upToDate } = yield* start()
+      const { cluster, lists, submit, upToDate } = yield* start({ onFailure: () => Effect.void })
       yield* cluster.isolate("n2")
       const results = yield* withTime(Effect.forEach([1, "throw", 2], (item) => submit("n0", item), { concurrency: 3 }))
       assert.deepStrictEqual(results, [1, "Crash", "Crash"])

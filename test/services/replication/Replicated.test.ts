@@ -1,6 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Layer, Option, Result, Schema } from "effect"
-import type { DurabilityLevel } from "../../../src/services/storage/Durability.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
@@ -26,7 +25,7 @@ const set: Fold = {
 
 const start = Effect.fnUntraced(function* (
   foldOf: (id: string) => Fold,
-  { durability = "memory", outputCommit = false }: { durability?: DurabilityLevel; outputCommit?: boolean } = {}
+  { outputCommit = false, ...options }: TestCluster.Options & { outputCommit?: boolean } = {}
 ) {
   const states = new Map<string, Replicated.Shared<Numbers, number>>()
   const layer = Layer.effectDiscard(
@@ -35,7 +34,7 @@ const start = Effect.fnUntraced(function* (
       states.set(id, yield* Replicated.gossip("numbers", foldOf(id), { outputCommit }))
     })
   ).pipe(Layer.provide([Topology.layer(Topology.direct), Flush.layer(Flush.after("50 millis"))]))
-  const cluster = yield* TestCluster.start(layer, { durability })
+  const cluster = yield* TestCluster.start(layer, options)
   const at = (id: string) => states.get(id)!
   const add = (id: string, number: number) => withTime(at(id).modify(() => [undefined, Option.some(number)]))
   return { cluster, at, add }
@@ -68,7 +67,10 @@ describe("a replicated fold", () => {
   it.effect("stops a node whose `apply` throws, so it never reports items that its state lacks", () =>
     Effect.gen(function* () {
       const throwing: Fold = { ...set, apply: (all, n) => (n === 0 ? assert.fail("zero") : insert(all, n)) }
-      const { at, cluster } = yield* start((id) => (id === "n1" ? throwing : set), { durability: "replicated" })
+      const { at, cluster } = yield* start((id) => (id === "n1" ? throwing : set), {
+        onFailure: () => Effect.void,
+        durability: "replicated"
+      })
       yield* Effect.forEach([1, 0, 2, 3], (n) => at("n0").submit(() => [undefined, Option.some(n)]))
       assert.strictEqual((yield* withTime(Effect.flip(at("n0").durable)))._tag, "Timeout")
       assert.isTrue(Exit.hasDies(yield* withTime(Fiber.await(cluster.node("n1").program))))

@@ -1,0 +1,20 @@
+/** Lets a test see the failures that a node survives, and end the node without advancing its clock. */
+import { Cause, Context, Effect } from "effect"
+import type { Message } from "../../protocol/Message.ts"
+
+export interface Supervisor {
+  /** Receives a failure that points to a bug. `message` is the message whose handler has died. */
+  onFailure(cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void>
+
+  /** Completes when a stopping node must no longer wait for its handlers. */
+  readonly endOfGrace: Effect.Effect<void>
+}
+
+/** `TestNode` provides the supervisor. By default it does nothing. */
+export const Supervisor = Context.Reference<Supervisor>("glomers/services/Supervisor", {
+  defaultValue: () => ({ onFailure: () => Effect.void, endOfGrace: Effect.never })
+})
+
+/** Passes a defect to the supervisor. An expected error, such as a timeout, is not passed on. */
+export const reportDefect = (cause: Cause.Cause<unknown>, message?: Message): Effect.Effect<void> =>
+  Cause.hasDies(cause) ? Supervisor.use((supervisor) => supervisor.onFailure(cause, message)) : Effect.void
