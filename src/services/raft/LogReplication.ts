@@ -30,7 +30,7 @@ import * as Snapshots from "./Snapshots.ts"
 export const replicate = (server: Server, leader: Leader): void => {
   const reached = new Set<NodeId>()
   for (const [peer, progress] of leader.progress) {
-    if (progress.next <= server.log.base.index && Snapshots.sendPart(server, leader, peer, progress)) {
+    if (progress.next <= server.log.base.index && Snapshots.sendParts(server, leader, peer, progress)) {
       reached.add(peer)
     }
     while (sendEntries(server, leader, peer, progress)) {

@@ -26,8 +26,21 @@ type Flow =
   | { readonly _tag: "Probe"; readonly isSent: boolean; readonly last?: number }
   /** Sends entries without waiting for responses. */
   | { readonly _tag: "Replicate" }
-  /** Sends one part at a time. The peer has `received` elements, and the next part was sent in round `sentIn`. */
-  | { readonly _tag: "Snapshot"; readonly of: Snapshot; readonly received: number; readonly sentIn?: number }
+  /** Sends the parts of a snapshot. The peer has `received` elements, as the leader learned in round `receivedIn`. */
+  | {
+      readonly _tag: "Snapshot"
+      readonly of: Snapshot
+      readonly received: number
+      readonly receivedIn: number
+      readonly unanswered: ReadonlyArray<Part>
+    }
+
+/** A part of a snapshot that ends before the element `end`, and was last sent in round `sentIn`. */
+export interface Part {
+  readonly end: number
+  readonly characters: number
+  readonly sentIn: number
+}
 
 /** A peer whose log is unknown. The search starts at the entry `next`. */
 export const make = (next: number, now: number): Progress => ({

@@ -40,6 +40,8 @@ export interface Server extends Persistent {
   appliedCharacters: number
   /** The part of a snapshot that has been received so far. */
   incoming: Snapshot | undefined
+  /** The parts of that snapshot that have arrived after a gap. */
+  earlyParts: ReadonlyArray<Of<"InstallSnapshot">>
   /** The messages that wait for a gap in the log to be filled. See `EarlyEntries.ts`. */
   early: ReadonlyArray<Of<"AppendEntries"> & { readonly characters: number }>
 
@@ -148,6 +150,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   snapshotCharacters: MessageBudget.lengthOf(persistent.snapshot.elements),
   appliedCharacters: 0,
   incoming: undefined,
+  earlyParts: [],
   early: [],
   role: { _tag: "Follower" },
   leader: undefined,

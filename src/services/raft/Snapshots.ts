@@ -82,39 +82,64 @@ export const checkpoint = (server: Server): void =>
 // The leader
 
 /**
- * Sends the next part, and returns whether it did. A part is sent again only if it was lost, which shows when the peer
- * answers a later round instead.
+ * Sends the first part alone, and the others in a window as large as that of entries. Returns whether it sent any. The
+ * oldest unanswered part is lost if the peer has answered a later round, and only that part is sent again.
  */
-export const sendPart = (server: Server, leader: Leader, peer: NodeId, progress: Progress.Progress): boolean => {
+export const sendParts = (server: Server, leader: Leader, peer: NodeId, progress: Progress.Progress): boolean => {
   const { settings, snapshot, term } = server
-  const { answeredRound, flow } = progress
-  if (flow._tag === "Snapshot" && flow.sentIn !== undefined && answeredRound <= flow.sentIn) {
-    return false
+  const { round } = leader
+  const flow =
+    progress.flow._tag === "Snapshot" ? progress.flow : { of: snapshot, received: 0, receivedIn: round, unanswered: [] }
+  const unanswered: Array<Progress.Part> = [...flow.unanswered]
+  const isOldestDue = unanswered[0] === undefined || unanswered[0].sentIn < progress.answeredRound
+  const of = isOldestDue && flow.received === 0 ? snapshot : flow.of
+  const size = of.elements.length
+
+  const sendFrom = (first: number): Progress.Part => {
+    const elements = MessageBudget.firstPart(of.elements.slice(first, first + settings.maxItems), budgetOf(server))
+    send(server, peer, { _tag: "InstallSnapshot", term, first, size, snapshot: { ...of, elements }, round })
+    progress.sentRound = round
+    return { end: first + elements.length, characters: MessageBudget.lengthOf(elements), sentIn: round }
   }
-  const { of, received } = flow._tag === "Snapshot" && flow.received > 0 ? flow : { of: snapshot, received: 0 }
-  const elements = MessageBudget.firstPart(of.elements.slice(received, received + settings.maxItems), budgetOf(server))
-  const part = { first: received, size: of.elements.length, snapshot: { ...of, elements } }
-  send(server, peer, { _tag: "InstallSnapshot", term, ...part, round: leader.round })
-  progress.flow = { _tag: "Snapshot", of, received, sentIn: leader.round }
-  progress.sentRound = leader.round
-  return true
+
+  if (isOldestDue) {
+    unanswered[0] = sendFrom(flow.received)
+  }
+  while (flow.received > 0 && unanswered.at(-1)!.end < size && hasRoom(server, unanswered)) {
+    unanswered.push(sendFrom(unanswered.at(-1)!.end))
+  }
+  progress.flow = { ...flow, _tag: "Snapshot", of, unanswered }
+  return isOldestDue || unanswered.length > flow.unanswered.length
 }
 
-/** Continues with the next part of the snapshot, or with the entries after it. Ignores a repeated response. */
+const hasRoom = ({ settings: { limits } }: Server, window: ReadonlyArray<Progress.Part>): boolean =>
+  window.length < limits.raftMessagesAhead &&
+  window.reduce((sum, { characters }) => sum + characters, 0) < limits.raftWindowCharacters
+
+/** Moves the window, or continues with the entries after the snapshot. */
 export const onSnapshotReceived = (
   server: Server,
   from: NodeId,
   response: RaftMessage.Of<"SnapshotReceived">
 ): void => {
-  const { index, received } = response
+  const { index, received, round } = response
   const progress = Rounds.onResponse(server, from, response)
-  if (progress?.flow._tag !== "Snapshot" || progress.flow.of.lastIncluded.index !== index) {
+  if (
+    server.role._tag !== "Leader" ||
+    progress?.flow._tag !== "Snapshot" ||
+    progress.flow.of.lastIncluded.index !== index
+  ) {
     return
   }
-  if (received === progress.flow.of.elements.length) {
+  const { flow } = progress
+  const receivedIn = server.role.round
+  if (received === flow.of.elements.length) {
     Progress.replicateAfter(progress, index)
-  } else if (received !== progress.flow.received) {
-    progress.flow = { _tag: "Snapshot", of: progress.flow.of, received }
+  } else if (received > flow.received) {
+    progress.flow = { ...flow, received, receivedIn, unanswered: flow.unanswered.filter(({ end }) => end > received) }
+  } else if (received < flow.received && round > flow.receivedIn) {
+    // The response is not a delayed one, so the peer has lost parts, as in a restart.
+    progress.flow = { ...flow, received, receivedIn, unanswered: [] }
   }
 }
 
@@ -122,7 +147,7 @@ export const onSnapshotReceived = (
 
 /**
  * Collects the parts of a snapshot, and installs the snapshot once it is complete. Parts from two leaders never mix:
- * each leader starts with the first part, which discards the others.
+ * a leader sends further parts only after the response to its first, which discards the others.
  */
 export const onInstallSnapshot = (server: Server, from: NodeId, message: RaftMessage.Of<"InstallSnapshot">): void => {
   const { first, round, size, snapshot, term } = message
@@ -137,10 +162,20 @@ export const onInstallSnapshot = (server: Server, from: NodeId, message: RaftMes
     return respond(size)
   }
   const known = first > 0 && server.incoming?.lastIncluded.index === index ? server.incoming.elements : []
+  const early = server.earlyParts.filter(
+    (part) => part.term === term && part.snapshot.lastIncluded.index === index && part.first !== first
+  )
+  const parts = [message, ...early].toSorted((one, other) => one.first - other.first)
+  const elements = parts.reduce(
+    (all, part) => (part.first === all.length ? all.concat(part.snapshot.elements) : all),
+    known
+  )
+  server.earlyParts = parts
+    .filter((part) => part.first > elements.length)
+    .slice(0, server.settings.limits.raftMessagesAhead)
   if (first !== known.length) {
     return respond(known.length)
   }
-  const elements = known.concat(snapshot.elements)
   server.incoming = { ...snapshot, elements }
   if (elements.length === size) {
     install(server, server.incoming)

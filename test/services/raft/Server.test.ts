@@ -494,10 +494,23 @@ describe("a snapshot for a follower", () => {
     assert.strictEqual(sendSnapshot(parts, () => latency).length, parts)
   })
 
-  it.each(["InstallSnapshot", "SnapshotReceived"])("takes one more message for each lost %s", (lost) => {
+  it.each([
+    { lost: "InstallSnapshot", firsts: [0, 0, 3, 6, 9, 12, 6] },
+    { lost: "SnapshotReceived", firsts: [0, 0, 3, 6, 9, 12] }
+  ])("takes at most one more message for each lost $lost", ({ firsts, lost }) => {
     let count = 0
     const sent = sendSnapshot(5, ({ _tag }) => (_tag === lost && [1, 4].includes(++count) ? undefined : 100))
-    assert.deepStrictEqual(sent, [0, 0, 3, 6, 6, 9, 12])
+    assert.deepStrictEqual(sent, firsts)
+  })
+
+  it("has a whole window of parts in flight, and no more", () => {
+    let [inFlight, max] = [0, 0]
+    sendSnapshot(40, ({ _tag }) => {
+      inFlight += Number(_tag === "InstallSnapshot") - Number(_tag === "SnapshotReceived")
+      max = Math.max(max, inFlight)
+      return 100
+    })
+    assert.strictEqual(max, defaultLimits.raftMessagesAhead)
   })
 
   it("does not continue from the parts of another snapshot", () => {

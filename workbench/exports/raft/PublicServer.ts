@@ -149,13 +149,13 @@ const publicProgress = (leader: Leader, progress: Progress): PublicProgress =>
         flow._tag === "Probe"
           ? { _tag: "Probe", resendAt: flow.isSent ? Infinity : -Infinity }
           : flow._tag === "Snapshot"
-            ? { ...flow, of: publicSnapshot(flow.of) }
+            ? { ...flow, of: publicSnapshot(flow.of), ...(flow.unanswered[0] && { sentIn: flow.unanswered[0].sentIn }) }
             : flow,
       (flow) =>
         flow._tag === "Probe"
           ? { _tag: "Probe", isSent: flow.resendAt === Infinity }
           : flow._tag === "Snapshot"
-            ? { ...flow, of: innerSnapshot(flow.of) }
+            ? { ...flow, of: innerSnapshot(flow.of), receivedIn: leader.round, unanswered: [] }
             : flow
     ),
     sentAt: { get: () => leader.roundsAt.get(progress.sentRound) ?? leader.confirmedAt },
