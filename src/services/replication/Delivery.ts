@@ -6,7 +6,8 @@
  *
  * - A leaf of a star depends on its hub (`hub`). It asks the hub once. If there is no reply, it suspects the hub, and
  *   pushes everything that the hub has not reported to the next hub.
- * - The application waits until a peer has an item (`confirm`). The node asks one peer after another.
+ * - The application waits until a peer has an item (`confirm`). A push asks the peer that has confirmed items last.
+ *   If there is no reply, the node asks all peers.
  *
  * A node also asks with its pushes once many of its items are unconfirmed, as a peer without items of its own is
  * silent.
@@ -43,7 +44,7 @@ export const scheduleFlush = (replica: Replica, news: News): void => {
 export const push = (replica: Replica): void => {
   const role = roleOf(replica)
   const fresh = takeFresh(replica, role)
-  const asked = isAsking(replica) && role.targets.length > 0 ? oneOf(replica, role.targets) : undefined
+  const asked = isAsking(replica) && role.targets.length > 0 ? confirmerIn(replica, role.targets) : undefined
   if (fresh.length === 0) {
     return
   }
@@ -73,6 +74,9 @@ const isAsking = (replica: Replica): boolean => {
   const { confirmed, settings } = replica
   return settings.wantsConfirmation || settings.limits.isReached("unconfirmedItems", appendedCount(replica) - confirmed)
 }
+
+const confirmerIn = (replica: Replica, targets: ReadonlyArray<Peer>): Peer =>
+  targets.find(({ id }) => id === replica.confirmer) ?? oneOf(replica, targets)
 
 /** Sends each target the new items that it has not reported, except for those of its own log. */
 const sendToEach = (replica: Replica, role: Role, fresh: ReadonlyArray<Range>, asked: Peer | undefined): void => {
@@ -186,11 +190,18 @@ const suspect = (replica: Replica, hub: Peer): void => {
 
 const pushedCounts = ({ logs }: Replica): ReplicaLogs.Counts => logs.all.map(({ pushed }) => pushed)
 
-/** Asks a peer for a confirmation while the application waits for one, if possible a peer that has been replying. */
+/** Notes that the application waits until a peer has this many of the node's items. */
+export const awaitConfirmation = (replica: Replica, count: number): void => {
+  if (count > replica.confirmed) {
+    arm(replica, "confirm", replica.awaited > replica.confirmed ? "if idle" : "restart")
+  }
+  replica.awaited = Math.max(replica.awaited, count)
+}
+
+/** Asks all peers, because none has confirmed anything for a while, although the application waits. */
 export const onConfirm = (replica: Replica): void => {
   if (replica.awaited > replica.confirmed) {
-    const replying = peersOf(replica).filter(({ asked }) => asked === undefined)
-    askToConfirm(replica, oneOf(replica, replying.length > 0 ? replying : peersOf(replica)))
+    peersOf(replica).forEach((peer) => askToConfirm(replica, peer))
     arm(replica, "confirm", "next")
   }
 }
@@ -205,14 +216,18 @@ const askToConfirm = (replica: Replica, peer: Peer): void => {
  * Counts how many of this node's items a peer has. If the node has several logs, the items of a later log count only if
  * the peer has all items of the earlier logs.
  */
-export const confirm = (replica: Replica, have: ReplicaLogs.Counts): void => {
+export const confirm = (replica: Replica, { have, id }: Peer): void => {
   const { logs, own } = replica
   const firstGap = own.findIndex((position) => (have[position] ?? 0) < logs.all[position]!.count)
   const complete = firstGap < 0 ? own : own.slice(0, firstGap + 1)
   const count = complete.reduce((sum, position) => sum + (have[position] ?? 0), 0)
   if (count > replica.confirmed) {
     replica.confirmed = count
+    replica.confirmer = id
     emit(replica, { _tag: "Confirmed", count })
+    if (replica.awaited > count) {
+      arm(replica, "confirm")
+    }
   }
 }
 

@@ -151,6 +151,8 @@ export interface Replica {
   /** How many of this node's items a peer has, and for how many the application waits. */
   confirmed: number
   awaited: number
+  /** The peer that has confirmed items last, and so is probably alive. */
+  confirmer: NodeId | undefined
   hubWatch: HubWatch
 
   /** The counts after the last repair, and how many more comparisons follow it. */
@@ -198,6 +200,7 @@ export const make = (settings: Settings, incarnation: Incarnation, seed: number,
     armed: new Set(),
     confirmed: 0,
     awaited: 0,
+    confirmer: undefined,
     hubWatch: { _tag: "Idle" },
     repaired: [],
     comparisonsLeft: 0,

@@ -55,8 +55,7 @@ const handle = (replica: Replica, event: Event): void => {
     case "FlushWanted":
       return Delivery.scheduleFlush(replica, "own")
     case "ConfirmationWanted":
-      replica.awaited = Math.max(replica.awaited, event.count)
-      return replica.awaited > replica.confirmed ? arm(replica, "confirm", "if idle") : undefined
+      return Delivery.awaitConfirmation(replica, event.count)
     case "CatchUpWanted":
       return replica.catchUp === "not wanted" ? beginCatchUp(replica) : undefined
     case "Received":
@@ -128,7 +127,7 @@ const beginCatchUp = (replica: Replica): void => {
 /**
  * Asks for the items that this node may have missed or lost before it started. One peer is enough, and another peer is
  * asked if it does not reply. But if the application waits until the node has caught up, all peers are asked until all
- * have replied. After some attempts, a majority is enough.
+ * have replied. After some attempts, a majority is enough, unless the node's writes rely on confirmations.
  */
 const askForMissed = (replica: Replica) => {
   endIfCaughtUp(replica)
@@ -149,10 +148,10 @@ const askForMissed = (replica: Replica) => {
 
 /** The node has caught up if enough peers have reported, and it has everything that they had then. */
 const endIfCaughtUp = (replica: Replica) => {
-  const { attempts, catchUp, logs, peers } = replica
+  const { attempts, catchUp, logs, peers, settings } = replica
   const reports = peersOf(replica).flatMap(({ firstReport }) => (firstReport === undefined ? [] : [firstReport]))
-  // This node and half of its peers, rounded up, are a majority.
-  const needed = attempts < maxAttempts ? peers.size : Math.ceil(peers.size / 2)
+  // Any one peer may be the last holder of a confirmed item. Otherwise this node and half of its peers are a majority.
+  const needed = settings.wantsConfirmation || attempts < maxAttempts ? peers.size : Math.ceil(peers.size / 2)
   const lacksNone = () => !reports.some((have) => isAhead(have, ReplicaLogs.counts(logs)))
   if (catchUp === "wanted" && reports.length >= needed && lacksNone()) {
     replica.catchUp = "done"
@@ -208,7 +207,7 @@ const accept = (replica: Replica, peer: Peer, message: Received) => {
   // 1. The report: which items the peer has. Noting it also clears `asked`.
   const isRepair = peer.asked === "loss" && message.answer !== undefined
   noteReport(replica, peer, message)
-  Delivery.confirm(replica, have)
+  Delivery.confirm(replica, peer)
 
   // 2. The items.
   const added = runs.map(([position, first, items]) => add(replica, position, first, items))

@@ -184,6 +184,7 @@ export const make = ({
         actions: undefined,
         now: undefined,
         flushedView: undefined,
+        confirmer: undefined,
         logs: [replica.logs.all.map((log) => ({ ...log, earlyCharacters: undefined })), replica.logs.reported],
         random: undefined,
         settings: undefined,

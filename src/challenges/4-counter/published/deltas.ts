@@ -28,7 +28,6 @@ const handlers = (kind: Delta.Kind): Layer.Layer<never, StorageError, RpcServer 
             Result.map(Delta.add(kind, LogTotals.sum(all), delta), () => [{}, Option.some(delta)] as const)
           ),
         read: Effect.fnUntraced(function* () {
-          yield* totals.restored
           return { value: yield* Effect.fromResult(Delta.exact(LogTotals.sum(yield* totals.get))) }
         })
       }
