@@ -1,14 +1,15 @@
 /**
- * Repairs losses (anti-entropy). A node compares its counts with those of a peer on three occasions:
+ * Repairs losses (anti-entropy). A node compares its counts with those of a peer on four occasions:
  *
  * - The peer has reported items that do not arrive (the timer `gap`).
  * - No new items arrived for a while (`quiet`). The last items before the silence may have been lost.
+ * - A peer has not reported items that are a whole period old (`period`). Unlike `quiet`, this also happens under load.
  * - Lost items have been found (`repair`). Other nodes are likely to lack them as well.
  *
  * Many missing items are not sent at once, because they may still be in flight. They are offered, see `Offers`.
  */
 import * as Offers from "./Offers.ts"
-import { arm, collectorOf, isSettled, oneOf, type Peer, peersOf, type Replica } from "./Replica.ts"
+import { arm, collectorOf, isSettled, oneOf, type Peer, peersOf, type Replica, roleOf, someOf } from "./Replica.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { ask, type Content, type Received, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
@@ -67,6 +68,28 @@ export const onQuiet = (replica: Replica): void => {
   arm(replica, "quiet", "next")
 }
 
+/** Starts the next period once the last one is over and there are new items, so an idle node has no such timer. */
+export const startPeriod = (replica: Replica): void => {
+  const { armed, due, logs, peers } = replica
+  if (!armed.has("period") && peers.size > 0 && isAhead(ReplicaLogs.counts(logs), due)) {
+    replica.due = ReplicaLogs.counts(logs)
+    arm(replica, "period")
+  }
+}
+
+/**
+ * Reports to some peers that may lack items of the last period, so they ask for them. A node watches its targets, and
+ * the collector all nodes. A target that lags may be down, so the reports also go to the nodes behind it.
+ */
+export const onPeriod = (replica: Replica): void => {
+  const { due, logs } = replica
+  const lags = ({ have }: Peer) => due.some((count, log) => count > Math.max(have[log] ?? 0, logs.all[log]!.stable))
+  const watched = collectorOf(replica) === undefined ? peersOf(replica) : roleOf(replica).targets
+  if (watched.some(lags)) {
+    someOf(replica, peersOf(replica).filter(lags), reportsPerPeriod).forEach((peer) => send(replica, peer, {}))
+  }
+}
+
 /** Whether this node should report to the collector, because some items are not stable or a view is not settled. */
 const isReportDue = (replica: Replica): boolean =>
   collectorOf(replica) !== undefined &&
@@ -112,3 +135,6 @@ export const onRepair = (replica: Replica): void => {
 
 /** The minimum number of comparisons after a repair. */
 const minComparisons = 5
+
+/** A peer that finds a loss spreads the repair, so a few reports are enough in any cluster. */
+const reportsPerPeriod = 4

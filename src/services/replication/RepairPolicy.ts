@@ -42,6 +42,8 @@ export interface RepairPolicy extends Partial<typeof intervals> {
 
 /** The optional fields of a policy, with their defaults. */
 const intervals = {
+  /** How often a node looks for peers that lack its items, as long as it gets new ones. No load postpones this. */
+  period: Duration.seconds(3),
   /** How often new items restart the schedule `quiet`, at most. */
   restartQuietEvery: Duration.millis(500),
   /** After this long without a message to the collector, a node reports to it. */

@@ -84,13 +84,14 @@ export type Action =
  * - `hub`: the hub of a star should have reported this leaf's last push by now.
  * - `gap 3`: the peer with the index 3 should have sent the items or the view that it has referred to by now.
  * - `quiet`: no new items arrived for a while, so counts are compared with a peer.
+ * - `period`: all peers should have reported the items that this node had a period ago.
  * - `repair`: lost items have been found, so counts are compared with more peers.
  * - `start`: the peer that was asked after the start should have replied by now.
  * - `catch up`: all peers should have replied by now, while the application waits.
  *
  * `ReplicaTimers` has their schedules. A timer that fires early or late only costs messages or time.
  */
-export type Timer = "flush" | "confirm" | "hub" | `gap ${number}` | "quiet" | "repair" | "start" | "catch up"
+export type Timer = "flush" | "confirm" | "hub" | `gap ${number}` | "quiet" | "period" | "repair" | "start" | "catch up"
 
 /** This replica's knowledge of a peer. It is reset when the peer restarts. */
 export interface Peer {
@@ -160,6 +161,8 @@ export interface Replica {
   comparisonsLeft: number
   /** When the timer `quiet` was last restarted. */
   quietSince: number
+  /** The counts when the timer `period` was last started. */
+  due: ReplicaLogs.Counts
 
   /** The last offer that this node accepted: its sender, its counts, and when that sender last brought new items. */
   transfer: { readonly from: Peer; readonly upTo: ReplicaLogs.Counts; readonly progressAt: number } | undefined
@@ -205,6 +208,7 @@ export const make = (settings: Settings, incarnation: Incarnation, seed: number,
     repaired: [],
     comparisonsLeft: 0,
     quietSince: -Infinity,
+    due: [],
     transfer: undefined,
     servedAt: -Infinity,
     snapshotCharacters: 0,

@@ -68,6 +68,8 @@ const scheduleOf = (timer: Timer, repair: RepairPolicy.RepairPolicy): Schedule.S
     case "confirm":
     case "hub":
       return backOff(repair.confirmAfter, repair.confirmAtMost)
+    case "period":
+      return Schedule.spaced(RepairPolicy.millisOf(repair).period)
     case "start":
       return Schedule.spaced(repair.unrest)
     default:

@@ -38,6 +38,7 @@ export const step = (replica: Replica, event: Event, now: number): ReadonlyArray
   replica.now = now
   replica.actions = []
   handle(replica, event)
+  Repair.startPeriod(replica)
   checkInvariants(replica)
   return replica.actions
 }
@@ -83,6 +84,8 @@ const onTimer = (replica: Replica, timer: Timer) => {
       return Delivery.push(replica)
     case "quiet":
       return Repair.onQuiet(replica)
+    case "period":
+      return Repair.onPeriod(replica)
     case "repair":
       return Repair.onRepair(replica)
     case "confirm":
