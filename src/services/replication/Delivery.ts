@@ -19,8 +19,10 @@ import type { Range } from "./ReplicaLogs.ts"
 import { type Gossip, isReadable } from "./Gossip.ts"
 import * as Offers from "./Offers.ts"
 import {
+  abbreviates,
   appendedCount,
   arm,
+  collectorOf,
   emit,
   emitLog,
   oneOf,
@@ -31,7 +33,7 @@ import {
   roleOf,
   someOf
 } from "./Replica.ts"
-import { partsOf, send, write } from "./Report.ts"
+import { partsOf, send, sendBriefly, write } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
 
 export const scheduleFlush = (replica: Replica, news: News): void => {
@@ -84,16 +86,29 @@ const sendToEach = (replica: Replica, role: Role, fresh: ReadonlyArray<Range>, a
   // If all targets receive a log directly from its node, only a few of them get duplicates, in case of a loss.
   const needed = fresh.filter(([position]) => role.isRedundant?.(settings.nodeIds[logs.all[position]!.node]!) !== true)
   const spares = needed.length < fresh.length ? someOf(replica, role.targets, maxSpares) : []
+  // Relays need each other's counts. Otherwise one report in each push reveals most losses, and `Repair` the others.
+  const isBrief = !role.relays && settings.pushesViews !== true && abbreviates(replica)
+  const informed = isBrief ? (asked ?? nextInformed(replica, role.targets)) : undefined
   for (const target of role.targets) {
     const lacking = (spares.includes(target) ? fresh : needed)
       .filter(([position]) => position !== logs.newest[target.index])
       .map(([position, first, end]): Range => [position, Math.max(first, target.have[position] ?? 0), end])
     const parts = partsOf(replica, lacking)
     for (const runs of parts) {
-      send(replica, target, { runs, ...(target === asked && runs === parts.at(-1) && { ask: "always" }) })
+      if (isBrief && target !== informed) {
+        sendBriefly(replica, target, runs)
+      } else {
+        send(replica, target, { runs, ...(target === asked && runs === parts.at(-1) && { ask: "always" }) })
+      }
       watchHub(replica, role)
     }
   }
+}
+
+/** A random target, or the collector if it would otherwise soon need a message of its own. */
+const nextInformed = (replica: Replica, targets: ReadonlyArray<Peer>): Peer => {
+  const isSoonDue = replica.now - replica.reportedAt >= replica.settings.millis.reportAfter / 2
+  return (isSoonDue ? collectorOf(replica) : undefined) ?? oneOf(replica, targets)
 }
 
 /**

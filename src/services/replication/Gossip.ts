@@ -21,8 +21,11 @@ export const Unchecked = Schema.Array(Schema.Any) as unknown as Schema.Codec<Rea
 /** Whether this node could store a value and send it on. Node 20, for example, cannot read a very long integer. */
 export const isReadable: (value: unknown) => boolean = Schema.is(Json)
 
-/** Consecutive items of a log: the index of its count in `have`, the number of the first item, the items. */
-const Run = Schema.Tuple([Count, Count, Unchecked])
+/**
+ * Consecutive items of a log: the index of its count in `have`, the number of the first item, the items, and perhaps
+ * their causes (see `PackedCauses`).
+ */
+const Run = Schema.Tuple([Count, Count, Unchecked, Schema.optionalKey(Schema.Array(Schema.Array(Schema.Int)))])
 
 /** Consecutive items of a log, without their values: the log as in a run, the first number, and the end. */
 const Range = Schema.Tuple([Count, Count, Count])
@@ -38,6 +41,8 @@ const gossipFields = {
    */
   have: Schema.Array(Count),
   runs: Schema.Array(Run),
+  /** Marks a push that names only the sender's own log, and so reports neither its view nor its other counts. */
+  brief: Schema.optionalKey(Schema.Literal(true)),
   /** Requests a reply: always, or only if one of the two nodes lacks items. */
   ask: Schema.optionalKey(Schema.Literals(["always", "difference"])),
   /**
@@ -67,10 +72,12 @@ export type Gossip = OneWay.Payload<ReturnType<typeof gossip>>
 /** Whether a message that `sender` has sent to `receiver` refers only to cluster nodes and to logs that it names. */
 export const isSound = (message: Gossip, sender: number, receiver: number, nodes: number): boolean => {
   const { forward = [], from = sender, have, logs, missing = [], runs, stable = have } = message
+  const isPairs = (numbers: ReadonlyArray<number>) =>
+    numbers.length % 2 === 0 && numbers.every((log, index) => index % 2 === 1 || log in have)
   return (
     [from, ...forward].every((node) => node < nodes && node !== receiver) &&
     stable.length === have.length &&
-    runs.every(([log]) => log < have.length) &&
+    runs.every(([log, , , causes]) => log < have.length && (causes?.every(isPairs) ?? true)) &&
     missing.every(([log]) => log < have.length) &&
     (typeof logs === "number" ||
       (logs.length === have.length &&

@@ -9,7 +9,18 @@
  * Many missing items are not sent at once, because they may still be in flight. They are offered, see `Offers`.
  */
 import * as Offers from "./Offers.ts"
-import { arm, collectorOf, isSettled, oneOf, type Peer, peersOf, type Replica, roleOf, someOf } from "./Replica.ts"
+import {
+  arm,
+  collectorOf,
+  isSettled,
+  oneOf,
+  ownLog,
+  type Peer,
+  peersOf,
+  type Replica,
+  roleOf,
+  someOf
+} from "./Replica.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import { ask, type Content, type Received, send } from "./Report.ts"
 import { isAhead } from "./VersionVector.ts"
@@ -84,9 +95,13 @@ export const startPeriod = (replica: Replica): void => {
 export const onPeriod = (replica: Replica): void => {
   const { due, logs } = replica
   const lags = ({ have }: Peer) => due.some((count, log) => count > Math.max(have[log] ?? 0, logs.all[log]!.stable))
-  const watched = collectorOf(replica) === undefined ? peersOf(replica) : roleOf(replica).targets
-  if (watched.some(lags)) {
-    someOf(replica, peersOf(replica).filter(lags), reportsPerPeriod).forEach((peer) => send(replica, peer, {}))
+  const own = ownLog(replica)
+  const { relays, targets } = roleOf(replica)
+  // A push straight to all peers is as good as a report.
+  const hasReported = !relays && targets.length === replica.peers.size && own.pushed > (due[own.position] ?? 0)
+  const watched = collectorOf(replica) === undefined ? peersOf(replica) : targets
+  if (!hasReported && watched.some(lags)) {
+    someOf(replica, peersOf(replica).filter(lags), reportsPerPeriod(replica)).forEach((peer) => send(replica, peer, {}))
   }
 }
 
@@ -136,5 +151,8 @@ export const onRepair = (replica: Replica): void => {
 /** The minimum number of comparisons after a repair. */
 const minComparisons = 5
 
-/** A peer that finds a loss spreads the repair, so a few reports are enough in any cluster. */
-const reportsPerPeriod = 4
+/**
+ * One report to a live peer is enough, because a peer that finds a loss spreads the repair. The smaller the cluster,
+ * the likelier a random peer is the one that is down.
+ */
+const reportsPerPeriod = ({ peers }: Replica): number => Math.ceil(16 / peers.size)

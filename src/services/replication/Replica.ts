@@ -24,6 +24,8 @@ export interface Settings {
   readonly hasSnapshots: boolean
   /** Whether each push asks one of its receivers to confirm it at once. */
   readonly wantsConfirmation: boolean
+  /** Whether every push reports the view, because the application waits for views to settle. */
+  readonly pushesViews?: boolean
   /** The remaining limits of the node. */
   readonly limits: NodeLimits
   readonly millis: ReturnType<typeof RepairPolicy.millisOf>
@@ -302,6 +304,10 @@ export const learn = ({ logs, peers, settings }: Replica, name: LogName): Replic
 /** The budget of one message. */
 export const budgetOf = ({ settings }: Replica): MessageBudget.MessageBudget =>
   MessageBudget.of(settings.limits, "gossipItems", settings.maxItems)
+
+/** Whether the cluster is so large that counts and causes would be most of a push. */
+export const abbreviates = ({ peers, settings }: Replica): boolean =>
+  settings.limits.isReached("abbreviatedPeers", peers.size)
 
 export const peersOf = ({ peers }: Replica): ReadonlyArray<Peer> => [...peers.values()]
 

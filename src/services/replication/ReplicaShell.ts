@@ -66,6 +66,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
     millis: RepairPolicy.millisOf(repair),
     maxItems: options.repair?.maxItems ?? limits.gossipItems,
     hasSnapshots: options.snapshots !== undefined,
+    pushesViews: options.settle !== undefined && options.atFlush !== undefined,
     wantsConfirmation: durability === "replicated"
   }
   const replica = Replica.make(settings, yield* Incarnation.make, yield* Random.nextInt, now())

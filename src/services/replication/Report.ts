@@ -1,5 +1,5 @@
 /**
- * Writes and reads messages. Every message reports how many items of each log its sender has.
+ * Writes and reads messages. Unless it is brief, a message reports how many items of each log its sender has.
  *
  * A node sends each peer its view in full once, with the names of all logs, and afterwards only the view's id. If the
  * first message is lost, or the peer has restarted, the peer does not know the id, and asks.
@@ -11,7 +11,18 @@ import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as ReplicaLogs from "./ReplicaLogs.ts"
 import type { Counts, Position, Range, Run, View } from "./ReplicaLogs.ts"
 import type { Gossip } from "./Gossip.ts"
-import { budgetOf, collectorOf, emit, learn, type Peer, type Replica, reportedCount } from "./Replica.ts"
+import * as PackedCauses from "./PackedCauses.ts"
+import {
+  abbreviates,
+  budgetOf,
+  collectorOf,
+  emit,
+  learn,
+  ownLog,
+  type Peer,
+  type Replica,
+  reportedCount
+} from "./Replica.ts"
 
 /** The fields of a message besides its sender's report. `Gossip` explains them. */
 export interface Content extends Pick<Gossip, "accept" | "answer" | "ask" | "offer"> {
@@ -29,6 +40,21 @@ export const send = (replica: Replica, to: Peer, content: Content) => {
   to.sentStableAt = hasStable ? now : to.sentStableAt
   replica.reportedAt = to === collectorOf(replica) ? now : replica.reportedAt
   const message = write(replica, content, { isInFull, hasStable, hasSettled: to.settled !== id })
+  emit(replica, { _tag: "Send", to: to.id, message })
+}
+
+/** Pushes items with the count of this node's log alone, unless they refer to other logs. */
+export const sendBriefly = (replica: Replica, to: Peer, runs: ReadonlyArray<Run>): void => {
+  const own = ownLog(replica)
+  if (runs.some(([position]) => position !== own.position) || hasCauses(runs)) {
+    return send(replica, to, { runs })
+  }
+  const message: Gossip = {
+    logs: [ReplicaLogs.nameOf(own)],
+    have: [own.pushed],
+    runs: runs.map(([, first, items]) => [0, first, items]),
+    brief: true
+  }
   emit(replica, { _tag: "Send", to: to.id, message })
 }
 
@@ -50,10 +76,15 @@ export const write = (
   const isClosed = ([position]: Range | Run) => ReplicaLogs.isClosed(logs, position)
   const isInFull = include.isInFull || runs.some(isClosed) || missing?.some(isClosed) === true
   const positions = isInFull ? ReplicaLogs.allPositions(logs) : current
+  const have = positions.map((position) => reportedCount(replica, position))
+  const indexed: Gossip["runs"] = isInFull
+    ? runs
+    : runs.map(([position, ...run]) => [current.indexOf(position), ...run])
+  const reported = abbreviates(replica) && hasCauses(runs) ? reportedLogs(replica, positions, have) : undefined
   return {
     logs: isInFull ? logs.all.map(ReplicaLogs.nameOf) : id,
-    have: positions.map((position) => reportedCount(replica, position)),
-    runs: isInFull ? runs : runs.map(([position, ...run]) => [current.indexOf(position), ...run]),
+    have,
+    runs: reported === undefined ? indexed : indexed.map((run) => PackedCauses.pack(run, reported)),
     ...(missing && { missing: missing.map(([position, ...range]) => [positions.indexOf(position), ...range]) }),
     ...(fields.answer === "snapshot" && { dropped: positions.map((position) => logs.all[position]!.start) }),
     ...(include.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
@@ -61,6 +92,18 @@ export const write = (
     ...fields
   }
 }
+
+const hasCauses = (runs: ReadonlyArray<Run>): boolean => runs.some(([, , items]) => items.some(PackedCauses.hasCauses))
+
+const reportedLogs = (
+  { logs, settings }: Replica,
+  positions: ReadonlyArray<Position>,
+  have: Counts
+): PackedCauses.Reported =>
+  positions.map((position, index) => {
+    const { incarnation, node } = logs.all[position]!
+    return [settings.nodeIds[node]!, incarnation, have[index]!]
+  })
 
 /** The items in these ranges that this replica keeps and reports, in parts that fit into a message each. */
 export const partsOf = (
@@ -113,12 +156,12 @@ export const read = (
   gossip: Gossip
 ): Received | "unknown view" | "earlier incarnation" | "wrong number of counts" => {
   const { logs } = replica
-  const { answer, dropped, have, missing, runs, stable } = gossip
+  const { answer, brief = false, dropped, have, missing, runs, stable } = gossip
   const named = typeof gossip.logs === "number" ? undefined : gossip.logs.map((name) => learn(replica, name))
-  if (named !== undefined) {
-    peer.receivedView = ReplicaLogs.viewOf(logs, named, have)
+  const view = named === undefined ? findView(logs, peer, gossip) : ReplicaLogs.viewOf(logs, named, have)
+  if (named !== undefined && !brief) {
+    peer.receivedView = view
   }
-  const view = named === undefined ? findView(logs, peer, gossip) : peer.receivedView
   if (view === undefined) {
     return "unknown view"
   }
@@ -129,13 +172,14 @@ export const read = (
   if (positions.length !== have.length) {
     return "wrong number of counts"
   }
+  const reported = runs.some(([, , , causes]) => causes) ? reportedLogs(replica, positions, have) : undefined
   return {
     ...gossip,
     view,
-    have: align(logs, positions, have, view.closed),
+    have: align(logs, positions, have, brief ? peer.have.entries() : view.closed),
     stable: stable && align(logs, positions, stable),
     dropped: answer === "snapshot" ? align(logs, positions, dropped ?? have) : undefined,
-    runs: runs.map(([index, first, items]) => [positions[index]!, first, items]),
+    runs: runs.map((run) => [positions[run[0]]!, run[1], reported ? PackedCauses.unpack(run, reported) : run[2]]),
     missing: missing?.map(([index, first, end]) => [positions[index]!, first, end])
   }
 }
@@ -144,15 +188,15 @@ export const read = (
 const findView = (logs: ReplicaLogs.Logs, peer: Peer, { logs: id }: Gossip): View | undefined =>
   [ReplicaLogs.currentView(logs), peer.receivedView, ...logs.reported].find((view) => view?.id === id)
 
-/** Sorts the counts of the logs at these positions, and of closed logs, into the order of this replica's logs. */
+/** Sorts the counts of the logs at these positions, and those of other logs, into the order of this replica's logs. */
 const align = (
   { all }: ReplicaLogs.Logs,
   positions: ReadonlyArray<Position>,
   counts: ReadonlyArray<number>,
-  closed: View["closed"] = []
+  others: Iterable<readonly [position: number, count: number]> = []
 ): Counts => {
   const aligned = all.map(() => 0)
-  for (const [position, count] of closed) {
+  for (const [position, count] of others) {
     aligned[position] = count
   }
   positions.forEach((position, index) => (aligned[position] = counts[index] ?? 0))
@@ -160,10 +204,14 @@ const align = (
 }
 
 /** Records a peer's report. */
-export const noteReport = (replica: Replica, peer: Peer, { forward, from, have, settled, view }: Received): void => {
+export const noteReport = (replica: Replica, peer: Peer, message: Received): void => {
+  const { brief, forward, from, have, settled, view } = message
   peer.have = have
-  peer.view = view.id
   peer.isSuspected = false
+  if (brief === true) {
+    return
+  }
+  peer.view = view.id
   if (from === undefined) {
     // A forwarded message does not show that the peer receives this node's messages.
     peer.asked = undefined

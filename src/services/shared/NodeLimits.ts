@@ -81,6 +81,8 @@ const sizes = {
   earlyItems: 10_000,
   /** Once this many items of a node are unconfirmed, its pushes ask for a confirmation. */
   unconfirmedItems: 2_500,
+  /** A node with this many peers abbreviates its pushes and their causes. With fewer, that saves next to nothing. */
+  abbreviatedPeers: 8,
   /** The views that a replica remembers having reported. Peers refer to recent views. */
   keptViews: 8,
   /** The milliseconds for which a snapshot and the later items are kept after the last request for them. */

@@ -60,6 +60,7 @@ const ofWork = {
   gossipParts: [2, 4],
   retainedItems: [16, 64],
   earlyItems: [4, 16],
+  abbreviatedPeers: [2, 4],
   keptViews: [2, 4],
   snapshotMillis: [1_000, 3_000],
   raftItems: [8, 32],
