@@ -6,7 +6,8 @@ import { chainTo, reach } from "./Knowledge.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
 export const repetition = ({ trace }: Run): Reason | undefined => {
-  const last = trace.messages.slice(-10_000).filter(isBetweenServers)
+  // The first half of a short run holds the messages that began the loop, which may differ from those that repeat.
+  const last = trace.messages.slice(-Math.min(10_000, Math.ceil(trace.messages.length / 2))).filter(isBetweenServers)
   const lost = last.filter((each) => trace.fateOf(each).kind === "lost")
   const suspects = 2 * lost.length > last.length ? lost : last
   const alike = largest(Map.groupBy(suspects, contentOf).values())

@@ -1,11 +1,12 @@
 /** Tests nodes in simulated time, with a workload and its faults. */
-import { Data, Effect, Logger, Option, References, SubscriptionRef } from "effect"
+import { Effect, Logger, Option, References, type SubscriptionRef } from "effect"
 import { excerpt } from "../../src/protocol/Text.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { found } from "../checkers/findings/Finding.ts"
 import { calls, entries, type History } from "../record/History.ts"
 import type { Journal } from "../record/Journal.ts"
 import { isClient } from "../record/isClient.ts"
+import * as Guest from "../world/guests/Guest.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { Behaviour } from "../world/hosts/InProcess.ts"
 import { NodeFailed } from "../world/hosts/NodeHost.ts"
@@ -14,6 +15,7 @@ import * as Draw from "../world/time/Draw.ts"
 import * as FiberOrder from "../world/time/FiberOrder.ts"
 import * as Seeds from "../world/time/Seeds.ts"
 import type { Timeline } from "../world/time/Timeline.ts"
+import * as Flood from "./Flood.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
 import * as TestProgram from "./TestProgram.ts"
 import type { AnyWorkload } from "../workloads/Workload.ts"
@@ -52,7 +54,9 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
   const order = chosen ?? orderOf(options, random)
   const clock = (): Watch.Now => ({ journal: network.journal, timeNanos: time.nowNanos() })
   const watched =
-    watch !== undefined && typeof behaviour === "function" ? Watch.around(behaviour, watch, clock) : behaviour
+    typeof behaviour === "function"
+      ? yield* Guest.scoped(watch === undefined ? behaviour : Watch.around(behaviour, watch, clock))
+      : behaviour
   const { host, network, run, time } = World.make(watched, {
     seed: options.seed,
     skewMillis,
@@ -67,18 +71,21 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
   })
   timeline = time
   const test = TestProgram.make({ timeline: time, network, host, workload, options, order, random })
-  const stopFlood = floodGuard(nodesOf(options).length)
+  // A message costs programs far more real time than layers, so their floods are stopped after a tenth of the messages.
+  const periods = typeof behaviour === "function" ? [1, 0.1] : [1]
+  const floodGuards = periods.map((seconds) => Flood.guard(nodesOf(options).length, seconds))
+  const show = progress === undefined ? Effect.void : TestProgram.reporter(test.progress, network, progress)
   const report = Effect.gen(function* () {
     const now = yield* test.progress
-    yield* stopFlood(now)
+    yield* Effect.forEach(floodGuards, (stop) => stop(now), { discard: true })
     yield* guard(now)
-    yield* progress === undefined ? Effect.void : SubscriptionRef.set(progress, now)
+    yield* show
   })
   // Only nodes are preempted at random. Preempting clients too would double the cost and find no race in a node.
   const clients =
     options.fibers === "random" ? Effect.provideService(test.run, References.PreventSchedulerYield, true) : test.run
   return yield* Effect.catch(run(Effect.provideService(clients, Logger.CurrentLoggers, new Set()), report), (error) =>
-    error instanceof Flood
+    error instanceof Flood.Flood
       ? Effect.flatMap(test.soFar, (record) =>
           Option.isSome(record)
             ? Effect.succeed<TestProgram.TestRecord>({
@@ -89,7 +96,7 @@ export const run = Effect.fn("SimulatedTest.run")(function* <E = never>(
         )
       : Effect.fail(error)
   )
-})
+}, Effect.scoped)
 
 /** Processes do not start at the same instant either. If nodes did, their periodic messages would cross. */
 const startupMillis = 40
@@ -98,7 +105,7 @@ const startupMillis = 40
  * A message between processes takes 0.2 to 0.7 ms under Maelstrom even with `--latency 0`, as measured on its recorded
  * runs. Programs get the same delays. Otherwise no two of their requests would overlap, and races would stay hidden.
  *
- * After 100 messages without a quiet moment, further messages take no time, so {@link floodGuard} still finds an
+ * After 100 messages without a quiet moment, further messages take no time, so {@link Flood.guard} still finds an
  * endless exchange.
  */
 const transitOf = (random: Seeds.Source, nowNanos: () => number): (() => number) => {
@@ -123,30 +130,6 @@ const notReady = (journal: Journal, messages: number): NodeFailed => {
 const neverQuiet = (history: History, messages: number): Anomaly => {
   const open = calls(history).find(({ completion }) => completion === undefined) ?? calls(history).at(-1)
   return found({ kind: "endless-messages", count: messages }, open && entries(open))
-}
-
-class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
-
-/**
- * Stops a test in which nodes send messages without end. Without latency, simulated time may never advance. With
- * latencies, the messages may multiply at each hop.
- *
- * The limit is far above the traffic of correct nodes in a second, even if each node keeps sending all values to all
- * others.
- */
-const floodGuard = (nodeCount: number) => {
-  const pairs = nodeCount ** 2
-  const maximum = Math.max(1_000_000, 1000 * pairs)
-  let second = TestProgram.notStarted
-  return (now: TestProgram.Progress): Effect.Effect<void, Flood> => {
-    if (now.seconds >= second.seconds + 1) {
-      second = now
-    }
-    const messages = now.messages - second.messages
-    return messages <= Math.max(50_000, Math.min(100 * pairs * (1 + now.operations), maximum))
-      ? Effect.void
-      : Effect.fail(new Flood({ messages }))
-  }
 }
 
 const orderOf = (options: TestOptions, random: Seeds.Sources): DeliveryOrder.DeliveryOrder | undefined => {

@@ -3,7 +3,7 @@
  *
  * After `jepsen.core/run!` and `maelstrom.core/maelstrom-test`.
  */
-import { Duration, Effect, Option, Schedule, Schema, SubscriptionRef } from "effect"
+import { Clock, Duration, Effect, Option, Schedule, Schema, SubscriptionRef } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import * as Client from "../world/clients/Client.ts"
@@ -27,6 +27,7 @@ import * as Seeds from "../world/time/Seeds.ts"
 import type { Timeline } from "../world/time/Timeline.ts"
 import type { AnyWorkload, Generator } from "../workloads/Workload.ts"
 import type { Watch } from "../world/guests/Watch.ts"
+import * as Flood from "./Flood.ts"
 import * as Interpreter from "./Interpreter.ts"
 import { Size } from "./Figures.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
@@ -50,6 +51,8 @@ export interface TestRecord {
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
   /** The reads and writes of the simulated stores, each with the write before it. */
   readonly accesses?: ReadonlyArray<Services.Access>
+  /** Whether a node in lock step had several threads, some of whose races cannot show there. */
+  readonly hasThreads?: boolean
   /** Why the test ended early, if it did. The run is then judged by this alone. */
   readonly stopped?: Anomaly
   /** The duration of the quiet time before the final operations. Missing without final operations. */
@@ -60,6 +63,8 @@ export const Progress = Schema.Struct({
   seconds: Schema.Finite,
   operations: Schema.Int,
   messages: Schema.Int,
+  /** The type of a message whose copies flood the network. */
+  flood: Schema.optionalKey(Schema.String),
   /** While a failed run is shrunk: the smallest run so far, and the number of runs tried. */
   smallest: Schema.optionalKey(Schema.Struct({ ...Size.fields, tried: Schema.Int }))
 })
@@ -89,9 +94,28 @@ export const runInRealTime = Effect.fnUntraced(function* (program: TestParts, { 
   if (progress === undefined) {
     return yield* test.run
   }
-  const report = Effect.flatMap(test.progress, (now) => SubscriptionRef.set(progress, now))
+  const report = reporter(test.progress, program.network, progress)
   return yield* Effect.raceFirst(test.run, report.pipe(Effect.delay("100 millis"), Effect.forever))
 })
+
+/** Returns the effect that updates `shown`. It looks for a flood only once a second, since that parses messages. */
+export const reporter = (
+  progress: Effect.Effect<Progress>,
+  network: Network,
+  shown: SubscriptionRef.SubscriptionRef<Progress>
+): Effect.Effect<void> => {
+  let lookedMillis = -Infinity
+  let flood: string | undefined
+  return Effect.gen(function* () {
+    const now = yield* progress
+    const nowMillis = yield* Clock.currentTimeMillis
+    if (nowMillis >= lookedMillis + 1000) {
+      lookedMillis = nowMillis
+      flood = Flood.repeatedType(network.journal, now)
+    }
+    yield* SubscriptionRef.set(shown, flood === undefined ? now : { ...now, flood })
+  })
+}
 
 /** Prepares a test that can be run once. Nothing begins yet. */
 export const make = (parts: TestParts) => {

@@ -109,6 +109,14 @@ export const nodes = {
     sentence: ({ content, count, dest, src }: { src: string; dest: string; content: string; count: number }) =>
       `In the last second before the final reads, ${src} still sent ${dest} the same message ${count} times: ${content}`
   },
+  "refused-forever": {
+    name: "endless-messages",
+    headline: "The nodes never stop sending.",
+    meaning: "Until the final reads, a node kept repeating a request as soon as a store had refused it.",
+    sentence: (loop: { src: string; dest: string; content: string; answer: string; count: number }) =>
+      `${loop.src} repeated a refused request ${loop.count} times without a pause, and ${loop.dest} still refused it ` +
+      `in the last second before the final reads: ${loop.content} ⇒ ${loop.answer}`
+  },
   "too-many-messages": {
     headline: "Too many messages.",
     meaning: "The nodes sent more messages for each request of a client than the challenge allows.",

@@ -14,11 +14,17 @@ export interface Shown<in out P> {
 /** The faults of a run that is being shrunk are not counted: at first, each random latency is one of them. */
 export const ofTest: Shown<Progress> = {
   initial: notStarted,
-  describe: ({ messages, operations, seconds, smallest }) =>
-    smallest === undefined
-      ? `${seconds.toFixed(1)} s, ${operations} operations, ${messages} messages`
-      : `shrinking: still fails with ${counted(smallest.nodes, "node")} and ` +
+  describe: ({ flood, messages, operations, seconds, smallest }) => {
+    if (smallest !== undefined) {
+      return (
+        `shrinking: still fails with ${counted(smallest.nodes, "node")} and ` +
         `${counted(smallest.operations, "operation")} (${smallest.tried} tried)`
+      )
+    }
+    return flood === undefined
+      ? `${seconds.toFixed(1)} s, ${operations} operation${operations === 1 ? "" : "s"}, ${messages} messages`
+      : `${seconds.toFixed(1)} s, a flood of ${messages} messages: the same ${flood} keeps repeating`
+  }
 }
 
 /**

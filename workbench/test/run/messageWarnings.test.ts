@@ -69,6 +69,29 @@ describe("messages that circulate until the final reads", () => {
   )
 })
 
+/** A `cas` every 100 ms from the first second on, which the store answers after `tripSeconds`. */
+const attempts = ({ count = 100, tripSeconds = 0.1, answer = { type: "error", code: 22 } as object, step = 0 }) =>
+  Array.from({ length: count }).flatMap((_, id): ReadonlyArray<JournalEntry> => [
+    sent(1 + id / 10, "n0", "lin-kv", { type: "cas", from: id * step, msg_id: id }),
+    Object.assign(sent(1 + id / 10 + tripSeconds, "lin-kv", "n0", Object.assign({ in_reply_to: id }, answer)), {
+      event: "recv"
+    })
+  ])
+
+describe("a refused request that is repeated without a pause", () => {
+  it("gets a warning with the store's answer, although latency slows it down", () =>
+    assert.containSubset(warningsOf(attempts({})), [
+      { kind: "refused-forever", src: "n0", content: '{"type":"cas","from":0}', answer: '{"type":"error","code":22}' }
+    ]))
+
+  it.each([
+    { what: "a timer that tries for a lease", journal: attempts({ tripSeconds: 0.02 }) },
+    { what: "attempts with new values", journal: attempts({ step: 1 }) },
+    { what: "requests that succeed", journal: attempts({ answer: { type: "cas_ok" } }) },
+    { what: "a loop that has ended", journal: attempts({ count: 50 }) }
+  ])("is not confused with $what", ({ journal }) => assert.deepStrictEqual(warningsOf(journal), []))
+})
+
 const init = (client: string) => sent(0, client, "n0", { type: "init", msg_id: 1 })
 const answer = (client: string, type = "init_ok") => sent(0, "n0", client, { type, in_reply_to: 1 })
 

@@ -15,7 +15,12 @@ import { initFirst } from "../hosts/NodeHost.ts"
 import * as Stdout from "../hosts/process/Stdout.ts"
 import type { Account, Limits } from "./Limits.ts"
 
-export type Program = (machine: Machine) => Guest
+export interface Program {
+  (machine: Machine): Guest
+
+  /** Whether any node so far has had several threads of the operating system. */
+  readonly hasThreads?: () => boolean
+}
 
 export interface Guest {
   /** Writes whole lines to the guest's stdin. */
@@ -108,6 +113,21 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
       return Effect.void
     })
     .pipe(Effect.raceFirst(Deferred.await(ended)), Effect.ensuring(stop))
+})
+
+/**
+ * Kills the remaining guests of a program when the scope closes. A simulation that is stopped early abandons its fibers,
+ * so their finalizers do not end the guests, which may be real processes.
+ */
+export const scoped = Effect.fnUntraced(function* (program: Program) {
+  const alive = new Set<Guest>()
+  const kill = (guest: Guest) => (alive.delete(guest) ? guest.kill() : undefined)
+  yield* Effect.addFinalizer(() => Effect.sync(() => alive.forEach(kill)))
+  return (machine: Machine): Guest => {
+    const guest = program(machine)
+    alive.add(guest)
+    return { ...guest, kill: () => kill(guest) }
+  }
 })
 
 /**

@@ -1,0 +1,48 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import type { Body } from "../../../src/protocol/Message.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { Journal } from "../../record/Journal.ts"
+import * as Flood from "../../run/Flood.ts"
+import * as JudgedTest from "../../run/JudgedTest.ts"
+
+const traffic = (gapMillis: number, fields: (id: number) => object, src = "n0"): Journal =>
+  Array.from({ length: 2000 }, (_, id) => ({
+    timeNanos: id * gapMillis * 1e6,
+    event: "send",
+    message: { id, src: NodeId.make(src), dest: NodeId.make("n1"), body: { type: "tell", ...fields(id) } as Body },
+    size: 0
+  }))
+
+const nameOf = (journal: Journal, operations = 100) =>
+  Flood.repeatedType(journal, { seconds: 0, operations, messages: journal.length })
+
+describe("a flood", () => {
+  it("is named by a message that repeats quickly", () =>
+    assert.strictEqual(nameOf(traffic(0.5, (id) => ({ msg_id: id }))), "tell"))
+
+  it("is named at any speed if one operation has caused thousands of messages", () =>
+    assert.strictEqual(
+      nameOf(
+        traffic(10, () => ({})),
+        1
+      ),
+      "tell"
+    ))
+
+  it.each([
+    { what: "gossip every 10 ms", journal: traffic(10, () => ({})) },
+    { what: "a burst of different values", journal: traffic(0, (value) => ({ value })) },
+    { what: "equal replies", journal: traffic(0, (id) => ({ in_reply_to: id })) },
+    { what: "busy clients", journal: traffic(0, () => ({}), "c1") }
+  ])("is not confused with $what", ({ journal }) => assert.isUndefined(nameOf(journal)))
+
+  it.effect("of programs is stopped after a few thousand messages", () =>
+    Effect.gen(function* () {
+      const program = `${import.meta.dirname}/../fixtures/nodes/ping-pong.mjs`
+      const { record } = yield* JudgedTest.run({ program }, { workload: "broadcast", nodeCount: 2 })
+      assert.strictEqual(record.stopped?.name, "endless-messages")
+      assert.isBelow(record.journal.length / 2, 10_000)
+    })
+  )
+})
