@@ -8,15 +8,16 @@ import { Effect, Result, Schema } from "effect"
 import { createHash } from "node:crypto"
 import { readFileSync, statSync } from "node:fs"
 import { createRequire } from "node:module"
-import { dirname, resolve } from "node:path"
+import { basename, dirname, resolve } from "node:path"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { failureOf, type NodeFailed } from "../hosts/NodeHost.ts"
-import { headOf, isScript, misuse } from "../hosts/ProgramAdvice.ts"
+import { headOf, interpreterOf, isScript, misuse } from "../hosts/ProgramAdvice.ts"
 import type { Program } from "./Guest.ts"
 import * as JavaScript from "./JavaScript.ts"
 import * as Executable from "./lockstep/Executable.ts"
 import * as Library from "./lockstep/Library.ts"
 import * as LockStep from "./lockstep/LockStep.ts"
+import * as Refusal from "./lockstep/Refusal.ts"
 import * as Ruby from "./Ruby.ts"
 import * as Wasi from "./Wasi.ts"
 
@@ -30,18 +31,22 @@ export interface ProgramFile {
 /** A program cannot run in simulated time. `message` names an alternative. */
 export class NotSimulated extends Schema.TaggedError<NotSimulated>()("NotSimulated", { message: Schema.String }) {}
 
-/** Recognises WebAssembly by its first bytes, and scripts by the ending of their name or by their first line. */
+/** Recognises WebAssembly by its first bytes, and scripts by their `#!`, or else by the ending of their name. */
 export const kindOf = (file: string): "webassembly" | "javascript" | "ruby" | "other" => {
-  const head = headOf(file)
-  if (head.startsWith("\0asm")) {
+  if (headOf(file).startsWith("\0asm")) {
     return "webassembly"
   }
-  const interpreter = /^#!.*\b(node|ruby)\b/.exec(head)?.[1]
-  if (interpreter === "node" || isScript.test(file)) {
+  const words = interpreterOf(file)
+  const isIn = (interpreter: RegExp, ending: RegExp) =>
+    words.length === 0 ? ending.test(file) : words.some((word) => interpreter.test(word))
+  if (isIn(startsNode, isScript)) {
     return "javascript"
   }
-  return interpreter === "ruby" || file.endsWith(".rb") ? "ruby" : "other"
+  return isIn(/^ruby[\d.]*$/, /\.rb$/) ? "ruby" : "other"
 }
+
+/** Node.js, and the commands that start it with a loader for TypeScript. */
+const startsNode = /^(\w+-)?node(js|\d+|-[\w-]+)?$|^(tsx|jiti|esno)$/
 
 /** Whether simulated nodes of a program are real processes, see `LockStep`. Ruby prefers WebAssembly. */
 export const runsInLockStep = (file: string): boolean => {
@@ -50,7 +55,10 @@ export const runsInLockStep = (file: string): boolean => {
 }
 
 /** Whether a program could run in lock step on this machine. Unlike {@link check}, this compiles nothing. */
-export const fitsLockStep = (file: string): boolean => runsInLockStep(file) && problemOf(file) === undefined
+export const fitsLockStep = (file: string): boolean =>
+  runsInLockStep(file) &&
+  problemOf(file) === undefined &&
+  ![basename(file), ...interpreterOf(file)].some(Refusal.needsProcesses)
 
 /** Whether programs in lock step have the same addresses in every run on this machine. */
 export const fixesAddresses = (): boolean =>
@@ -153,7 +161,7 @@ export const digest = (file: string): string => {
 
 const partsOf = (file: string, found: Set<string> = new Set()): ReadonlySet<string> => {
   found.add(resolve(file))
-  const source = kindOf(file) === "javascript" ? readFileSync(file, "utf8") : ""
+  const source = isScript.test(file) || kindOf(file) === "javascript" ? readFileSync(file, "utf8") : ""
   for (const [, path] of source.matchAll(/["'](\.{1,2}\/[^"'\n]+)["']/g)) {
     const part = ["", ".js", ".ts", ".json"]
       .map((ending) => resolve(dirname(file), `${path}${ending}`))

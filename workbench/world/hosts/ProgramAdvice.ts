@@ -1,12 +1,12 @@
 /** Explains why a file that was given as a program does not run, and what to do instead. */
 import { closeSync, openSync, readFileSync, readSync, statSync } from "node:fs"
-import { extname } from "node:path"
+import { basename, extname } from "node:path"
 
 /** The first bytes of a file, one character per byte. Empty if the file cannot be read. */
 export const headOf = (file: string): string => {
   try {
     const opened = openSync(file, "r")
-    const bytes = Buffer.alloc(128)
+    const bytes = Buffer.alloc(256)
     const length = readSync(opened, bytes)
     closeSync(opened)
     return bytes.toString("latin1", 0, length)
@@ -14,6 +14,10 @@ export const headOf = (file: string): string => {
     return ""
   }
 }
+
+/** The words after `#!` in the first line of a file, without their folders. */
+export const interpreterOf = (file: string): ReadonlyArray<string> =>
+  (/^#!(.*)/.exec(headOf(file))?.[1]?.match(/\S+/g) ?? []).map((word) => basename(word))
 
 /** Explains that `bin` is a command line, source code or a WebAssembly component. Undefined otherwise. */
 export const misuse = (bin: string): string | undefined => {

@@ -33,6 +33,17 @@ describe("a program's file", () => {
     assert.deepStrictEqual(kinds, ["webassembly", "webassembly", "javascript", "javascript", "ruby", "other", "other"])
   })
 
+  it.each([
+    ["/usr/bin/env -S deno run", "node.ts", "other"],
+    ["/usr/bin/env bun", "node.js", "other"],
+    ["/usr/bin/env jruby", "node.rb", "other"],
+    ["/srv/my-node/.venv/bin/python", "node.py", "other"],
+    ["/usr/bin/env -S npx tsx", "node.ts", "javascript"],
+    ["/usr/bin/nodejs", "node.js", "javascript"]
+  ])("runs in the interpreter that its first line names: %s", (interpreter, name, kind) =>
+    assert.strictEqual(ProgramFile.kindOf(file(name, `#!${interpreter}\n`)), kind)
+  )
+
   it.effect.each([
     ["\x7fELF…\xff Go buildinf:…", /is built from Go .*: GOOS=wasip1 GOARCH=wasm go build -o node\.wasm \.$/],
     ["\xcf\xfa\xed\xfe…/rustc/9fc6b4312/library…", /is built from Rust .*: cargo build .* --target wasm32-wasip1$/],

@@ -5,8 +5,9 @@
  * input, as integers of 64 bits, and then the input. The first turn has `GLOMERS_START` in the environment instead. The
  * process answers with a line:
  *
- * - `wait <pid> <nanoseconds until its next timer, or -1> <whether stdout has output> <whether stderr has>`
- * - `refuse <call>`, if the program has made a call that cannot be simulated.
+ * - `wait <pid> <nanoseconds until its next timer, or -1> <whether stdout has output> <whether stderr has>
+ *   <whether it has started threads>`
+ * - `refuse <kind> <call>`, if the program has made a call that cannot be simulated.
  *
  * Output stays in its pipes until the turn is over, so a turn wakes the simulator only once.
  */
@@ -35,8 +36,8 @@ export interface Listener {
   stdout(text: string): void
   stderr(text: string): void
   /** The turn is over. `pid` is the real id of the process whose threads all wait. */
-  waits(pid: number, delayNanos: number | undefined): void
-  refuses(call: string): void
+  waits(pid: number, delayNanos: number | undefined, hasThreads: boolean): void
+  refuses(kind: string, call: string): void
   /** `how` completes a sentence that begins with the node's name. */
   ended(how: string): void
 }
@@ -58,13 +59,14 @@ export const open = (start: Start, listener: Listener) => {
   const readOutput = (hasStdout = true, hasStderr = true): boolean =>
     [hasStderr && pipes?.stderr.read(), hasStdout && pipes?.stdout.read()].includes(true)
   const onLine = (line: string) => {
-    const [word, subject = "", delay, hasStdout, hasStderr] = line.split(" ")
+    const [word, subject = "", ...rest] = line.split(" ")
     if (word === "wait") {
+      const [delay, hasStdout, hasStderr, hasThreads] = rest
       readOutput(hasStdout === "1", hasStderr === "1")
-      listener.waits(Number(subject), delay === "-1" ? undefined : Number(delay))
+      listener.waits(Number(subject), delay === "-1" ? undefined : Number(delay), hasThreads === "1")
     } else if (word === "refuse") {
       readOutput()
-      listener.refuses(subject)
+      listener.refuses(subject, rest.join(" "))
     } else {
       connect()
     }

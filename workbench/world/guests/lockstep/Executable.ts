@@ -59,7 +59,8 @@ const thisSystem = (): System => (process.platform !== "linux" ? "other" : usesM
 
 const usesMusl = (): boolean => readFileSync("/proc/self/maps", "latin1").includes("/ld-musl-")
 
-const isExecutable = (file: string): boolean => {
+/** This is false for every file on a file system that is mounted with `noexec`. */
+export const isExecutable = (file: string): boolean => {
   try {
     accessSync(file, constants.X_OK)
     return statSync(file).isFile()

@@ -8,27 +8,33 @@
 import { Function } from "effect"
 import { clearInterval, setInterval } from "node:timers"
 import { addCpuMillis } from "../../time/CpuTime.ts"
-import { makeShortener, timeStandsStill } from "../../hosts/NodeHost.ts"
+import { makeShortener } from "../../hosts/NodeHost.ts"
 import type { Machine, Program } from "../Guest.ts"
 import * as Connection from "./Connection.ts"
 import type { Library } from "./Library.ts"
+import * as Refusal from "./Refusal.ts"
 import * as Usage from "./Usage.ts"
+import * as Watchdog from "./Watchdog.ts"
 
 /** The nodes of a program take their turns one after another, so their output has the same order in every run. */
 export const program = (library: Library, command: ReadonlyArray<string>): Program => {
   let queue = Promise.resolve()
   const enqueue = (step: () => Promise<void>) => void (queue = queue.then(step))
-  return (machine) => start(machine, { library, command }, enqueue)
+  const threaded = new Set<number>()
+  const startNode = (machine: Machine) => start(machine, { library, command }, enqueue, threaded)
+  return Object.assign(startNode, { hasThreads: () => threaded.size > 0 })
 }
 
 const start = (
   machine: Machine,
   launch: Pick<Connection.Start, "command" | "library">,
-  enqueue: (step: () => Promise<void>) => void
+  enqueue: (step: () => Promise<void>) => void,
+  /** The simulated ids of the processes that have started threads. */
+  threaded: Set<number>
 ) => {
   let connection: Connection.Connection | undefined
   let isAlive = true
-  /** The real id of the process that takes the turns. It is known after the first turn. */
+  /** The real id of the process that takes the turns. The commands of a script may do so one after another. */
   let nodePid: number | undefined
   /** The input for the turn that is queued. Messages that arrive before it begins share it. */
   let input: string | undefined
@@ -55,6 +61,7 @@ const start = (
       kill()
     }
   }
+  const refuse = (refusal: Refusal.Refusal) => fail(...Refusal.explain(refusal, meter.read()))
 
   const measure = () => {
     const usage = meter.read()
@@ -63,14 +70,12 @@ const start = (
   }
   /** Runs until the process ends its turn, and fails the node if it never will. */
   const watchTurn = async (begin: () => void) => {
-    const watchdog = makeWatchdog()
+    const judge = Watchdog.make(launch.library)
     const interval = setInterval(() => {
-      if (connection?.readOutput()) {
-        watchdog.noteOutput()
-      }
-      const problem = meter.isDue() ? watchdog.judge(measure()) : undefined
-      if (problem !== undefined) {
-        fail(...problem)
+      const refusal = meter.isDue() ? judge(measure(), () => connection?.readOutput() === true) : undefined
+      connection?.readOutput()
+      if (refusal !== undefined) {
+        refuse(refusal)
       }
     }, readIntervalMillis)
     await new Promise<void>((resolve) => {
@@ -103,18 +108,19 @@ const start = (
   const listener: Connection.Listener = {
     stdout: machine.stdout,
     stderr: (text) => machine.stderr(shorten(text)),
-    waits: (pid, delayNanos) => {
-      const isFirst = nodePid === undefined
-      nodePid ??= pid
-      const usage = isFirst || meter.isDue() ? measure() : undefined
-      if (pid !== nodePid || (isFirst && hasOtherProcesses(usage!, pid))) {
-        fail(...refusalOf("fork"))
+    waits: (pid, delayNanos, hasThreads) => {
+      const isBeside = (pid !== nodePid || meter.isDue()) && hasOtherProcesses(measure(), pid)
+      nodePid = pid
+      // The threads of an earlier command, such as a compiler, do not count.
+      threaded[hasThreads ? "add" : "delete"](machine.pid)
+      if (isBeside) {
+        refuse(Refusal.ofChild)
       } else if (isAlive && delayNanos !== undefined) {
         cancelTimer = machine.after(delayNanos, () => deliver(""))
       }
       endTurn()
     },
-    refuses: (call) => fail(...refusalOf(call)),
+    refuses: (kind, call) => refuse(Refusal.ofCall(kind, call)),
     ended: fail
   }
 
@@ -151,51 +157,3 @@ const makeMeter = (launcherPid: () => number | undefined) => {
 /** Whether the node has processes besides the one that takes the turns and the scripts that wait for its end. */
 const hasOtherProcesses = ({ processes }: Usage.Usage, nodePid: number): boolean =>
   processes.some(({ children, pid }) => children !== (pid === nodePid ? 0 : 1))
-
-/** The end of a sentence about a node, and what to do. */
-type Problem = readonly [how: string, wayOut: string]
-
-const asProcesses = "run it without --simulated"
-
-const refusalOf = (call: string): Problem => {
-  switch (call) {
-    case "fork":
-      return ["started a child process, which would run in real time", `use a thread instead, or ${asProcesses}`]
-    case "thrd_create":
-      return ["called thrd_create, whose thread would run in real time", `use pthread_create, or ${asProcesses}`]
-    default:
-      return [`called ${call}, whose timer would run in real time`, `sleep in a thread instead, or ${asProcesses}`]
-  }
-}
-
-/**
- * Judges the readings of one turn. It goes by CPU time and by the states of threads, not by real time, so a busy
- * machine fails no node.
- */
-const makeWatchdog = () => {
-  let first: Usage.Usage | undefined
-  let last: Usage.Usage | undefined
-  let asleep = 0
-  const judge = (usage: Usage.Usage): Problem | undefined => {
-    asleep = usage.cpuMillis === last?.cpuMillis && usage.isAsleep ? asleep + 1 : 0
-    first ??= usage
-    last = usage
-    if (asleep >= maxReadingsAsleep) {
-      return [
-        `is blocked in a call that is not simulated, ${timeStandsStill}`,
-        `the usual causes are a socket, a lock on a file and a static program that a script starts: ${asProcesses}`
-      ]
-    }
-    return usage.cpuMillis - first.cpuMillis > maxComputingMillis
-      ? [
-          `has computed for ${maxComputingMillis / 1000} s without waiting, ${timeStandsStill}`,
-          `the usual cause is a loop that polls a variable or a channel: wait or sleep in it, or ${asProcesses}`
-        ]
-      : undefined
-  }
-  // A process also sleeps while it waits for room in a pipe.
-  return { judge, noteOutput: () => void (asleep = 0) }
-}
-
-const maxReadingsAsleep = 10
-const maxComputingMillis = 5000

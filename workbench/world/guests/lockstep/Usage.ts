@@ -5,7 +5,7 @@ export interface Usage {
   /** The processes that descend from the launcher, each after its parent. */
   readonly processes: ReadonlyArray<{ readonly pid: number; readonly children: number }>
   readonly cpuMillis: number
-  /** The resident memory, without the files that processes share. */
+  /** The resident memory, without mapped files, which the nodes share. */
   readonly bytes: number
   /** Whether all threads sleep. A thread that waits for a processor or for the disk does not. */
   readonly isAsleep: boolean
@@ -17,7 +17,7 @@ export const below = (launcherPid: number): Usage => {
   return {
     processes: all,
     cpuMillis: sum((pid) => cpuMillisOf(pid, "own") + cpuMillisOf(pid, "children")),
-    bytes: sum((pid) => 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1] ?? 0)),
+    bytes: sum(bytesOf),
     get isAsleep() {
       return all.every(({ pid }) => threadsOf(pid).every((thread) => !/^[RD]/.test(fieldsOf(thread)[0]!)))
     }
@@ -29,6 +29,29 @@ export const cpuMillisOf = (pid: number, whose: "own" | "children"): number => {
   const [user = 0, system = 0] = fieldsOf(`/proc/${pid}`).slice(whose === "own" ? 11 : 13)
   return (Number(user) + Number(system)) * 10
 }
+
+/** The number of the system call in which a thread sleeps that is not parked. Undefined if Linux shows none. */
+export const blockingCall = (pid: number): number | undefined =>
+  threadsOf(pid)
+    .map((thread) => read(`${thread}/syscall`).split(" "))
+    .filter((fields) => fields.length > 6 && fields.slice(2, 4).join(" ") !== parked)
+    .map(([number]) => Number(number))[0]
+
+/** The operation and value of the futex on which a thread waits for the baton, see `native/scheduler.c`. */
+const parked = "0x80 0xba7011"
+
+/** The command line of a process. */
+export const commandOf = (pid: number): ReadonlyArray<string> =>
+  Buffer.from(read(`/proc/${pid}/cmdline`), "latin1")
+    .toString()
+    .split("\0")
+    .slice(0, -1)
+
+const bytesOf = (pid: number): number =>
+  [...read(`/proc/${pid}/status`).matchAll(/^Rss(?:Anon|Shmem):\s*(\d+)/gm)].reduce(
+    (total, [, kibibytes]) => total + 1024 * Number(kibibytes),
+    0
+  )
 
 const withDescendants = (pid: number): Usage["processes"] => {
   const children = childrenOf(pid)
@@ -52,7 +75,8 @@ const fieldsOf = (folder: string): ReadonlyArray<string> => {
   return text.slice(text.lastIndexOf(")") + 2).split(" ")
 }
 
-const read = (path: string): string => {
+/** The bytes of a file as characters. Empty if the file cannot be read. */
+export const read = (path: string): string => {
   try {
     return readFileSync(path, "latin1")
   } catch {

@@ -1,4 +1,14 @@
-import { appendFileSync, chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs"
+import { execFileSync } from "node:child_process"
+import {
+  appendFileSync,
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from "node:fs"
 import { dirname, join } from "node:path"
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
 import { Result } from "effect"
@@ -19,11 +29,60 @@ const prepare = (name: string) => {
   return { sources: sources!, cache: join(cache!, "glomers-lockstep"), temporary: temporary! }
 }
 
+const run = (command: string, args: ReadonlyArray<string>, input = "") =>
+  execFileSync(command, args, { cwd: folder, encoding: "utf8", input })
+
+const symbols = (...args: ReadonlyArray<string>): ReadonlyArray<string> =>
+  run("nm", args).match(/(?<= [A-U] )\w+$/gm) ?? []
+
 afterEach(() => void vi.unstubAllEnvs())
 
 describe.skipIf(!hasLockStep)("the library for lock step", () => {
-  it("compiles without a warning", () => {
-    assert.isUndefined(Library.compile(Library.sources, folder, ["-Wall", "-Wextra", "-Werror"]))
+  it("compiles without a warning, defines the calls of its list, and has no cycle between its files", () => {
+    const files = readdirSync(Library.sources).filter((name) => name.endsWith(".c"))
+    run("cc", [
+      "-c",
+      "-O1",
+      "-fexceptions",
+      "-Wall",
+      "-Wextra",
+      "-Werror",
+      ...files.map((name) => join(Library.sources, name))
+    ])
+
+    const [defined] = readFileSync(join(Library.sources, "calls.h"), "utf8").split("#define MISSING")
+    const { preload } = Result.getOrThrow(Library.load())
+    assert.sameMembers([...symbols("-D", "--defined-only", preload)], [...defined!.match(/(?<= X\()\w+/g)!])
+
+    const objects = files.map((name) => name.replace(/c$/, "o"))
+    const owners = new Map(
+      objects.flatMap((file) => symbols("--defined-only", file).map((name) => [name, file] as const))
+    )
+    const uses = objects.flatMap((file) => symbols("-u", file).map((name) => `${file} ${owners.get(name) ?? "libc"}`))
+    // `tsort` fails on a cycle.
+    assert.match(run("tsort", [], uses.join("\n")), /threads\.o.*scheduler\.o.*turns\.o/s)
+  })
+
+  it("is compiled again if one of its files is gone", () => {
+    const { sources } = prepare("cleaned")
+    rmSync(Result.getOrThrow(Library.load(sources)).preload)
+    assert.isTrue(statSync(Result.getOrThrow(Library.load(sources)).preload).isFile())
+  })
+
+  it.each([
+    { what: "whose programs cannot run", spoil: (launcher: string) => chmodSync(launcher, 0o600) },
+    { what: "that other users can replace", spoil: (launcher: string) => chmodSync(join(launcher, "../../.."), 0o777) },
+    {
+      what: "that cannot store it",
+      spoil: (launcher: string) => {
+        rmSync(dirname(launcher), { recursive: true })
+        writeFileSync(dirname(launcher), "")
+      }
+    }
+  ])("is not taken from a cache $what", ({ spoil, what }) => {
+    const { sources, temporary } = prepare(what.replaceAll(" ", "-"))
+    spoil(Result.getOrThrow(Library.load(sources)).launcher)
+    assert.include(Result.getOrThrow(Library.load(sources)).launcher, temporary)
   })
 
   it("is compiled once into a private folder, and again when a source changes", () => {

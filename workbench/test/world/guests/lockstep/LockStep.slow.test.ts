@@ -73,7 +73,10 @@ describe.skipIf(!hasLockStep)("a node in lock step", () => {
   it.effect.each([
     { feature: "segv", problem: /^n\d was ended by SIGSEGV/ },
     { feature: "spin", problem: /^n\d has computed for 5 s without waiting, .* wait or sleep in it/ },
-    { feature: "block", problem: /^n\d is blocked in a call that is not simulated, .* without --simulated$/ },
+    {
+      feature: "block",
+      problem: /^n\d is blocked in a call that is not simulated \(the system call recvfrom\), .* without --simulated$/
+    },
     { feature: "hoard", problem: /^n\d uses \d+ MiB of memory, expected all nodes together to use at most 2048$/ },
     { feature: "flood", problem: /^n\d printed more than \d+ characters on stdout without a newline/ }
   ])("ends the test with the reason, and is killed: $feature", ({ feature, problem }) =>

@@ -2,12 +2,9 @@
 #include "lockstep.h"
 
 #include <sys/time.h>
+#include <threads.h>
 
-/* The last reading of the monotonic clock. Each reading takes a microsecond, so this may be a little after `now`. */
-static Nanos lastReading;
-
-static Nanos shownTime(void) { return lastReading > now ? lastReading : now; }
-
+/* Unlike Linux, the clocks of CPU time show the monotonic time. */
 static Nanos offsetOf(clockid_t clock) {
   return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? wallAhead : 0;
 }
@@ -21,26 +18,30 @@ static struct timespec timespecOf(Nanos nanos) { return (struct timespec){nanos 
 /* Programs write "forever" as a huge number, which would overflow in nanoseconds. */
 static bool isEndless(const struct timespec *time) { return !time || time->tv_sec > 4000000000; }
 
+static bool isMalformed(const struct timespec *time) { return time && (time->tv_nsec < 0 || time->tv_nsec >= SECOND); }
+
+/* Unlike Linux, a deadline on the wall clock does not move if that clock is set during the wait. */
 Nanos deadlineAt(clockid_t clock, const struct timespec *time) {
-  return isEndless(time) ? NEVER : nanosOf(time) - offsetOf(clock);
+  if (isMalformed(time)) return MALFORMED;
+  if (isEndless(time)) return NEVER;
+  return time->tv_sec < 0 ? 0 : nanosOf(time) - offsetOf(clock);
 }
 
 Nanos deadlineAfter(const struct timespec *duration) {
-  return isEndless(duration) ? NEVER : deadlineIn(nanosOf(duration));
+  if (isMalformed(duration)) return MALFORMED;
+  if (isEndless(duration)) return NEVER;
+  return duration->tv_sec < 0 ? MALFORMED : shownTime + nanosOf(duration);
 }
 
-Nanos deadlineIn(Nanos duration) {
-  if (duration < 0) return NEVER;
-  return duration == 0 ? now : shownTime() + duration;
-}
+struct timespec timeLeft(Nanos deadline) { return timespecOf(deadline > shownTime ? deadline - shownTime : 0); }
 
 /* ---- Readings ---- */
 
 static Nanos readClock(clockid_t clock) {
   /* Lets the simulator catch up, so that a loop that watches the clock still receives messages. */
-  if (lastReading - now >= MILLISECOND) park(NULL, lastReading);
-  lastReading = shownTime() + MICROSECOND;
-  return lastReading + offsetOf(clock);
+  if (shownTime - now >= MILLISECOND) stall(shownTime);
+  shownTime += MICROSECOND;
+  return shownTime + offsetOf(clock);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
@@ -69,17 +70,28 @@ clock_t clock(void) { return readClock(CLOCK_PROCESS_CPUTIME_ID) / (SECOND / CLO
 
 /* ---- Sleeping ---- */
 
+static Wakeup sleepUntil(Nanos until) {
+  Wakeup wakeup = WOKEN;
+  while (self && wakeup == WOKEN) wakeup = parkCancellably(NULL, until);
+  return wakeup;
+}
+
 int clock_nanosleep(clockid_t clock, int flags, const struct timespec *time, struct timespec *left) {
   bool isAbsolute = flags & TIMER_ABSTIME;
   Nanos until = isAbsolute ? deadlineAt(clock, time) : deadlineAfter(time);
-  if (park(NULL, until) != INTERRUPTED) return 0;
-  if (left && !isAbsolute) *left = timespecOf(until > now ? until - now : 0);
-  return EINTR;
+  Wakeup wakeup = sleepUntil(until);
+  if (wakeup == INTERRUPTED && left && !isAbsolute) *left = timeLeft(until);
+  return wakeup == TIMED_OUT ? 0 : wakeup;
 }
 
 int nanosleep(const struct timespec *duration, struct timespec *left) {
   int error = clock_nanosleep(CLOCK_MONOTONIC, 0, duration, left);
   return error ? failWith(error) : 0;
+}
+
+int thrd_sleep(const struct timespec *duration, struct timespec *left) {
+  int error = clock_nanosleep(CLOCK_MONOTONIC, 0, duration, left);
+  return error == 0 ? 0 : error == EINTR ? -1 : -2;
 }
 
 int usleep(useconds_t micros) {
@@ -93,6 +105,6 @@ unsigned sleep(unsigned seconds) {
 }
 
 int pause(void) {
-  park(NULL, NEVER);
+  sleepUntil(NEVER);
   return failWith(EINTR);
 }

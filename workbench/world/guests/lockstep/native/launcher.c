@@ -4,16 +4,19 @@
  *
  * Without arguments, it exits with 0 if this machine lets it turn off address randomisation.
  */
-#include "lockstep.h"
+#define _GNU_SOURCE
+#include "launcher.h"
 
 #include <fcntl.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 /* The descriptor at which the simulator passes its socket. */
 enum { INHERITED_CONTROL = 3 };
@@ -47,9 +50,18 @@ static bool connectPipes(void) {
   return dprintf(CONTROL, "ready\n") > 0 && read(CONTROL, &answer, 1) == 1;
 }
 
-static _Noreturn void becomeNode(const char *library, char **command) {
+/* SIGKILL leaves the launcher no time to clean up. The kernel then kills this process group, as the pipe closes. */
+static void dieWithLauncher(int lifeline) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
+  move(lifeline, LIFELINE);
+  fcntl(LIFELINE, F_SETOWN, -getpid());
+  fcntl(LIFELINE, F_SETSIG, SIGKILL);
+  fcntl(LIFELINE, F_SETFL, O_ASYNC);
+}
+
+static _Noreturn void becomeNode(const char *library, char **command, int lifeline) {
   setpgid(0, 0);
+  dieWithLauncher(lifeline);
   fixAddresses();
   setenv("LD_PRELOAD", library, 1);
   execv(command[0], command);
@@ -78,7 +90,8 @@ static void killDescendants(pid_t node) {
 
 int main(int argc, char **argv) {
   if (argc < 3) return fixAddresses() ? 0 : 1;
-  if (!connectPipes()) return 127;
+  int lifeline[2];
+  if (!connectPipes() || pipe2(lifeline, O_CLOEXEC) != 0) return 127;
 
   sigset_t signals, original;
   sigemptyset(&signals);
@@ -99,7 +112,7 @@ int main(int argc, char **argv) {
   }
   if (node == 0) {
     sigprocmask(SIG_SETMASK, &original, NULL);
-    becomeNode(argv[1], argv + 2);
+    becomeNode(argv[1], argv + 2, lifeline[0]);
   }
   setpgid(node, node);
 

@@ -1,6 +1,7 @@
 /* Reports calls that start something in real time, beside the simulation. */
 #include "lockstep.h"
 
+#include <dlfcn.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -11,9 +12,9 @@
 
 /* ---- Child processes ---- */
 
-/* A script may run commands while it launches the node. The simulator checks that none outlives the first turn. */
+/* A script may run commands while it launches the node. The simulator checks that none runs beside another. */
 static void refuseChild(void) {
-  if (hasEndedTurn) refuse("fork");
+  if (hasEndedTurn) refuse("child", "fork");
 }
 
 pid_t fork(void) {
@@ -29,6 +30,11 @@ pid_t fork(void) {
 
 /* The real `vfork` cannot be called from a function that returns. */
 pid_t vfork(void) { return fork(); }
+
+pid_t _Fork(void) {
+  refuseChild();
+  return REAL(_Fork)();
+}
 
 int posix_spawn(pid_t *child, const char *path, const posix_spawn_file_actions_t *actions,
                 const posix_spawnattr_t *attributes, char *const args[], char *const environment[]) {
@@ -57,22 +63,22 @@ FILE *popen(const char *command, const char *mode) {
 static bool isArmed(const struct itimerspec *setting) { return setting->it_value.tv_sec || setting->it_value.tv_nsec; }
 
 unsigned alarm(unsigned seconds) {
-  if (seconds > 0) refuse("alarm");
+  if (seconds > 0) refuse("timer", "alarm");
   return 0;
 }
 
 useconds_t ualarm(useconds_t micros, useconds_t interval UNUSED) {
-  if (micros > 0) refuse("ualarm");
+  if (micros > 0) refuse("timer", "ualarm");
   return 0;
 }
 
 int setitimer(__itimer_which_t which, const struct itimerval *setting, struct itimerval *old) {
-  if (setting && timerisset(&setting->it_value)) refuse("setitimer");
+  if (setting && timerisset(&setting->it_value)) refuse("timer", "setitimer");
   return REAL(setitimer)(which, setting, old);
 }
 
 int timerfd_settime(int fd, int flags, const struct itimerspec *setting, struct itimerspec *old) {
-  if (isArmed(setting)) refuse("timerfd_settime");
+  if (isArmed(setting)) refuse("timer", "timerfd_settime");
   return REAL(timerfd_settime)(fd, flags, setting, old);
 }
 
@@ -94,10 +100,10 @@ int timer_create(clockid_t clock, struct sigevent *event, timer_t *timer) {
 
 int timer_settime(timer_t timer, int flags, const struct itimerspec *setting, struct itimerspec *old) {
   if (hasRepeater && timer == repeater) return 0;
-  if (isArmed(setting)) refuse("timer_settime");
+  if (isArmed(setting)) refuse("timer", "timer_settime");
   return REAL(timer_settime)(timer, flags, setting, old);
 }
 
 /* ---- The threads of C11, which glibc starts without `pthread_create` ---- */
 
-int thrd_create(thrd_t *id UNUSED, thrd_start_t run UNUSED, void *argument UNUSED) { refuse("thrd_create"); }
+int thrd_create(thrd_t *id UNUSED, thrd_start_t run UNUSED, void *argument UNUSED) { refuse("thread", "thrd_create"); }

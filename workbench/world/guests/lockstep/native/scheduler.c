@@ -4,29 +4,65 @@
 #include <limits.h>
 #include <linux/futex.h>
 #include <sched.h>
+#include <signal.h>
 #include <sys/syscall.h>
 
-Thread *threads;
+Thread *threads, mainThread;
 __thread Thread *self;
+
+/* ---- Polling ---- */
+
+/*
+ * A poll must take time, or time would never pass for a loop that polls. Each poll costs a microsecond, plus a
+ * thousandth of the time that its thread has been polling. So a few thousand polls are quick, and an endless loop soon
+ * needs only a hundred turns a second.
+ */
+static void brakePoll(Brake *brake) {
+  if (brake->freePolls > 0) {
+    brake->freePolls--;
+    return;
+  }
+  Nanos cost = MICROSECOND + brake->polled / 1000;
+  if (cost < 10 * MILLISECOND) brake->polled += cost;
+  brake->owed += cost;
+  if (brake->owed >= MILLISECOND) {
+    brake->until = now + brake->owed;
+    brake->owed = 0;
+  }
+}
+
+/* A real wait makes up for a hundred times as much polling. A brief wait for a lock thus does not restart a loop. */
+static void easeBrake(Brake *brake, Nanos waited) {
+  brake->polled = brake->polled / 100 > waited ? brake->polled - 100 * waited : 0;
+  brake->owed = 0;
+}
+
+/* Lets loops that poll handle new input at once. */
+static void releaseBrakes(void) {
+  for (Thread *thread = threads; thread; thread = thread->next) {
+    thread->brake.until = 0;
+    thread->brake.freePolls = 16;
+  }
+}
 
 /* ---- Choosing a thread ---- */
 
 void wakeThread(Thread *thread, Wakeup why) {
   thread->awaited = NULL;
-  thread->until = 0;
+  thread->until = thread->brake.until = 0;
   thread->wakeup = why;
 }
 
 int wake(const void *awaited, int limit) {
   int count = 0;
   for (; count < limit; count++) {
-    /* The oldest thread is the last in the list. Waking newer threads first could starve it. */
-    Thread *oldest = NULL;
+    /* As on Linux, the thread that has waited longest is first. */
+    Thread *first = NULL;
     for (Thread *thread = threads; thread; thread = thread->next) {
-      if (thread->awaited == awaited) oldest = thread;
+      if (thread->awaited == awaited && (!first || thread->ticket < first->ticket)) first = thread;
     }
-    if (!oldest) break;
-    wakeThread(oldest, WOKEN);
+    if (!first) break;
+    wakeThread(first, WOKEN);
   }
   return count;
 }
@@ -54,18 +90,41 @@ static Thread *choose(void) {
     Nanos deadline = NEVER;
     int candidates = 0;
     for (Thread *thread = threads; thread; thread = thread->next) {
-      if (thread->until <= now) {
+      Nanos until = thread->until > thread->brake.until ? thread->until : thread->brake.until;
+      if (until <= now) {
         if (drawBelow(++candidates) == 0) chosen = thread;
-      } else if (thread->until < deadline) {
-        deadline = thread->until;
+      } else if (until < deadline) {
+        deadline = until;
       }
     }
     if (chosen) return chosen;
     if (!wakeReaders()) {
-      endTurn(deadline == NEVER ? NEVER : deadline + TIMER_SLACK);
+      if (endTurn(deadline == NEVER ? NEVER : deadline + TIMER_SLACK)) releaseBrakes();
       wakeReaders();
     }
   }
+}
+
+/* ---- Signals ---- */
+
+/* Raises the signals that were sent to the calling thread while it was parked. Returns whether a handler ran. */
+static bool handleSignals(void) {
+  bool isHandled = false, restartsCall = true;
+  while (self->signals) {
+    int signal = __builtin_ctzll(self->signals) + 1;
+    self->signals &= self->signals - 1;
+    sigset_t blocked;
+    struct sigaction action = {0};
+    pthread_sigmask(SIG_BLOCK, NULL, &blocked);
+    sigaction(signal, NULL, &action);
+    if (!sigismember(&blocked, signal) && action.sa_handler != SIG_IGN && action.sa_handler != SIG_DFL) {
+      isHandled = true;
+      if (!(action.sa_flags & SA_RESTART)) restartsCall = false;
+    }
+    raise(signal);
+  }
+  self->restartsCall = restartsCall;
+  return isHandled;
 }
 
 /* ---- The baton ---- */
@@ -73,18 +132,27 @@ static Thread *choose(void) {
 /* The kernel's id of a thread that has passed the baton on for the last time, and may still be running. */
 static pid_t leaving;
 
+/* The values of `baton`. By the second, ../Usage.ts tells a parked thread from a thread that is blocked. */
+enum { GIVEN = 1, AWAITED = 0xba7011 };
+
 static void giveBaton(Thread *thread) {
-  __atomic_store_n(&thread->hasBaton, 1, __ATOMIC_RELEASE);
-  if (thread != self) REAL(syscall)(SYS_futex, &thread->hasBaton, FUTEX_WAKE_PRIVATE, 1);
+  __atomic_store_n(&thread->baton, GIVEN, __ATOMIC_RELEASE);
+  if (thread != self) REAL(syscall)(SYS_futex, &thread->baton, FUTEX_WAKE_PRIVATE, 1);
 }
 
-void takeBaton(void) {
-  while (!__atomic_exchange_n(&self->hasBaton, 0, __ATOMIC_ACQUIRE)) {
-    REAL(syscall)(SYS_futex, &self->hasBaton, FUTEX_WAIT_PRIVATE, 0, NULL);
+static void takeBaton(void) {
+  while (__atomic_exchange_n(&self->baton, AWAITED, __ATOMIC_ACQUIRE) != GIVEN) {
+    REAL(syscall)(SYS_futex, &self->baton, FUTEX_WAIT_PRIVATE, AWAITED, NULL);
   }
   /* An ending thread still frees memory. Later addresses depend on that, so it has to finish first. */
   while (leaving && REAL(syscall)(SYS_tgkill, REAL(getpid)(), leaving, 0) == 0) REAL(sched_yield)();
   leaving = 0;
+}
+
+void enterScheduler(Thread *thread) {
+  self = thread;
+  takeBaton();
+  handleSignals();
 }
 
 void leaveScheduler(void) {
@@ -101,7 +169,9 @@ void leaveScheduler(void) {
 /* ---- Waiting ---- */
 
 static Wakeup switchThreads(const void *awaited, Nanos until) {
+  static uint64_t tickets;
   int error = errno;
+  self->ticket = tickets++;
   self->awaited = awaited;
   self->until = until;
   self->wakeup = TIMED_OUT;
@@ -109,27 +179,32 @@ static Wakeup switchThreads(const void *awaited, Nanos until) {
   takeBaton();
   Wakeup wakeup = self->wakeup;
   wakeThread(self, wakeup);
-  handleSignals();
+  self->fdCount = 0;
+  if (!handleSignals() && wakeup == INTERRUPTED) wakeup = WOKEN;
   errno = error;
   return wakeup;
 }
 
-/* After this many polls without a wait, each further poll takes 1 to 10 ms. Otherwise time would never pass. */
-enum { FREE_POLLS = 1000, SLOWEST_POLL = 10000 };
-
 Wakeup park(const void *awaited, Nanos until) {
   if (!self) return WOKEN;
-  if (until <= now) {
-    if (self->polls < SLOWEST_POLL) self->polls++;
-    return switchThreads(awaited, self->polls > FREE_POLLS ? now + self->polls * MICROSECOND : now);
+  if (until == MALFORMED) return REJECTED;
+  if (until < shownTime + TIMER_SLACK) {
+    brakePoll(&self->brake);
+    return switchThreads(awaited, until > shownTime ? until : now);
   }
   Nanos began = now;
   Wakeup wakeup = switchThreads(awaited, until);
   if (now > began) {
-    self->polls = 0;
+    easeBrake(&self->brake, now - began);
     planStall(self);
   }
   return wakeup;
+}
+
+/* ---- Preemption ---- */
+
+void stall(Nanos until) {
+  if (self) switchThreads(NULL, until);
 }
 
 /*
@@ -146,8 +221,8 @@ void planStall(Thread *thread) {
 void preempt(void) {
   if (!self || !threads->next) return;
   if (self->pointsBeforeStall > 0 && --self->pointsBeforeStall == 0) {
-    switchThreads(NULL, now + 1 + drawBelow(MILLISECOND));
+    stall(now + 1 + drawBelow(MILLISECOND));
   } else if (drawBelow(SWITCH_ODDS) == 0) {
-    switchThreads(NULL, now);
+    stall(now);
   }
 }

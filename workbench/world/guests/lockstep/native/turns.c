@@ -7,33 +7,16 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-Nanos now, wallAhead;
-pid_t simulatedPid;
-bool hasEndedTurn;
+Nanos now, wallAhead, shownTime;
+bool hasThreads, hasEndedTurn;
 
 /* The input that is not in the pipe of stdin yet. */
 static char *unfed;
 static size_t unfedLength;
 
-/*
- * Begins the first turn. This runs in every program on the way to the node, such as a shell, and before the
- * constructors of other libraries. Even the C library has not set `environ` yet.
- */
-__attribute__((constructor)) static void begin(int argc UNUSED, char **argv UNUSED, char **environment) {
-  Nanos wall = 0;
-  uint64_t seed = 0;
-  for (char **entry = environment; *entry; entry++) {
-    sscanf(*entry, "GLOMERS_START=%" SCNd64 " %" SCNd64 " %" SCNu64 " %d", &now, &wall, &seed, &simulatedPid);
-  }
-  wallAhead = wall - now;
-  seedChance(seed);
-  adoptMainThread();
-  adoptStandardStreams();
-}
-
 static bool hasUnread(int pipe) {
   int count = 0;
-  ioctl(pipe, FIONREAD, &count);
+  REAL(ioctl)(pipe, FIONREAD, &count);
   return count > 0;
 }
 
@@ -50,14 +33,15 @@ static void receive(void *buffer, size_t length) {
   }
 }
 
-void endTurn(Nanos deadline) {
+bool endTurn(Nanos deadline) {
   static pid_t realPid;
   if (!hasEndedTurn) realPid = REAL(getpid)();
   hasEndedTurn = true;
 
   char line[64];
   Nanos delay = deadline == NEVER ? -1 : deadline - now;
-  snprintf(line, sizeof line, "wait %d %" PRId64 " %d %d\n", realPid, delay, hasUnread(OUTPUT), hasUnread(ERRORS));
+  snprintf(line, sizeof line, "wait %d %" PRId64 " %d %d %d\n", realPid, delay, hasUnread(OUTPUT), hasUnread(ERRORS),
+           hasThreads);
   report(line);
 
   struct {
@@ -65,6 +49,7 @@ void endTurn(Nanos deadline) {
   } header;
   receive(&header, sizeof header);
   now = header.monotonic;
+  if (shownTime < now) shownTime = now;
   wallAhead = header.wall - now;
   if (header.inputLength > 0) {
     unfed = realloc(unfed, unfedLength + header.inputLength);
@@ -72,6 +57,7 @@ void endTurn(Nanos deadline) {
     receive(unfed + unfedLength, header.inputLength);
     unfedLength += header.inputLength;
   }
+  return header.inputLength > 0;
 }
 
 void feedInput(void) {
@@ -82,9 +68,9 @@ void feedInput(void) {
   }
 }
 
-void refuse(const char *call) {
-  char line[64];
-  snprintf(line, sizeof line, "refuse %s\n", call);
+void refuse(const char *kind, const char *call) {
+  char line[128];
+  snprintf(line, sizeof line, "refuse %s %s\n", kind, call);
   report(line);
   for (char ignored;;) receive(&ignored, 1);
 }
