@@ -93,6 +93,8 @@ const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Resul
     options: Schema.optionalKey(TestOptions),
     /** The version of glomers that ran and judged the test. */
     ...Build.fields,
+    /** True if a node in lock step had several threads, so the run may have missed a race. It is not stored. */
+    hasThreads: Schema.optionalKey(Schema.Boolean),
     /** The folder in which the run is stored. */
     stored: Schema.optionalKey(Schema.String)
   })

@@ -43,6 +43,25 @@ export const simulation = Effect.fnUntraced(function* (plan: TestPlan) {
   return `In simulated time, failures repeat and are shrunk: ${quoted([...program(path, process.cwd()), ...words])}`
 })
 
+/** The line that qualifies a valid result of threads in lock step, with the command that runs them as processes. */
+export const processes = Effect.fnUntraced(function* (plan: TestPlan) {
+  const path = yield* Path.Path
+  const typed = yield* Effect.flatMap(Stdio.Stdio, (stdio) => stdio.args)
+  // Processes have real clocks, and their messages have no priorities.
+  const { changePoints: _priorities, interventions = [], ...rest } = plan.options
+  const possible = interventions.filter(({ what }) => what !== "skew" && what !== "correct")
+  const options = {
+    ...rest,
+    nemesis: rest.nemesis.filter((kind) => kind !== "clock"),
+    ...(possible.length > 0 && { interventions: possible })
+  }
+  const args = (yield* argumentsOf({ ...plan, options })).filter((word) => word !== "--simulated")
+  const words = [...program(path, process.cwd()), "test", ...args, ...outOf(typed), ...trailing(plan)]
+  return `${missesRaces} Test processes too: ${quoted(words)}`
+})
+
+export const missesRaces = "Lock step never interrupts a thread while it computes, so it misses some races."
+
 const outOf = (typed: ReadonlyArray<string>): ReadonlyArray<string> =>
   (Arguments.values(typed).get("--out")?.slice(-1) ?? []).flatMap((folder) => ["--out", folder])
 

@@ -54,9 +54,10 @@ export const run = Effect.fn("TestRun.run")(
       yield* send(output.otlp, ReportTable.title(report), record.journal)
     }
     const repeats = yield* Repetition.check(plan, { record, report }, output)
+    const threads = record.hasThreads === true && { hasThreads: true }
     if (output.keep === "invalid" && report.valid) {
       yield* begun === undefined ? Effect.void : RunFolder.removeFolder(begun)
-      return report
+      return { ...report, ...threads }
     }
     const stored = begun ?? (yield* makeFolder)
     let soFar: Smallest | undefined
@@ -85,7 +86,7 @@ export const run = Effect.fn("TestRun.run")(
           withPrograms({}),
           Effect.onInterrupt(() => Effect.ignore(keep))
         )
-    return { ...(yield* storeWhole(plan, stored, report, record, smallest)), stored }
+    return { ...(yield* storeWhole(plan, stored, report, record, smallest)), ...threads, stored }
   },
   (effect, plan) =>
     Effect.mapError(effect, (error) =>

@@ -28,14 +28,17 @@ interface SoFar {
   readonly invalid?: TestPlan | undefined
   /** The first failure of a node. */
   readonly failure?: RunFailed | undefined
+  /** A plan whose run may have missed a race between threads. */
+  readonly threaded?: TestPlan | undefined
 }
 
-const add = ({ failure, invalid, tally }: SoFar, plan: TestPlan, outcome: RunOutcome): SoFar => {
+const add = ({ failure, invalid, tally, threaded }: SoFar, plan: TestPlan, outcome: RunOutcome): SoFar => {
   const isLowest = invalid === undefined || seedOf(plan) < seedOf(invalid)
   return {
     tally: Tally.add(tally, Tally.of(outcome)),
     invalid: isJudged(outcome) && !outcome.valid && isLowest ? plan : invalid,
-    failure: failure ?? (isJudged(outcome) ? undefined : outcome)
+    failure: failure ?? (isJudged(outcome) ? undefined : outcome),
+    threaded: threaded ?? (isJudged(outcome) && outcome.hasThreads ? plan : undefined)
   }
 }
 
@@ -105,7 +108,7 @@ export const runSeeds = Effect.fnUntraced(function* (
   }
   for (const [subject, { tally }] of done) {
     const left = size([seeds]) - tally.runs
-    const reason = `none of the first ${tally.runs} runs came to a verdict`
+    const reason = `none of the first ${tally.unjudged} runs came to a verdict`
     yield* remark(left > 0 ? [`${subject}: ${reason}, so ${counted(left, "seed")} remained untried`] : [])
   }
   if (!isAnyJudged(total)) {
@@ -184,16 +187,20 @@ const totals = (done: ReadonlyMap<string, SoFar>, total: Tally.Tally, seconds: n
   ].join(", ")
 ]
 
-/** What the judged runs of each challenge say about how often a bug shows. */
+/**
+ * What the runs of each challenge say about how often a bug shows. They give no bound if some have crashed, and valid
+ * runs give none if no seed can show some races.
+ */
 const confidence = (done: ReadonlyMap<string, SoFar>) =>
   Effect.forEach(
-    [...done].filter(([, { tally }]) => isAnyJudged(tally)),
-    Effect.fnUntraced(function* ([subject, { invalid, tally }]) {
-      const judged = tally.runs - tally.unjudged
+    [...done].filter(([, { tally }]) => tally.unjudged === 0),
+    Effect.fnUntraced(function* ([subject, { invalid, tally, threaded }]) {
       const text =
-        invalid === undefined
-          ? Confidence.afterSuccess(judged)
-          : Confidence.afterFailures(judged - tally.valid, judged, yield* RepeatCommand.command(invalid))
+        invalid !== undefined
+          ? Confidence.afterFailures(tally.runs - tally.valid, tally.runs, yield* RepeatCommand.command(invalid))
+          : threaded === undefined
+            ? Confidence.afterSuccess(tally.runs)
+            : yield* RepeatCommand.processes(threaded)
       return done.size > 1 ? `${subject}: ${text}` : text
     })
   )

@@ -128,6 +128,8 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
   let isNamed = false
   /** The first plan whose run was judged and is not valid. */
   let failed: TestPlan | undefined
+  /** The first plan whose run is valid, but may have missed a race between threads. */
+  let threaded: TestPlan | undefined
   for (const plan of plans) {
     // The threads of a pool have no connection to a cluster, so the whole command moves, and still ends its faults.
     if (plan.nodes.kind === "cluster" && Heap.mayRunOutIn(plan)) {
@@ -152,6 +154,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
     }
     outcomes.push(outcome)
     failed ??= RunOutcome.isJudged(outcome) && !outcome.valid ? plan : undefined
+    threaded ??= RunOutcome.isJudged(outcome) && outcome.valid && outcome.hasThreads ? plan : undefined
     if ((untilInvalid && !RunOutcome.isValid(outcome)) || RunOutcome.isBlocked(outcome)) {
       break
     }
@@ -171,6 +174,7 @@ export const runAndPrint = Effect.fn("runAndPrint")(function* (
       whereStored(shown, { directory: output.directory, latest, isNamed }, program),
       isSingle || isFound ? "" : countLine(outcomes, first!),
       isSearchNext ? `One run misses rare bugs. To look harder: ${yield* RepeatCommand.search(first!)}` : "",
+      threaded === undefined || failed !== undefined ? "" : yield* RepeatCommand.processes(threaded),
       failed === undefined ? "" : yield* RepeatCommand.simulation(failed)
     ]
     yield* Console.log(paragraphs.filter((text) => text !== "").join("\n\n"))

@@ -18,7 +18,8 @@ const run = Effect.fnUntraced(function* <E>(plan: TestPlan, setting: SimulatedTe
   const workload = workloads[plan.workload]
   if (nodes.kind === "guest") {
     const program = yield* loadNodes({ program: nodes.bin, args: nodes.args }, options)
-    return yield* SimulatedTest.run(program, workload, options, setting)
+    const record = yield* SimulatedTest.run(program, workload, options, setting)
+    return typeof program === "function" && program.hasThreads?.() ? { ...record, hasThreads: true } : record
   }
   if (nodes.kind === "process") {
     const record = yield* ProcessTest.run({ bin: nodes.bin, args: nodes.args, ...logs }, workload, options, setting)

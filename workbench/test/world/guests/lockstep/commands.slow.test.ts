@@ -109,6 +109,45 @@ describe.skipIf(!hasLockStep)("with a program in lock step", () => {
       })
     )
 
+    it.effect("valid runs of threads end with the command that runs processes, instead of a bound on bugs", () =>
+      Effect.gen(function* () {
+        const args = [
+          "2",
+          "--node-count",
+          "1",
+          "--rate",
+          "20",
+          "--time-limit",
+          "0.3",
+          "--bin",
+          fixture("probe.py"),
+          "--simulated"
+        ]
+        const test = (...more: ReadonlyArray<string>) => inStore("threads").glomers("test", ...args, ...more)
+        const line = /\nLock step never interrupts a thread while it computes, .* too: (.* -- threads)$/
+        assert.match((yield* test("--", "threads")).stdout, line)
+        assert.match((yield* test("--seeds", "1..2", "--", "plain")).stdout, /\nWith 99 % confidence[^\n]*$/)
+
+        const { stdout } = yield* test("--seeds", "1..2", "--nemesis", "clock,loss", "--", "threads")
+        assert.notInclude(stdout, "confidence")
+        const words = line.exec(stdout)![1]!.replace(" -- ", " --json -- ").split(" ").slice(2)
+        assert.deepNestedInclude(parsed((yield* Process.run(words, path)).stdout)[0], { "nodes.kind": "process" })
+      })
+    )
+
+    it.effect("valid seeds give no bound on bugs beside a seed that has crashed", () =>
+      Effect.gen(function* () {
+        const bin = write(
+          "once.sh",
+          `#!/bin/sh\nmkdir ${folder}/crashed && exit 3\nexec ${fixture("probe.py")} plain\n`
+        )
+        const args = ["2", "--node-count", "1", "--time-limit", "0.1", "--bin", bin, "--simulated", "--seeds", "1..2"]
+        const { stdout } = yield* inStore("crashes").glomers("test", ...args)
+        assert.include(stdout, "in all: 1 of 2 valid")
+        assert.notInclude(stdout, "confidence")
+      })
+    )
+
     it.effect("a blocked node ends a search at its first seeds", () =>
       Effect.gen(function* () {
         const args = ["2", "--bin", fixture("probe.py"), "--simulated", "--seeds", "1..1000", "--", "block"]
