@@ -6,8 +6,7 @@ import { chainTo, reach } from "./Knowledge.ts"
 
 /** The message that was sent most often at the end, without its ids, and the answer of its receiver. */
 export const repetition = ({ trace }: Run): Reason | undefined => {
-  // The first half of a short run holds the messages that began the loop, which may differ from those that repeat.
-  const last = trace.messages.slice(-Math.min(10_000, Math.ceil(trace.messages.length / 2))).filter(isBetweenServers)
+  const last = trace.messages.slice(-10_000).filter(isBetweenServers)
   const lost = last.filter((each) => trace.fateOf(each).kind === "lost")
   const suspects = 2 * lost.length > last.length ? lost : last
   const alike = largest(Map.groupBy(suspects, contentOf).values())
@@ -23,12 +22,14 @@ export const repetition = ({ trace }: Run): Reason | undefined => {
     const messages = lastArrived(last, 3)
     return messages[0] && { cause: { kind: "distinct-messages", ...sentOf(messages.at(-1)!) }, messages }
   }
-  const asked = trace.requestOf(first)
+  // The first copy may have begun the loop, and then is no reply, although the others are.
+  const example = onLink[1] ?? first
+  const asked = trace.requestOf(example)
   const returned = first.message.src === first.message.dest ? undefined : lastReturned(alike, last, trace.replyTo)
   return {
     cause: {
       kind: "repeated-message",
-      ...sentOf(first),
+      ...sentOf(example),
       share: percent(alike.length, last.length),
       of: last.length,
       senders: [...new Set(alike.map(({ message }) => message.src))].toSorted(),

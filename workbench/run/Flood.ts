@@ -33,7 +33,7 @@ export const guard = (nodeCount: number, periodSeconds: number) => {
 }
 
 /**
- * The type of a message that floods the network at the end of a journal: clients have almost no part in the traffic, and
+ * The type of a message that floods the network at the end of a journal: clients send almost nothing, and
  * equal copies keep crossing the same links. Periodic gossip does so too, so the copies must also be faster than any
  * usual timer, or the run must have hundreds of messages for each operation. This decides no verdict.
  */

@@ -116,7 +116,7 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
 })
 
 /**
- * Kills the remaining guests of a program when the scope closes. A simulation that is stopped early abandons its fibers,
+ * Kills the remaining guests of a program when the scope closes. A simulation that stops early abandons its fibers,
  * so their finalizers do not end the guests, which may be real processes.
  */
 export const scoped = Effect.fnUntraced(function* (program: Program) {

@@ -20,17 +20,17 @@ import * as Watchdog from "./Watchdog.ts"
 export const program = (library: Library, command: ReadonlyArray<string>): Program => {
   let queue = Promise.resolve()
   const enqueue = (step: () => Promise<void>) => void (queue = queue.then(step))
-  const threaded = new Set<number>()
+  const threaded = new Map<number, boolean>()
   const startNode = (machine: Machine) => start(machine, { library, command }, enqueue, threaded)
-  return Object.assign(startNode, { hasThreads: () => threaded.size > 0 })
+  return Object.assign(startNode, { hasThreads: () => [...threaded.values()].includes(true) })
 }
 
 const start = (
   machine: Machine,
   launch: Pick<Connection.Start, "command" | "library">,
   enqueue: (step: () => Promise<void>) => void,
-  /** The simulated ids of the processes that have started threads. */
-  threaded: Set<number>
+  /** Whether each node has started threads, by its simulated process id. */
+  threaded: Map<number, boolean>
 ) => {
   let connection: Connection.Connection | undefined
   let isAlive = true
@@ -112,7 +112,7 @@ const start = (
       const isBeside = (pid !== nodePid || meter.isDue()) && hasOtherProcesses(measure(), pid)
       nodePid = pid
       // The threads of an earlier command, such as a compiler, do not count.
-      threaded[hasThreads ? "add" : "delete"](machine.pid)
+      threaded.set(machine.pid, hasThreads)
       if (isBeside) {
         refuse(Refusal.ofChild)
       } else if (isAlive && delayNanos !== undefined) {

@@ -39,7 +39,7 @@ export const ofComputing = (millis: number): Refusal => ({
   remedy: "the usual cause is a loop that polls a variable or a channel: wait or sleep in it"
 })
 
-/** What happened and what to do. If a runtime or a build tool is the cause, the advice does not blame the node's code. */
+/** What happened and what to do. If a runtime or a build tool is the cause, the advice does not blame the node. */
 export const explain = ({ how, remedy }: Refusal, { processes }: Usage.Usage): [how: string, wayOut: string] => {
   const runtime = processes.map(({ pid }) => runtimeOf(pid)).find(Boolean)
   if (runtime !== undefined) {

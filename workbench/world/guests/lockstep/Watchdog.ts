@@ -6,7 +6,7 @@ import { type Library, nameOfCall } from "./Library.ts"
 import * as Refusal from "./Refusal.ts"
 import * as Usage from "./Usage.ts"
 
-/** Returns the judge of one turn's readings. `readOutput` empties the node's pipes, and tells whether they had output. */
+/** Returns the judge of one turn's readings. `readOutput` empties the pipes, and tells whether they had output. */
 export const make = (library: Library) => {
   let first: Usage.Usage | undefined
   let last: Usage.Usage | undefined

@@ -39,8 +39,8 @@
   X(thrd_create)
 
 /*
- * These calls are known to be missing. Like any call that is not listed above, they are real. If such a call blocks, its
- * thread keeps the baton, and the simulator ends the test with the name of the system call.
+ * These calls are known to be missing. Like any call that is not listed above, they are real. If such a call blocks,
+ * its thread keeps the baton, and the simulator ends the test with the name of the system call.
  */
 #define MISSING(X)                                                                                                     \
   X(accept) X(connect) X(recv) X(recvfrom) X(recvmsg) X(sendto)                                                        \
