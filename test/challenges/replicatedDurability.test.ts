@@ -11,6 +11,8 @@ import { keyOf } from "./5-log/keyOf.ts"
 
 const durability = "replicated"
 
+const withN1Ahead = (id: string) => Layer.provide(registers.layer, clockAhead(id === "n1" ? 60_000 : 0))
+
 describe("with the durability `replicated`", () => {
   it.effect("a restarted owner assigns no offset while the only holder of its records is out of reach", () =>
     Effect.gen(function* () {
@@ -35,8 +37,7 @@ describe("with the durability `replicated`", () => {
 
   it.effect("a write after a restart replaces the write before it, although a peer's clock is ahead", () =>
     Effect.gen(function* () {
-      const layerOf = (id: string) => Layer.provide(registers.layer, clockAhead(id === "n1" ? 60_000 : 0))
-      const cluster = yield* TestCluster.start(layerOf, { durability, latency: "100 millis" })
+      const cluster = yield* TestCluster.start(withN1Ahead, { durability, latency: "100 millis" })
       yield* cluster.call("n1", Txn.txn, { txn: [["w", 9, 1]] })
       yield* cluster.call("n0", Txn.txn, { txn: [["w", 1, 1]] })
       yield* cluster.restart("n0")
