@@ -11,7 +11,7 @@ import { Crash, MalformedRequest, NotSupported, type RpcError, toBody } from "..
 import type { Handler } from "../../protocol/Rpcs.ts"
 import { explain } from "../../protocol/Text.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
-import { reportDefect } from "../shared/Supervisor.ts"
+import { reportDefect } from "../Supervisor.ts"
 import * as Tracing from "../Tracing.ts"
 import type { Connection } from "../transport/Connection.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"

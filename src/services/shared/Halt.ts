@@ -1,6 +1,6 @@
 /** Stops a node whose state machine has died, because its state may then be anything. */
 import { Cause, Context, Effect } from "effect"
-import { reportDefect } from "./Supervisor.ts"
+import { reportDefect } from "../Supervisor.ts"
 
 /** Throws unless a condition holds. In a step, that stops the node. `statement` says what should have been true. */
 export const invariant: (condition: boolean, statement: string) => asserts condition = (condition, statement) => {

@@ -1,6 +1,6 @@
 /** Lets a test see the failures that a node survives, and end the node without advancing its clock. */
 import { Cause, Context, Effect } from "effect"
-import type { Message } from "../../protocol/Message.ts"
+import type { Message } from "../protocol/Message.ts"
 
 export interface Supervisor {
   /** Receives a failure that points to a bug. `message` is the message whose handler has died. */
