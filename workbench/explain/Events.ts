@@ -4,8 +4,8 @@ import { list } from "../data/list.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import { inWords, isOutage, linksOf, type Period } from "../record/FaultsInForce.ts"
 import { isClient } from "../record/isClient.ts"
-import { linkNumbers } from "../record/Journal.ts"
 import type { Traced } from "../record/Trace.ts"
+import { matcher } from "../world/faults/ChosenMessages.ts"
 import type { ClockSetting } from "../world/time/VirtualTime.ts"
 import type { FaultEvent } from "./Explanation.ts"
 import type { Run } from "./IndexedRun.ts"
@@ -79,14 +79,12 @@ export const upTo = (run: Run, end: number, messages: ReadonlySet<Traced>): Read
 }
 
 const delaysOf = ({ interventions = [], trace }: Run): ReadonlyMap<Traced, number | undefined> => {
-  const chosen = new Map(
-    interventions.flatMap((each) =>
-      each.what === "delay" ? [[`${each.src} ${each.dest} ${each.nth}`, each.millis]] : []
+  const match = matcher(interventions)
+  return new Map(
+    trace.messages.flatMap((traced) =>
+      match(traced.message).flatMap((each) => (each.what === "delay" ? [[traced, each.millis] as const] : []))
     )
   )
-  const numberOf = linkNumbers()
-  const delayOf = ({ message: { dest, src } }: Traced) => chosen.get(`${src} ${dest} ${numberOf(src, dest)}`)
-  return new Map(chosen.size === 0 ? [] : trace.messages.map((traced) => [traced, delayOf(traced)]))
 }
 
 type Timed = readonly [time: number, fault: Fault]

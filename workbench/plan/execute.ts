@@ -3,6 +3,8 @@ import { Context, Effect, Layer } from "effect"
 import { withAborts } from "../../src/challenges/shared/AbortRate.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
 import { idleFaults } from "../record/FaultsInForce.ts"
+import { unmet } from "../world/faults/ChosenMessages.ts"
+import { printAll } from "../world/faults/Intervention.ts"
 import * as Watch from "../world/guests/Watch.ts"
 import type { NodeFailed } from "../world/hosts/NodeHost.ts"
 import * as SimulatedTest from "../run/SimulatedTest.ts"
@@ -64,7 +66,10 @@ export const reportOf = (plan: TestPlan, record: TestRecord, wallMillis = 0): Te
   const judgement = judgeWithEvidence(workloads[workload], options, record, { limits: limits ?? undefined, strict })
   return {
     ...TestReport.make({ ...plan, strategy: strategyOf(nodes), seed: seedOf(plan) }, judgement, wallMillis),
-    idleFaults: idleFaults(record.history),
+    idleFaults: [
+      ...idleFaults(record.history),
+      ...unmet(options.interventions ?? [], record.journal).map((each) => printAll([each]))
+    ],
     ...(record.recoveryMillis !== undefined && { recoveryMillis: record.recoveryMillis }),
     nodes,
     options

@@ -8,6 +8,9 @@ import { Duration, Effect, Predicate, type Scope, type Types } from "effect"
 import * as Client from "../world/clients/Client.ts"
 import type { Connection } from "../world/clients/Client.ts"
 import type { Distribution, Faults } from "../world/network/Fate.ts"
+import { unmet } from "../world/faults/ChosenMessages.ts"
+import { chooseFates } from "../world/faults/Faults.ts"
+import * as Intervention from "../world/faults/Intervention.ts"
 import { applyGrudge, partitionInto } from "../world/faults/Targets.ts"
 import type { Journal } from "../record/Journal.ts"
 import * as Network from "../world/network/Network.ts"
@@ -65,6 +68,8 @@ export interface Options<Size extends number = number> {
    * earlier messages in flight to the same node.
    */
   readonly network?: Network.Model
+  /** The fates of chosen messages, such as `"lose lin-kv n0 cas_ok"`. The run dies if such a message is never sent. */
+  readonly interventions?: string
   /** Decides everything random: the same seed gives the same run, to the byte. `"0"` by default. */
   readonly seed?: string
   /** Whether the seed decides the order of fibers. By default `GLOMERS_FIBERS`, or else `fifo`. */
@@ -116,6 +121,14 @@ export const run = <const Size extends number, A, E, R>(
 ): Effect.Effect<A, E | NodeFailed, Exclude<R, Scope.Scope>> =>
   Effect.gen(function* () {
     const { fibers = FiberOrder.fromEnvironment(), seed = "0", size, skewMillis } = options
+    const interventions = Intervention.parseOrThrow(options.interventions ?? "")
+    if (!interventions.every(Intervention.isOfMessage)) {
+      return yield* Effect.die(
+        new TypeError(
+          "interventions has a fault with a time, expected only lose, delay and repeat: the program causes other faults"
+        )
+      )
+    }
     const world = make(yield* load(nodes), {
       seed,
       fibers: yield* FiberOrder.make(fibers, (name) => Seeds.random(seed, name)),
@@ -127,7 +140,8 @@ export const run = <const Size extends number, A, E, R>(
     const { host, network, time } = world
     const connect = Client.make(network, time)
     Services.attach(network, world.random)
-    return yield* world.run(
+    chooseFates(interventions, network, () => undefined)
+    const result = yield* world.run(
       Cluster.run({ ids: nodeIds(size), host, network, connect }, ({ nodes, restart }) =>
         program({
           nodes: nodes.map((node): SimulatedNode => ({
@@ -149,6 +163,8 @@ export const run = <const Size extends number, A, E, R>(
         })
       )
     )
+    const idle = unmet(interventions, network.journal)
+    return idle.length === 0 ? result : yield* Effect.die(new Error(`${Intervention.printAll(idle)} met no message`))
   })
 
 export const linksOf = (network: Network.Network): Pick<SimulatedCluster, "partition" | "heal"> => ({

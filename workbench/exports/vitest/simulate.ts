@@ -1,17 +1,22 @@
 /** `it.simulate`: runs a workload with faults on a cluster in simulated time, one seed after another. */
-import { Effect } from "effect"
+import { Effect, Predicate } from "effect"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import { figuresOf } from "../../run/Figures.ts"
 import type { Nodes } from "../../run/Simulation.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import * as TestReport from "../../plan/TestReport.ts"
+import { unmet } from "../../world/faults/ChosenMessages.ts"
+import * as Intervention from "../../world/faults/Intervention.ts"
 import * as FailedTest from "./FailedTest.ts"
 import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
 
 /** The test, and its seeds. */
-export interface Options extends Omit<JudgedTest.Settings, "seed">, SeededTest.Options {}
+export interface Options extends Omit<JudgedTest.Settings, "seed" | "interventions">, SeededTest.Options {
+  /** Chosen faults, such as `"lose lin-kv n0 cas_ok, 2 crash n1"`. Each message that a text names must be sent. */
+  readonly interventions?: string | ReadonlyArray<Intervention.Intervention>
+}
 
 const definedBy =
   (it: SeededTest.It) =>
@@ -43,9 +48,11 @@ export const simulate = Object.assign(SeededTest.withVariants(definedBy), {
 /** The test with one seed. Its errors are formatted for Vitest. */
 export const run = Effect.fnUntraced(function* (
   nodes: Nodes,
-  settings: JudgedTest.Settings & { readonly seed: string },
+  { interventions, ...rest }: Options & { readonly seed: string },
   context: FailedTest.TestContext
 ) {
+  const chosen = Predicate.isString(interventions) ? Intervention.parseOrThrow(interventions) : interventions
+  const settings = { ...rest, ...(chosen && { interventions: chosen }) }
   const { seed } = settings
   const again = FailedTest.command(seed, context)
   const judged = yield* JudgedTest.run(nodes, settings).pipe(
@@ -56,7 +63,10 @@ export const run = Effect.fnUntraced(function* (
   )
   const { anomalies, result, warnings, workload } = judged
   if (result.valid) {
-    return
+    // Released tests may have a list with a message that is not sent, and they keep passing.
+    const idle = Predicate.isString(interventions) ? unmet(chosen ?? [], judged.record.journal) : []
+    const text = `With seed ${seed}, ${Intervention.printAll(idle)} met no message`
+    return yield* idle.length === 0 ? Effect.void : Effect.fail(failure([text, "", `To run it again: ${again}`]))
   }
   const title = `${workload.name}, seed ${seed}`
   const subject = { challenge: null, workload: workload.name, strategy: null, strict: settings.strict ?? false }

@@ -213,7 +213,7 @@ const runRows = {
   interventions: parsed(
     Intervention.parseAll,
     () => Intervention.expected,
-    'Faults at chosen seconds, separated by commas, such as "2.5 cut n0 n1, 4 heal"',
+    'Faults at chosen seconds or of chosen messages, such as "2.5 cut n0 n1, 4 heal, lose lin-kv n0 cas_ok"',
     { print: (interventions) => interventions && Intervention.printAll(interventions) }
   ),
   operations: parsed(

@@ -169,7 +169,7 @@ type Mark = "time" | "text"
 /**
  * Applies interventions on messages of the run `before` to the same messages of the run `after`, where they may have
  * other numbers on their links. Interventions on messages that are missing there are dropped; those on links and nodes
- * stay.
+ * stay, and so do those that name a type.
  */
 export const renumber = (
   interventions: ReadonlyArray<Intervention>,
@@ -180,7 +180,7 @@ export const renumber = (
   const places = new Map(marked(before, mark).map(({ name, place }) => [name, place]))
   const numbers = new Map(marked(after, mark).map(({ nth, place }) => [place, nth]))
   return interventions.flatMap((each): ReadonlyArray<Intervention> => {
-    if (!isOfMessage(each)) {
+    if (!isOfMessage(each) || each.type !== undefined) {
       return [each]
     }
     const nth = numbers.get(places.get(nameOf(each)) ?? "")

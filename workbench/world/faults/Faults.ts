@@ -15,6 +15,7 @@ import type { Network } from "../network/Network.ts"
 import type { RunningNode } from "../hosts/NodeHost.ts"
 import { nowNanos, sleepUntil } from "../time/Timeline.ts"
 import { accurate, type ClockSetting } from "../time/VirtualTime.ts"
+import { matcher } from "./ChosenMessages.ts"
 import { isOfMessage, type Action, type Intervention, type NodeAction, ofNodes, type Skew } from "./Intervention.ts"
 import { applyGrudge, type Grudge, linksOf } from "./Targets.ts"
 
@@ -273,15 +274,16 @@ export const chooseFates = (
   network: Network,
   record: (entry: Entry) => unknown
 ): void => {
-  const chosen = Map.groupBy(interventions.filter(isOfMessage), ({ dest, nth, src }) => `${src} ${dest} ${nth}`)
-  if (chosen.size === 0) {
+  if (!interventions.some(isOfMessage)) {
     return
   }
+  const match = matcher(interventions)
   const numberOf = linkNumbers()
   const fateOf = (src: NodeId, dest: NodeId, drawn: Fate): Fate => {
     const message = `${src} ${dest} ${numberOf(src, dest)}`
     let fate = drawn
-    for (const change of chosen.get(message) ?? []) {
+    // The network has just recorded the message whose fate it asks for.
+    for (const change of match(network.journal.at(-1)!.message)) {
       if (change.what === "lose") {
         const entry = { type: "info", process: "nemesis", f: "start-lose" } as const
         record({ ...entry, value: message })

@@ -1,13 +1,13 @@
 /**
  * An intervention: a fault at a chosen time, or the fate of a chosen message.
  *
- * Results, links and the command line write it as `2.5 cut n0 n1`, `3 crash n2` or `lose n0 n1 4`.
+ * Results, links and the command line write it as `2.5 cut n0 n1`, `lose n0 n1 4` or `lose lin-kv n0 cas_ok`.
  */
 import { Effect, Option, Record, Schema, SchemaGetter, SchemaIssue, Struct } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 
 const ofLinks = ["cut", "drop", "heal"] as const
-const oneMessage = { src: NodeId, dest: NodeId, nth: Schema.Int }
+const oneMessage = { src: NodeId, dest: NodeId, type: Schema.optionalKey(Schema.String), nth: Schema.Int }
 
 /**
  * All actions on a node. The `effect` is recorded in the history, and explanations put it after "n1 was".
@@ -63,7 +63,8 @@ export interface Skew extends Schema.Schema.Type<typeof Skew> {}
 
 /**
  * The fate of one message: the `nth` message from `src` to `dest`, from 1. So it names the same message even if
- * messages on other links change.
+ * messages on other links change. With a `type`, only messages of that type count, so the name also survives most edits
+ * of a node.
  *
  * - `lose`: it does not arrive.
  * - `delay`: it takes `millis`.
@@ -86,7 +87,8 @@ type Parts = typeof Parts.Type
 
 /** The expected form of interventions, for error messages. */
 export const expected =
-  "interventions such as 2.5 cut n0 n1, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, lose n0 n1 4"
+  "interventions such as 2.5 cut n0 n1, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, lose n0 n1 4, " +
+  "lose lin-kv n0 cas_ok, delay n0 n1 gossip 2 250"
 
 const parse = (text: string): Option.Option<Parts> => {
   const words = text.trim().split(/\s+/)
@@ -96,11 +98,14 @@ const parse = (text: string): Option.Option<Parts> => {
 }
 
 const parseOfMessage = (what: OfMessage["what"], words: ReadonlyArray<string>): Option.Option<OfMessage> => {
-  const [src, dest, nth = "", millis = ""] = words
-  if (!/^[1-9]\d{0,8}$/.test(nth) || words.length !== (what === "lose" ? 3 : 4)) {
+  const [src, dest, ...name] = what === "lose" ? words : words.slice(0, -1)
+  const type = /^[^\d+.-]/.test(name[0] ?? "") ? name[0] : undefined
+  const [nth = "1", ...excess] = type === undefined ? name : name.slice(1)
+  if (name.length === 0 || excess.length > 0 || !/^[1-9]\d{0,8}$/.test(nth)) {
     return Option.none()
   }
-  const message = { src: NodeId.make(src!), dest: NodeId.make(dest!), nth: Number(nth) }
+  const message = { src: NodeId.make(src!), dest: NodeId.make(dest!), ...(type && { type }), nth: Number(nth) }
+  const millis = words.at(-1)!
   if (what === "lose") {
     return Option.some({ what, ...message })
   }
@@ -135,8 +140,9 @@ const print = (intervention: typeof Parts.Encoded): string => {
     const clock = what === "skew" ? [intervention.aheadMillis, intervention.driftPpm] : []
     return [seconds, what, ...nodes, ...clock].join(" ")
   }
-  const { dest, nth, src, what } = intervention
-  return [what, src, dest, nth, ...("millis" in intervention ? [intervention.millis] : [])].join(" ")
+  const { dest, nth, src, type, what } = intervention
+  const name = type === undefined ? [nth] : nth === 1 ? [type] : [type, nth]
+  return [what, src, dest, ...name, ...("millis" in intervention ? [intervention.millis] : [])].join(" ")
 }
 
 /** An intervention, encoded as its text. */
@@ -155,6 +161,10 @@ export type Intervention = typeof Intervention.Type
 /** Reads interventions that are separated by commas. None if any of them is wrong. */
 export const parseAll = (text: string): Option.Option<ReadonlyArray<Intervention>> =>
   Option.all(text.split(",").flatMap((part) => (part.trim() === "" ? [] : [parse(part)])))
+
+/** Like {@link parseAll}, for the option of a test. Throws a `TypeError` if the text is wrong. */
+export const parseOrThrow = (text: string): ReadonlyArray<Intervention> =>
+  Option.getOrThrowWith(parseAll(text), () => new TypeError(`interventions is "${text}", expected ${expected}`))
 
 /** The inverse of {@link parseAll}. */
 export const printAll = (interventions: ReadonlyArray<Intervention>): string => interventions.map(print).join(", ")

@@ -145,3 +145,29 @@ describe("seeds", () => {
     assert.deepStrictEqual(FailedTest.seeds([7, "x"]), ["7", "x"])
   })
 })
+
+it.live("a test fails if an intervention meets no message, and names only that intervention", () =>
+  Effect.gen(function* () {
+    const { layer } = findStrategy(find("4")!, undefined)!
+    const chosen = { interventions: "lose seq-kv n0 cas_ok, lose seq-kv n0 cas_okay", seed: "3" }
+    const settings = { workload: "g-counter", nodeCount: 1, timeLimit: "3 seconds", ...chosen } as const
+    const simulated = yield* failureOf(simulate.run(layer, settings, context))
+    assert.include(simulated.message, "With seed 3, lose seq-kv n0 cas_okay met no message")
+    const controlled = yield* failureOf(
+      cluster.run(
+        layer,
+        { size: 1, ...chosen },
+        ({ journal }) =>
+          Effect.sync(() => {
+            const events = journal.filter(({ message }) => message.body.type === "cas_ok")
+            assert.lengthOf(
+              events.filter(({ message }) => message === events[0]!.message),
+              1
+            )
+          }),
+        context
+      )
+    )
+    assert.strictEqual(controlled.message, "lose seq-kv n0 cas_okay met no message")
+  })
+)

@@ -2,6 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Schema } from "effect"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import type { NodeLayer } from "../../../../src/services/node/NodeProgram.ts"
+import { execute, reportOf } from "../../../plan/execute.ts"
+import { planOf } from "../../../plan/ScenarioPlan.ts"
 import * as Intervention from "../../../world/faults/Intervention.ts"
 import * as FaultsInForce from "../../../record/FaultsInForce.ts"
 import { lineOf } from "../../../record/Journal.ts"
@@ -40,7 +42,7 @@ describe("an intervention", () => {
   it("is parsed back from its printed form", () => {
     const text =
       "2.5 cut n0 n1, 2.500001 cut n3, 3 heal, 4 crash n2, 5 restart n2, 6 pause n1, 7 resume n1, 8 drop n0 n1, " +
-      "lose n0 n1 4, delay n0 n1 5 250, repeat n0 n1 5 2.5"
+      "lose n0 n1 4, delay n0 n1 5 250, repeat n0 n1 5 2.5, lose lin-kv n0 cas_ok, delay n0 n1 tell 2 250, repeat n0 n1 tell 2"
     assert.strictEqual(Intervention.printAll(Option.getOrThrow(Intervention.parseAll(text))), text)
     for (const wrong of [
       "cut n0 n1",
@@ -52,6 +54,10 @@ describe("an intervention", () => {
       "lose n0 n1 0",
       "lose n0 n1 1 2",
       "delay n0 n1 1",
+      "delay n0 n1 tell",
+      "lose n0 n1 tell 0",
+      "lose n0 n1 tell 1 2",
+      "lose n0 n1 -1",
       "1 drop n0",
       "x"
     ]) {
@@ -138,6 +144,24 @@ describe("an intervention", () => {
       assert.deepStrictEqual(
         received.map((entry) => (entry.timeNanos - timeNanos) / 1e6),
         [123, 456.5]
+      )
+    })
+  )
+
+  it.effect("counts only the messages of its type, even in a search, and is reported if it meets none", () =>
+    Effect.gen(function* () {
+      const interventions =
+        "lose seq-kv n0 cas_ok 2, delay seq-kv n0 cas_ok 3 40, repeat seq-kv n0 cas_ok 5, lose n0 n1 typo"
+      const plan = yield* planOf({ challenge: "4", flags: { interventions, "time-limit": "1" } }, undefined, true)
+      const record = yield* execute(plan)
+      const replies = record.journal.filter(({ message }) => message.dest === "n0" && message.body.type === "cas_ok")
+      const millis = Array.from(Map.groupBy(replies, ({ message }) => message.id).values(), ([sent, ...arrivals]) =>
+        arrivals.map(({ timeNanos }) => Math.round((timeNanos - sent!.timeNanos) / 1e6))
+      )
+      assert.deepStrictEqual(millis.slice(0, 3), [[0, 5], [], [40]])
+      assert.deepStrictEqual(
+        reportOf(plan, record).idleFaults?.filter((name) => name !== "partition"),
+        ["lose n0 n1 typo"]
       )
     })
   )
