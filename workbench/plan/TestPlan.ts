@@ -62,6 +62,7 @@ export const strategyOf = (nodes: Nodes): string | null => ("strategy" in nodes 
  * - `challenge`: its id; null for a workload that is run without a challenge.
  * - `options`: they include the seed, see {@link seedOf}.
  * - `limits`: the official limits; null if the challenge has none, or if the run differs from the official one.
+ * - `variesKv`: whether {@link withSeed} gives some seeds the stalest `seq-kv`. A run stores only its own `options.kv`.
  */
 export const TestPlan = Schema.Struct({
   challenge: Schema.NullOr(Schema.String),
@@ -69,7 +70,8 @@ export const TestPlan = Schema.Struct({
   nodes: Nodes,
   options: TestOptions,
   limits: Schema.NullOr(Limits),
-  strict: Schema.Boolean
+  strict: Schema.Boolean,
+  variesKv: Schema.optionalKey(Schema.Boolean)
 })
 export interface TestPlan extends Schema.Schema.Type<typeof TestPlan> {}
 
@@ -83,8 +85,11 @@ export const seedOf = ({ options }: Pick<TestPlan, "options">): number => Number
 
 export const withSeed = (plan: TestPlan, seed: number): TestPlan => ({
   ...plan,
-  options: { ...plan.options, seed: String(seed) }
+  options: { ...plan.options, seed: String(seed), ...(plan.variesKv === true && { kv: kvOf(seed) }) }
 })
+
+/** Half of the seeds keep Maelstrom's store, since some bugs need reads that are sometimes fresh. */
+const kvOf = (seed: number): TestOptions["kv"] => (seed % 2 === 0 ? "stale" : "maelstrom")
 
 /** Whether the nodes run in simulated time, in which a plan always gives the same run. */
 export const isSimulated = ({ kind }: Nodes): boolean => kind === "layer" || kind === "guest"

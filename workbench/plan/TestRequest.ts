@@ -161,8 +161,10 @@ const plan = (request: Request, subject: Subject): TestPlan => {
   const limits = (isOfficial ? challenge.limits : undefined) ?? null
   const canHavePriorities =
     isSimulated(nodes) && options.nodeCount > 1 && TestFlags.excluding("pct", request) === undefined
-  // Random priorities find the most failures. But messages then have no latencies, so limits cannot be judged.
-  const usual = request.isSearch === true && canHavePriorities && limits === null ? "pct" : "random"
+  const hasDelays = options.interventions?.some(({ what }) => what === "delay") === true
+  const isFreeSearch = request.isSearch === true && limits === null
+  // Random priorities find the most failures. But messages then have no latencies, which limits and delays need.
+  const usual = isFreeSearch && canHavePriorities && !hasDelays ? "pct" : "random"
   const search = Option.getOrElse(chosen, () => usual)
   const hasPriorities = search === "pct" || (search === "guided" && canHavePriorities)
   return {
@@ -176,7 +178,8 @@ const plan = (request: Request, subject: Subject): TestPlan => {
     },
     // The limits assume the official distribution of latencies and faults.
     limits: search === "random" ? limits : null,
-    strict
+    strict,
+    ...(strict && isFreeSearch && Option.isNone(request.kv) && nodes.kind !== "cluster" && { variesKv: true })
   }
 }
 

@@ -24,6 +24,7 @@ export const summary = (
       challenge === null ? { name: "Workload", text: workload } : { name: "Challenge", text: challenge },
       { name: "Program", text: nodes !== undefined && "bin" in nodes ? nodes.bin : (strategy ?? "") },
       { name: "Faults", text: options === undefined ? "" : faultNames(options).join(", ") },
+      { name: "seq-kv", text: options?.kv === "stale" ? "stale" : "" },
       { name: "Seed", text: String(seed ?? "") }
     ].filter(({ text }) => text !== ""),
     verdict: TestReport.verdict(report),

@@ -38,7 +38,8 @@ export const runSweep = Effect.fn("runSweep")(function* (input: SweepInput) {
   }
   const plans = yield* TestInput.plans(request)
   yield* prepareFolder(input.out)
-  const sweeps = yield* Effect.forEach(plans, (plan) => begin(withSeed(plan, 0), input))
+  // The seeds of a sweep share one stored command line, so they have the same store.
+  const sweeps = yield* Effect.forEach(plans, ({ variesKv: _variesKv, ...plan }) => begin(withSeed(plan, 0), input))
   if (input.resume && sweeps.every(({ folder }) => folder === undefined)) {
     return yield* cannotRun(
       `--resume finds no sweep of this command line and build in ${input.out}: leave it out to start a new one`
