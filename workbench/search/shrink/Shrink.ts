@@ -33,7 +33,8 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
   // Nothing that follows an anomaly can have caused it. Without that part, every later attempt is faster too.
   if (options.isRepeatable && whole.options.schedule === undefined) {
     const endNanos = proofOf(whole, options.name).at(-1)?.time ?? Number.POSITIVE_INFINITY
-    yield* attempt(Simpler.until(FixedChoices.withOperations(whole.options, whole.record), endNanos))
+    const all = FixedChoices.withOperations(whole.options, whole.record)
+    yield* firstOf([...excerpts({ ...whole, options: all }, options, endNanos), Simpler.until(all, endNanos)])
   }
   const first = best()
 
@@ -163,6 +164,25 @@ export const shrink = Effect.fn("Shrink.shrink")(function* <R>(whole: Run, optio
   const shrunk: Shrunk = { run: best(), size: size(), tried: search.tried(), isMinimal: !search.isOver() }
   return shrunk
 })
+
+/**
+ * The operations behind the proof of a long run without faults, moved to the start. A race between them depends on
+ * their gaps and on the phase of the nodes' timers, so both vary.
+ */
+const excerpts = <R>(run: Run, { name, workload }: Options<R>, endNanos: number): ReadonlyArray<TestOptions> => {
+  const script = (run.options.operations ?? []).filter(({ time }) => time <= endNanos)
+  if (script.length <= manyOperations || sizeOf(run).faults > 0) {
+    return []
+  }
+  const { prepared } = likelyOperations(run, proofOf(run, name), script, workload)
+  const seeds =
+    prepared.length > someOperations
+      ? 0
+      : Math.min(someSeeds, Math.floor(script.length / (prepared.length + someOperations)))
+  return underSeeds(Simpler.all(having(run.options, prepared)), seeds).map((test, index) =>
+    Simpler.all(Simpler.stretched({ ...test, timeLimit: run.options.timeLimit }, 1 + (index % 3) / 2))
+  )
+}
 
 /** Thresholds: few faults, few operations, and runs that are readable, slow, short, or need only one seed. */
 const fewFaults = 2
@@ -316,12 +336,22 @@ const likelyOperations = (
   const byDistance = Array.from(operations, (each) => [distance(each), each] as const).toSorted(
     ([left], [right]) => left - right
   )
+  const isRelated = (each: Script.ScriptedOperation) =>
+    isProving(each) || written(Script.invocation(each)).some(isMentioned)
+  const preparing = new Set(
+    operations
+      .filter(isProving)
+      .slice(0, readable)
+      .flatMap(({ client, f, time }) => {
+        const earlier = operations.filter((each) => each.client === client && each.time < time && each.f !== f)
+        return Array.from(Map.groupBy(earlier, (each) => each.f).values(), (alike) => alike.at(-1))
+      })
+  )
   return {
     /** The operations of the smallest proof, alone and with all operations that wrote one of its values. */
-    guesses: [
-      operations.filter(isProving),
-      operations.filter((each) => isProving(each) || written(Script.invocation(each)).some(isMentioned))
-    ],
+    guesses: [operations.filter(isProving), operations.filter(isRelated)],
+    /** The latter, and the last operation of each other kind by a client of the proof: a poll needs its `assign`. */
+    prepared: operations.filter((each) => isRelated(each) || preparing.has(each)),
     /** The given number of operations that began closest in time to one in the proof. */
     nearest: (count: number): Operations => {
       const near = new Set(byDistance.slice(0, count).map(([, each]) => each))

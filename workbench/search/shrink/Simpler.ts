@@ -126,6 +126,10 @@ export const fromTheStart = (options: TestOptions): TestOptions | undefined => {
   return retimed(options, (time) => time - first)
 }
 
+/** Multiplies all times. With longer gaps, operations keep their order even if their messages take longer. */
+export const stretched = (options: TestOptions, factor: number): TestOptions =>
+  retimed(options, (time) => Math.round(time * factor)) ?? options
+
 /** Lowers the time limit to just after the last event. */
 export const shortest: Simplification = (options) => endingAfter(options, timesOf(options).at(-1) ?? 0)
 
