@@ -97,16 +97,25 @@ const silence = (run: Run, node: string): Reason | undefined => {
     periods.some(({ from, to = Infinity }) => from <= until && to >= Math.min(last?.sent ?? Infinity, arrival(first)))
   const spoke = messages.findLast(({ message, position }) => message.src === node && position < first.receivedAt!)
   const next = arrived.find(({ receivedAt }) => receivedAt! > (spoke?.position ?? -1))!
+  // A node that handles one request at a time may have passed over clients before its last reply.
+  const passed = messages.filter(
+    (each) =>
+      each.message.dest === node &&
+      !isBetweenServers(each) &&
+      (each.receivedAt ?? Infinity) < (last?.position ?? -1) &&
+      replyTo(each) === undefined
+  )
+  const [oldest = first] = passed
   return {
     cause: {
       kind: "silent-node",
-      ...sentOf(first),
+      ...sentOf(oldest),
       since: last === undefined || last.sent < 0 ? null : last.sent,
-      open: open.length,
+      open: passed.length + open.length,
       faults: wasFaulty(arrival(first)) ? "always" : wasFaulty(end) ? "later" : "none",
-      ...(next !== first && { next: sentOf(next) })
+      ...(next !== first && oldest === first && { next: sentOf(next) })
     },
-    messages: [...new Set([next, first])]
+    messages: [...new Set([oldest === first ? next : oldest, first])]
   }
 }
 

@@ -20,6 +20,7 @@ import * as Proof from "./Proof.ts"
 import * as Rows from "./Rows.ts"
 import * as Spread from "./Spread.ts"
 import * as Steps from "./Steps.ts"
+import * as Stores from "./Stores.ts"
 import * as Suspects from "./Suspects.ts"
 import * as Trails from "./Trails.ts"
 
@@ -117,13 +118,19 @@ const without = (leftOut: number): string =>
 const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>, named?: Proof.Named): Evidence => {
   const isProblem = all.length > 0
   const proof = Proof.make(run, found, isProblem, named)
-  const reason = isProblem && found.cause === undefined ? Causes.find(run, found, proof) : undefined
+  // The node's own error says what is wrong, so the steps need no cause, fact or hint.
+  const failedNode = found.finding?.kind === "node-failed" ? found.finding.node : undefined
+  const isOpen = isProblem && failedNode === undefined
+  const staleness = isProblem ? Stores.stalenessNote(run) : undefined
+  const reason = isOpen && found.cause === undefined ? Causes.find(run, found, proof) : undefined
   const anomaly = reason === undefined ? found : Finding.because(found, reason.cause)
-  const subject = subjectOf(run, found, proof, reason?.messages ?? [])
+  const cited = failedNode === undefined ? reason?.messages : Suspects.lastMessagesTo(run, failedNode)
+  const subject = subjectOf(run, found, proof, cited ?? [])
   const { leftOut, rows } = Rows.choose(run, subject)
   const [spread, ...others] = Spread.ofWrites(run, proof.changing)
   const bare: Evidence = {
     ...anomaly,
+    ...(staleness && { message: `${anomaly.message}`.replace(/$/m, ` ${staleness}`) }),
     count: 1,
     ...faultsOf(run, proof, rows),
     ...(spread && others.length === 0 && { life: lifeOf(spread) }),
@@ -135,7 +142,7 @@ const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>, named?: 
   }
 
   const steps = Steps.make(run, proof, rows, Finding.remark(anomaly))
-  const facts = isProblem ? Facts.find(run, subject, rows) : []
+  const facts = isOpen ? Facts.find(run, subject, rows) : []
   const rowOf = (traced?: Traced) =>
     rows.findIndex((row) => Rows.eventsIn(row).some((each) => traced && each.traced === traced))
   const decisive = [
@@ -164,8 +171,9 @@ const explain = (run: Run, found: Anomaly, all: ReadonlyArray<Anomaly>, named?: 
       steps,
       decisive,
       leftOut,
-      facts: facts.map(({ text }) => text),
-      hints: isProblem ? Hints.find(run, anomaly, all, proof, facts) : []
+      // With a cause, the sentence above the steps has the note already.
+      facts: [...facts.map(({ text }) => text), ...(staleness && !anomaly.cause ? [staleness] : [])],
+      hints: isOpen ? Hints.find(run, anomaly, all, proof, facts) : []
     }
   }
 }

@@ -41,7 +41,7 @@ const shortened = (text: string): string =>
 export const more = ({ count }: Evidence): string => (count === 1 ? "" : ` (and ${count - 1} more of the kind)`)
 
 /** The steps as a table, and below them the facts and the first hint. */
-const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
+export const explained = ({ facts, hints, start, steps, title }: Explanation): Array<string> => {
   const below = [...facts, ...hints.slice(0, 1).map((hint) => `Hint: ${hint}`)]
   return [
     `  ${title}:`,

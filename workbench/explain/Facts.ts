@@ -54,90 +54,123 @@ interface Context {
 
 /** Whether the node that answered can have known of a write, which is called `what`. */
 const knowledge = (context: Context, trail: Trail, what: string): Fact | undefined => {
-  const { rowOf, rows, run } = context
-  const { answer, informed, remembering, request, value } = trail
-  const [from, node] = [request.message.dest, answer.message.src]
-  if (!informed.has(node)) {
+  const node = trail.answer.message.src
+  if (!trail.informed.has(node)) {
     return unreached(context, trail, what)
   }
-  if (!remembering.has(node)) {
-    const restarts = run.trace.restarts.filter(
-      ({ message: { dest }, position }) =>
-        (value === undefined || dest === node) &&
-        (informed.get(dest)?.receivedAt ?? Infinity) < position &&
-        position < answer.position
-    )
-    const at = restarts.map(({ position }) => rows.findIndex(({ event }) => event.order === position))
-    const nodes = list([...new Set(restarts.map(({ message }) => message.dest))].toSorted())
-    const lead = value
-      ? `No message with ${value} reached ${node} after`
-      : `${node} can have known of ${what} only from a disk:`
-    return { kind: "forgotten", text: `${lead} a restart erased the memory of ${nodes} (${steps(at)}).`, row: at[0] }
-  }
-  const incoming = [...trail.carriers].filter(({ message: { dest, src } }) => dest === node && (value || src === from))
+  return trail.remembering.has(node) ? reached(context, trail, what) : forgotten(context, trail, what)
+}
+
+/** Messages led from the write to the node that answered. */
+const reached = (context: Context, { answer, carriers, request, value }: Trail, what: string): Fact | undefined => {
+  const { rowOf, rows } = context
+  const [from, node] = [request.message.dest, answer.message.src]
+  const incoming = [...carriers].filter(({ message: { dest, src } }) => dest === node && (value || src === from))
   if (from === node || incoming.length === 0) {
     return undefined
   }
   const sent = value
     ? `with ${value} that were sent to ${node} before it answered`
     : `that ${from} sent to ${node} between ${what} and the answer of ${node}`
-  const shown = incoming.filter((each) => rowOf(each) !== undefined && !rows[rowOf(each)!]!.isLoose)
-  const decisive = shown.find((each) => hasArrived(each, answer)) ?? shown[0]
+  const shown = incoming.filter((each) => rows[rowOf(each) ?? -1]?.isLoose === false)
+  const decisive = shown.find((each) => fateAt(context, each, answer) === "arrived") ?? shown[0]
   const text = `Of the messages ${sent}, ${tally(context, incoming, answer)}.`
   return { kind: value ? "arrived" : "reached", text, row: decisive && rowOf(decisive) }
 }
 
-/** Where the trail of a write ended. */
-const unreached = (context: Context, trail: Trail, what: string): Fact => {
-  const { answer, carriers, informed, remembering, request, value } = trail
-  const [from, node, others] = [request.message.dest, answer.message.src, [...informed.keys()].slice(1)]
-  const stuck = [...carriers].filter(({ message }) => !informed.has(message.dest))
-  const lost = stuck.filter((each) => context.run.trace.fateOf(each).kind === "lost")
-  const isOver = lost.length === stuck.length
-  const fates = tally(context, stuck, answer) + (value && isOver && stuck.length > 0 ? ", and none followed" : "")
-  const [lead, way, none, some] = value
-    ? [`No message with ${value} had reached ${node}`, "Such messages reached only", "no such message", "those"]
-    : [
-        `${node} cannot have known of ${what}`,
-        "Messages led from there only to",
-        "nothing to another node or a store",
-        "the messages"
-      ]
-  const why =
-    others.length > 0
-      ? `${way} ${list(others)}${fates && `. Of those that were sent further, ${fates}`}`
-      : fates === ""
-        ? `${from} had sent ${none} since`
-        : `Of ${some} that ${from} had sent since, ${fates}`
-  const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0] ?? trail.skipping
-  // A message that is still under way, or a node that has restarted, is not a mistake in sending.
-  const isOpen = !isOver || remembering.size < informed.size
-  const kind = isOpen ? "unaware" : lost.length > 0 ? "lost" : trail.skipping ? "skipped" : "unsent"
-  return { kind, text: `${lead} when it answered. ${why}.`, row: decisive && context.rowOf(decisive) }
+/** Every way from the write to the answer crosses a restart. */
+const forgotten = ({ rows, run }: Context, { answer, informed, value }: Trail, what: string): Fact => {
+  const node = answer.message.src
+  const restarts = run.trace.restarts.filter(
+    ({ message: { dest }, position }) =>
+      (value === undefined || dest === node) &&
+      (informed.get(dest)?.receivedAt ?? Infinity) < position &&
+      position < answer.position
+  )
+  const at = restarts.map(({ position }) => rows.findIndex(({ event }) => event.order === position))
+  const nodes = list([...new Set(restarts.map(({ message }) => message.dest))].toSorted())
+  const lead = value
+    ? `No message with ${value} reached ${node} after`
+    : `${node} can have known of ${what} only from a disk:`
+  return { kind: "forgotten", text: `${lead} a restart erased the memory of ${nodes} (${steps(at)}).`, row: at[0] }
 }
 
-const hasArrived = ({ receivedAt = Infinity }: Traced, answer: Traced): boolean => receivedAt < answer.position
+/** The trail of the write ended before it reached the node that answered. */
+const unreached = (context: Context, trail: Trail, what: string): Fact => {
+  const { answer, carriers, informed, value } = trail
+  const node = answer.message.src
+  const stuck = [...carriers].filter(({ message }) => !informed.has(message.dest))
+  const lost = stuck.filter((each) => fateAt(context, each, answer) === "lost")
+  const areAllLost = lost.length === stuck.length
+  const fates = tally(context, stuck, answer) + (value && areAllLost && stuck.length > 0 ? ", and none followed" : "")
+  const lead = value ? `No message with ${value} had reached ${node}` : `${node} cannot have known of ${what}`
+  const decisive = lost.find(({ message }) => message.dest === node) ?? lost[0] ?? trail.skipping
+  return {
+    kind: whyUnreached(trail, { lost: lost.length, underWay: stuck.length - lost.length }),
+    text: `${lead} when it answered. ${endOfTrail(trail, fates)}.`,
+    row: decisive && context.rowOf(decisive)
+  }
+}
 
-/** The fates of messages at the time of the answer: `2 arrived (step 4) and 1 was lost (step 3)`. */
-const tally = ({ rowOf, rows, run }: Context, messages: ReadonlyArray<Traced>, answer: Traced): string => {
-  const byFate = Map.groupBy(messages, (each) =>
-    hasArrived(each, answer) ? 0 : run.trace.fateOf(each).kind === "lost" ? 1 : 2
-  )
-  return list(
-    [
-      ["arrived", "arrived"],
-      ["was lost", "were lost"],
-      ["had not arrived yet", "had not arrived yet"]
-    ].flatMap(([one, many], fate) => {
-      const some = byFate.get(fate as 0) ?? []
-      // A row is cited only if all that is folded into it is counted.
-      const cited = [...Map.groupBy(some, rowOf)].map(([row, { length }]) =>
-        row !== undefined && length === rows[row]!.repeats.length + 1 ? row : undefined
-      )
-      const shown = cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
-      return some.length === 0 ? [] : `${some.length} ${some.length > 1 ? many : one}${shown}`
+const whyUnreached = (trail: Trail, { lost, underWay }: Record<"lost" | "underWay", number>): OfWrite => {
+  // A message that is still under way, or a node that has restarted, is not a mistake in sending.
+  if (underWay > 0 || trail.remembering.size < trail.informed.size) {
+    return "unaware"
+  }
+  if (lost > 0) {
+    return "lost"
+  }
+  return trail.skipping ? "skipped" : "unsent"
+}
+
+/** How far a write came. `fates` are those of the messages that would have taken it further. */
+const endOfTrail = ({ informed, request, value }: Trail, fates: string): string => {
+  const writer = request.message.dest
+  const others = [...informed.keys()].filter((node) => node !== writer)
+  const words = value
+    ? { reachedOnly: "Such messages reached only", none: "no such message", some: "those" }
+    : {
+        reachedOnly: "Messages led from there only to",
+        none: "nothing to another node or a store",
+        some: "the messages"
+      }
+  if (others.length > 0) {
+    return `${words.reachedOnly} ${list(others)}${fates && `. Of those that were sent further, ${fates}`}`
+  }
+  return fates === ""
+    ? `${writer} had sent ${words.none} since`
+    : `Of ${words.some} that ${writer} had sent since, ${fates}`
+}
+
+const fateWords = {
+  arrived: { one: "arrived", many: "arrived" },
+  lost: { one: "was lost", many: "were lost" },
+  underWay: { one: "had not arrived yet", many: "had not arrived yet" }
+}
+
+/** The fate of a message at the time of the answer. */
+const fateAt = ({ run }: Context, traced: Traced, answer: Traced): keyof typeof fateWords => {
+  if ((traced.receivedAt ?? Infinity) < answer.position) {
+    return "arrived"
+  }
+  return run.trace.fateOf(traced).kind === "lost" ? "lost" : "underWay"
+}
+
+/** Counts messages by their fates: `2 arrived (step 4) and 1 was lost (step 3)`. */
+const tally = (context: Context, messages: ReadonlyArray<Traced>, answer: Traced): string =>
+  list(
+    Object.entries(fateWords).flatMap(([fate, { many, one }]) => {
+      const some = messages.filter((each) => fateAt(context, each, answer) === fate)
+      return some.length === 0 ? [] : `${some.length} ${some.length > 1 ? many : one}${citation(context, some)}`
     })
   )
+
+/** A row is cited only if all that is folded into it is among the messages. */
+const citation = ({ rowOf, rows }: Context, messages: ReadonlyArray<Traced>): string => {
+  const cited = [...Map.groupBy(messages, rowOf)].map(([row, { length }]) =>
+    rows[row ?? -1]?.repeats.length === length - 1 ? row : undefined
+  )
+  return cited.some((row) => row !== undefined) ? ` (${steps(cited)})` : ""
 }
 
 /**

@@ -55,12 +55,19 @@ const valuesOf = (run: Run, anomalies: ReadonlyArray<Anomaly>): ReadonlyArray<Va
 }
 
 /** For each value, the fault that dropped the first lost message with which a server passed the value on. */
-const firstLosses = ({ trace }: Run, values: ReadonlyArray<Value>): ReadonlyMap<Value, FaultInForce> => {
+const firstLosses = (
+  { calls, trace, workload }: Run,
+  values: ReadonlyArray<Value>
+): ReadonlyMap<Value, FaultInForce> => {
   const faults = new Map<Value, FaultInForce>()
   if (values.length === 0) {
     return faults
   }
-  const valuesIn = ValuesInMessages.finder(values, trace)
+  const valuesIn = ValuesInMessages.finder(
+    values,
+    trace,
+    calls.flatMap(({ invocation }) => workload.written?.(invocation) ?? [])
+  )
   /** For each value without a loss so far, the times since which servers have it. */
   const open = new Map(values.map((value) => [value, new Map([[value.request.message.dest, arrival(value.request)]])]))
   for (const traced of trace.messages.filter(isBetweenServers)) {

@@ -2,6 +2,7 @@
 import { Function } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
 import type { Proved } from "../checkers/findings/Cause.ts"
+import type { Anomaly } from "../checkers/Verdict.ts"
 import { same } from "../data/JsonValue.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
@@ -17,6 +18,7 @@ import type { Intervention } from "../world/faults/Intervention.ts"
 import type { Watch } from "../world/guests/Watch.ts"
 import type { Faults } from "../world/network/Fate.ts"
 import type { Access } from "../world/stores/Accesses.ts"
+import type { Staleness } from "../world/stores/Services.ts"
 
 /** The test in which the anomalies were found. */
 export interface Setting extends ClientBinding {
@@ -31,6 +33,9 @@ export interface Setting extends ClientBinding {
   /** The records of simulated disks and stores, see `TestRecord`. */
   readonly disks?: { readonly [node: string]: ReadonlyArray<Crash> }
   readonly accesses?: ReadonlyArray<Access>
+  /** Why the test ended early, if it did. */
+  readonly stopped?: Anomaly
+  readonly kv?: Staleness
   /** The logs and variables of programs at each moment, if they were recorded. */
   readonly watch?: Watch
   /** The faults that were chosen. The history does not name delays of single messages. */

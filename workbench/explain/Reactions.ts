@@ -1,5 +1,6 @@
 /** What watched nodes did: the variables that they changed and the lines that they logged, by what caused it. */
 import { Function } from "effect"
+import { condensed } from "../data/Exceptions.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Turn } from "../world/guests/Watch.ts"
 import type { Change } from "./Explanation.ts"
@@ -94,6 +95,6 @@ const reactionOf = ({ originNanos }: Run, { before, turns }: Group): Reaction =>
     position,
     changes: before === undefined ? [] : changesOf(node, before, variables),
     // Many libraries log every message, which the steps show anyway.
-    logged: turns.flatMap(({ logged }) => logged).filter((line) => !/^\s*$|^\s+at |"type":/.test(line))
+    logged: condensed(turns.flatMap(({ logged }) => logged)).filter((line) => !/^\s*$|^\s+at |"type":/.test(line))
   }
 }

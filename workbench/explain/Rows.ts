@@ -5,7 +5,7 @@
 import { maxOf } from "../data/Extremes.ts"
 import { isClient } from "../record/isClient.ts"
 import { contentOf, isBetweenServers, type Traced } from "../record/Trace.ts"
-import { isException } from "../world/guests/Watch.ts"
+import { isException } from "../data/Exceptions.ts"
 import { type Event, upTo } from "./Events.ts"
 import { keyOf, onLink, originsOf, type Run } from "./IndexedRun.ts"
 import { chainTo } from "./Knowledge.ts"
@@ -45,7 +45,9 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   const first = messages.find((each) => pinned.has(each))
   const isWhole = isSmall || isUntraceable(subject)
   const [since, sinceTime] = isWhole ? [-Infinity, -Infinity] : [first?.position ?? Infinity, first?.sent ?? Infinity]
-  const before = messages.filter((each) => each.position <= end && !run.isSetup(each))
+  const before = messages.filter(
+    (each) => each.position <= end && (!run.isSetup(each) || subject.cited.includes(run.trace.requestOf(each) ?? each))
+  )
   const candidates = isSmall ? withoutNoise(run, before, pinned, end, answer !== undefined) : before
 
   const ways = waysOf(run, subject)

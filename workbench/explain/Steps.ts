@@ -4,7 +4,7 @@ import { seconds } from "../checkers/findings/Description.ts"
 import { isClient } from "../record/isClient.ts"
 import { isBetweenServers, type Traced } from "../record/Trace.ts"
 import type { Crash } from "../world/disk/SimulatedDisk.ts"
-import { isException } from "../world/guests/Watch.ts"
+import { isException } from "../data/Exceptions.ts"
 import type { Event } from "./Events.ts"
 import type { Change, Sent, Step } from "./Explanation.ts"
 import type { Run } from "./IndexedRun.ts"
@@ -30,6 +30,7 @@ export const make = (
       ((proof.wrong.includes(reply) && remark === undefined) || proof.unusable.includes(run.trace.requestOf(reply)!))
     const message = traced && sentOf(run, proof, traced, isOdd(traced))
     const answer = row.answer && sentOf(run, proof, row.answer.traced!, isOdd(row.answer.traced!), message!.type)
+    const from = answer && answer.src !== message?.dest ? ` (from ${answer.src})` : ""
     const number = traced && proof.transactions.get(run.trace.requestOf(traced) ?? traced)
     const changes = changesIn(run, row)
     const shown = changes.length > maxChanges ? changes.slice(0, maxChanges - 1) : changes
@@ -58,7 +59,7 @@ export const make = (
       node,
       text:
         fault?.text ??
-        `${number ? `T${number}: ` : ""}${message?.text ?? (changes.length > 0 ? "wakes up" : "logs")}${answer ? `  ⇒ ${answer.text}` : ""}`,
+        `${number ? `T${number}: ` : ""}${message?.text ?? (changes.length > 0 ? "wakes up" : "logs")}${answer ? `  ⇒ ${answer.text}${from}` : ""}`,
       ...(message && { message }),
       ...(answer && { answer }),
       ...(fault && { event: { kind: fault.kind, nodes: fault.nodes, links: fault.links } }),
@@ -106,6 +107,7 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
     ({ effect, nodes, struckAt, to = Infinity }) =>
       effect === "paused" && nodes.includes(node) && struckAt < time && time < to
   )
+  const unanswered = run.stopped?.name === "node-failed" ? "still open when the test stops" : "NEVER ANSWERED"
   const newer = Stores.newerThan(run, traced)
   const setup = isArrival ? pendingSetup(run, node, order) : undefined
   return [
@@ -115,7 +117,7 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
     setup !== undefined && `arrives while ${node} starts, before its ${setup.message.body.type}`,
     delay !== undefined && `DELAYED: takes ${Number(delay.toFixed(1))} ms`,
     newer !== undefined && `OUT OF DATE: the store has ${newer}`,
-    isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && "NEVER ANSWERED"
+    isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && unanswered
   ].filter((note) => note !== false)
 }
 

@@ -13,12 +13,13 @@ import { isWrite, type Proof } from "./Proof.ts"
 import { changeOf, entryOf, shortText } from "./Values.ts"
 
 /**
- * An old value that a node read during a wrong operation. Otherwise a write that replaced a write of the proof unseen.
- * The proof of a counter names no write. Then any such write will do, but preferably one that replaced a client's.
+ * An old value that a node read during a wrong operation, or kept reading before it. Otherwise a write that replaced a
+ * write of the proof unseen. The proof of a counter names no write. Then any such write will do, but preferably one
+ * that replaced a client's.
  */
 export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   const { calls, changing } = proof
-  const stale = staleReadIn(run, proof)
+  const stale = staleReadIn(run, proof) ?? proof.blamed.flatMap((call) => stuckReadsBefore(run, call))[0]
   if (stale !== undefined) {
     return staleRead(stale)
   }
@@ -30,8 +31,29 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
   const changed = related.filter(({ newer }) => !same(newer.value, newer.last!.value))
   const writes = run.calls.filter((call) => isWrite(run, call))
-  return (changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? related[0])?.reason
+  const overwrite = changed.find(({ newer }) => isDuring(run, writes, newer.last!.asked)) ?? changed[0] ?? related[0]
+  return overwrite?.reason
 }
+
+/**
+ * The last reads of a node before a final operation, if they returned the same old value as the reads before them. A
+ * single old value proves little, since a correct node that reads on a timer gets the new value in its next round.
+ */
+const stuckReadsBefore = (run: Run, call: Call): ReadonlyArray<Access> => {
+  const own = (call.invocation.final ? accessesOf(run) : []).filter(
+    ({ answer, asked }) => asked.message.src === run.nodeOf(call) && arrival(answer) <= endOf(call)
+  )
+  return [...Map.groupBy(own, userOf).values()].flatMap((ofKey) => {
+    const [before, last] = ofKey.slice(-2)
+    return before && last && isStale(before) && isStale(last) && same(before.value, last.value) ? last : []
+  })
+}
+
+/** Says that the nodes used a `seq-kv` that is staler than Maelstrom's, if they did. */
+export const stalenessNote = ({ kv, trace }: Run): string | undefined =>
+  kv === "stale" && trace.messages.some(({ message }) => message.src === "seq-kv")
+    ? "In this run, seq-kv was as stale as sequential consistency allows (--kv stale); Maelstrom's own store is usually fresher."
+    : undefined
 
 /** The reads of a wrong operation that came too early for a write of the proof to the same key, with those writes. */
 export const missedWrites = (run: Run, { blamed, changing }: Proof): ReadonlyArray<Traced> => {

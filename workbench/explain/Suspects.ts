@@ -110,3 +110,17 @@ export const repetitions = ({ nodes, trace }: Run, messages: ReadonlyArray<Trace
     .flatMap((alike) => alike.slice(1).map((again, at) => [alike[at]!, again] as const))
     .filter(([first, again]) => trace.repliesTo(first).every((reply) => arrival(reply) > again.sent))
 }
+
+/**
+ * The last messages that a node received, and those around its last output: a process is still sent messages until its
+ * end is noticed. The setup counts only if the node received nothing else.
+ */
+export const lastMessagesTo = ({ isSetup, trace }: Run, node: string): ReadonlyArray<Traced> => {
+  const all = trace.messages
+    .filter(({ message, received }) => message.dest === node && received !== undefined)
+    .toSorted(({ receivedAt: left = 0 }, { receivedAt: right = 0 }) => left - right)
+  const lastOutput = trace.messages.findLast(({ message }) => message.src === node)?.position ?? -1
+  const before = all.findLastIndex(({ receivedAt = 0 }) => receivedAt < lastOutput)
+  const last = all.filter((_, at) => Math.abs(at - before) <= 2 || at >= all.length - 3)
+  return last.every(isSetup) ? last : last.filter((each) => !isSetup(each))
+}

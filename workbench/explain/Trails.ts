@@ -41,7 +41,8 @@ const ofValue = (run: Run, { answer, request }: Trail, written: Written): Trail 
   const writtenBy = ({ invocation }: Call) => run.workload.written!(invocation)
   const isNext = (call: Call) => run.nodeOf(call) === writer && call.invocation.time > request.received!
   const next = run.calls.filter(isNext).flatMap(writtenBy).slice(0, 10)
-  const valuesIn = ValuesInMessages.finder([written, ...next, ...run.calls.flatMap(writtenBy).slice(-3)], run.trace)
+  const all = run.calls.flatMap(writtenBy)
+  const valuesIn = ValuesInMessages.finder([written, ...next, ...all.slice(-3)], run.trace, all)
   const later = run.trace.messages.filter((each) => isBetweenServers(each) && each.position > request.receivedAt!)
   const holding = new Set(later.filter((each) => each.position < answer.position && valuesIn(each).has(written)))
   const followed = reach(run, request, answer.position, { holding })

@@ -74,6 +74,10 @@ export const changeOf = (node: string, name: string, before: unknown, after: unk
       const said = parts.flatMap(([verb, all]) => (all.length > 0 ? `${verb} ${textOf(all, room).slice(1, -1)}` : []))
       return `${name} ${said.join(" and ") || "is reordered"}`
     }
+    if (isRecord(before) && isRecord(after) && room < Infinity) {
+      const changes = changesOf(node, before, after, "", 2).map(({ text }) => text)
+      return `${name}: {${some(changes, room, () => false, String)}}`
+    }
     return `${name}: ${textOf(before, room)} → ${textOf(after, room)}`
   })
 })

@@ -8,20 +8,24 @@ import { isClient } from "../record/isClient.ts"
 import type { Trace, Traced } from "../record/Trace.ts"
 import type { Written } from "../workloads/Workload.ts"
 
-/** Returns a function that finds the values that a message contains. */
+/** Returns a function that finds the values that a message contains. `all` are all writes of the run. */
 export const finder = <A extends Written>(
   values: ReadonlyArray<A>,
-  { messages, requestOf }: Trace
+  { messages, requestOf }: Trace,
+  all: ReadonlyArray<Written>
 ): ((traced: Traced) => ReadonlySet<A>) => {
   const byValue = Map.groupBy(values, ({ value }) => value)
   const hasKeys = values.some(({ key }) => key !== undefined)
   const withoutValues = values.every(({ key }) => key !== undefined) ? undefined : fieldsWithoutValues(messages)
+  const fitsColumns = columnFinder(messages, all)
   return (traced) => {
     const { body } = traced.message
     // A reply is about the key of its request.
     const about = body["key"] ?? (hasKeys ? requestOf(traced)?.message.body["key"] : undefined)
     const isAt = (path: ReadonlyArray<Step>, { hasOffset, key }: Written): boolean =>
-      (key === undefined ? !withoutValues?.has(fieldOf(body, path)) : isNear(path, untyped(key), about)) &&
+      (key === undefined
+        ? !withoutValues?.has(fieldOf(body, path))
+        : isNear(path, untyped(key), about) && fitsColumns(body, path, untyped(key))) &&
       !(hasOffset && (isOffset(path) || isInOtherLog(path, untyped(key))))
     const found = new Set<A>()
     if (body.type !== "error") {
@@ -29,6 +33,55 @@ export const finder = <A extends Written>(
     }
     return found
   }
+}
+
+/**
+ * In a row such as `[key, value, version]`, the value and the version may look like the key and value of another write.
+ * So the columns of the key and the value must be those that hold the most writes in the first rows of that field.
+ */
+const columnFinder = (messages: ReadonlyArray<Traced>, all: ReadonlyArray<Written>) => {
+  const writes = new Set(all.map(({ key, value }) => pairOf(key, value)))
+  const known = new Map<string, ReadonlyArray<{ readonly key: number; readonly value: number }>>()
+
+  const columnsOf = (shape: string, places: ReadonlyArray<number>) => {
+    const rows = new Set<ReadonlyArray<unknown>>()
+    for (let at = 0; at < messages.length && rows.size < sampledRows; at++) {
+      const { body } = messages[at]!.message
+      visit(body, (_, path) => shapeOf(body, path) === shape && rows.add(rowOf(path)))
+    }
+    const countOf = (key: number, value: number) =>
+      [...rows].filter((row) => writes.has(pairOf(row[key], row[value]))).length
+    const columns = places.flatMap((value) =>
+      places.slice(0, value).map((key) => ({ key, value, count: countOf(key, value) }))
+    )
+    const highest = Math.max(...columns.map(({ count }) => count))
+    return columns.filter(({ count }) => count === highest)
+  }
+
+  return (body: Body, path: ReadonlyArray<Step>, key: string): boolean => {
+    const [row, shape, place] = [rowOf(path), shapeOf(body, path), Number(path.at(-1)?.name)]
+    if (shape === undefined || !row.slice(0, place).some((cell) => untyped(cell) === key)) {
+      return true
+    }
+    const columns = getOrInsert(known, shape, () => columnsOf(shape, [...row.keys()]))
+    return columns.some((each) => each.value === place && untyped(row[each.key]) === key)
+  }
+}
+
+const sampledRows = 200
+
+const pairOf = (key: unknown, value: unknown): string => `${untyped(key)} ${untyped(value)}`
+
+/** The list that holds a value, if that list is an element of another; otherwise empty. */
+const rowOf = (path: ReadonlyArray<Step>): ReadonlyArray<unknown> => {
+  const row = path.at(-1)?.within
+  return Array.isArray(row) && Array.isArray(path.at(-2)?.within) ? row : []
+}
+
+/** The field and the length of a row. Undefined for a pair, which is unambiguous, and for a long list. */
+const shapeOf = (body: Body, path: ReadonlyArray<Step>): string | undefined => {
+  const { length } = rowOf(path)
+  return length > 2 && length <= 8 ? `${fieldOf(body, path)} ${length}` : undefined
 }
 
 /**

@@ -124,4 +124,8 @@ const nextCommand = (report: TestReport, program: ReadonlyArray<string>): Readon
 
 /** Why a run has no verdict. */
 export const failure = (failed: RunFailed): string =>
-  [`${title(failed)}, could not run: ${failed.message}`, ...failed.logLines.map((line) => `  ${line}`)].join("\n")
+  [
+    `${title(failed)}, could not run: ${failed.message}`,
+    ...failed.logLines.map((line) => `  ${line}`),
+    ...(failed.remains ? [`  all of it: ${failed.remains.stored}`] : [])
+  ].join("\n")

@@ -82,7 +82,7 @@ const schemaOf = <Name extends string>(workload: Name, results: JepsenKeys.Resul
     traffic: Schema.optionalKey(Evidence),
     /** The smallest run that fails in the same way, stored in `smallestFolder`; absent if none was searched for. */
     smallest: Schema.optionalKey(SmallestRun),
-    /** Faults of the nemesis that had no effect; absent for a saved history and for Maelstrom's runs. */
+    /** Faults and interventions that had no effect; absent for a saved history and for Maelstrom's runs. */
     idleFaults: Schema.optionalKey(Schema.Array(Schema.String)),
     /** States that nodes reached, for a guided search, see `search/Guide`; absent in other runs. */
     reached: Schema.optionalKey(Schema.Array(Schema.Int)),
@@ -266,7 +266,9 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
   problem: Schema.String,
   log: Schema.Array(Schema.String),
   /** Whether the node blocked its thread. Finding that out takes many seconds, so no further run is tried. */
-  isBlocking: Schema.optionalKey(Schema.Boolean)
+  isBlocking: Schema.optionalKey(Schema.Boolean),
+  /** The folder of the run up to the failure, and the lines that show its last steps. */
+  remains: Schema.optionalKey(Schema.Struct({ stored: Schema.String, steps: Schema.Array(Schema.String) }))
 }) {
   /** The command line's exit code for a command that cannot run. */
   override readonly [Runtime.errorExitCode] = 2
@@ -276,22 +278,34 @@ export class RunFailed extends Schema.TaggedError<RunFailed>()("RunFailed", {
   static readonly because = (
     plan: TestPlan,
     { log, node, text: problem }: NodeFailed,
-    isBlocking = false
+    isBlocking = false,
+    remains?: RunFailed["remains"]
   ): RunFailed => {
     const { challenge, nodes, workload } = plan
     const run = { challenge, workload, strategy: strategyOf(nodes), seed: seedOf(plan) }
-    return new RunFailed({ ...run, node, problem, log, ...(isBlocking && { isBlocking }) })
+    return new RunFailed({ ...run, node, problem, log, ...(isBlocking && { isBlocking }), ...(remains && { remains }) })
   }
 
   /** The failure with what was run and the last lines of the log, for a command that has no other result to print. */
   get description(): string {
-    return [`${subject(this)}, seed ${this.seed}: ${this.message}`, ...this.logLines].join("\n")
+    const { remains } = this
+    const run = remains === undefined ? [] : ["", ...remains.steps, `The run and its logs are in ${remains.stored}`]
+    return [`${subject(this)}, seed ${this.seed}: ${this.message}`, ...this.logLines, ...run].join("\n")
   }
 
   /** The failure as a line of JSON, beside those of reports: what was run, and `error` in place of the results. */
   get line(): string {
     const { challenge, log, message: error, seed, strategy, workload } = this
-    return JSON.stringify({ challenge, workload, strategy, seed, valid: null, error, log })
+    return JSON.stringify({
+      challenge,
+      workload,
+      strategy,
+      seed,
+      valid: null,
+      error,
+      log,
+      stored: this.remains?.stored
+    })
   }
 
   /** The last lines that the node logged, under a heading; empty if it logged nothing. */

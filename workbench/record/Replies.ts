@@ -1,5 +1,6 @@
 /** Pairs requests with their replies. Pages use this module too, so it loads no schema. */
 import { append } from "../data/MultiMap.ts"
+import { isClient } from "./isClient.ts"
 
 export interface Replies<A> {
   /** The first reply that was sent to a request. The reply has a fate of its own. */
@@ -40,9 +41,11 @@ export const pair = <A extends Timed>(messages: ReadonlyArray<A>): Replies<A> =>
       const { body, dest, src } = each.message
       const candidates = open.get(`${dest} ${JSON.stringify(body.in_reply_to)}`)
       if (candidates !== undefined) {
-        const request = answeredBy(each, candidates)
-        requests.set(each, request)
-        append(replies, request, each)
+        // A node may pass a request on in its client's name. One reply then answers all copies.
+        const copies = isClient(dest) ? candidates.filter((request) => !replies.has(request)) : []
+        const answered = copies.length > 0 ? copies : [answeredBy(each, candidates)]
+        requests.set(each, answered[0]!)
+        answered.forEach((request) => append(replies, request, each))
       } else if (body.msg_id !== undefined && each.received !== undefined) {
         append(open, `${src} ${JSON.stringify(body.msg_id)}`, each)
       }
@@ -61,4 +64,6 @@ export const arrival = ({ received = Infinity }: Timed): number => received
 /** Nanoseconds within which a node is assumed to react to a message. */
 export const reaction = 1e6
 
-const linkOf = ({ message: { dest, src } }: Timed): string => (src < dest ? `${src} ${dest}` : `${dest} ${src}`)
+/** A client accepts its reply from any node, so all its messages count as one link. */
+const linkOf = ({ message: { dest, src } }: Timed): string =>
+  [src, dest].find(isClient) ?? (src < dest ? `${src} ${dest}` : `${dest} ${src}`)

@@ -24,7 +24,7 @@ export interface Figures {
   readonly stableLatencyMillis: Quantiles | undefined
   /** Milliseconds of successful operations, by function. */
   readonly operationLatencyMillis: { readonly [f: string]: Quantiles }
-  /** The fraction of successful operations. */
+  /** The fraction of successful operations, without those that cannot succeed, such as the `crash` of a client. */
   readonly okFraction: number | undefined
 }
 
@@ -32,8 +32,8 @@ export const figures = (name: WorkloadName, results: RunResults): Figures => fig
 
 /** The key figures of a run of any workload, including custom workloads. */
 export const figuresOf = (
-  { stableLatency }: Pick<AnyWorkload, "stableLatency">,
-  { availability, net, perf, workload }: ResultsOf<any>
+  { neverSucceeds = [], stableLatency }: Pick<AnyWorkload, "neverSucceeds" | "stableLatency">,
+  { availability, net, perf, stats, workload }: ResultsOf<any>
 ): Figures => {
   const byFunction = (perf !== undefined && "latencyGraph" in perf && perf.latencyGraph.byF) || {}
   const servers = net !== undefined && "servers" in net ? net.servers : undefined
@@ -44,8 +44,19 @@ export const figuresOf = (
     operationLatencyMillis: Object.fromEntries(
       Object.entries(byFunction).flatMap(([f, { outcomes }]) => (outcomes["ok"] ? [[f, outcomes["ok"]]] : []))
     ),
-    okFraction: availability !== undefined && "okFraction" in availability ? availability.okFraction : undefined
+    okFraction:
+      fractionWithout(neverSucceeds, stats) ??
+      (availability !== undefined && "okFraction" in availability ? availability.okFraction : undefined)
   }
+}
+
+/** Maelstrom's fraction counts these functions as failures. Undefined if the run has none of them, or no others. */
+const fractionWithout = (functions: ReadonlyArray<string>, stats: ResultsOf<any>["stats"]): number | undefined => {
+  if (stats === undefined || !("byF" in stats)) {
+    return undefined
+  }
+  const leftOut = functions.reduce((sum, f) => sum + (stats.byF[f]?.count ?? 0), 0)
+  return leftOut > 0 && leftOut < stats.count ? stats.okCount / (stats.count - leftOut) : undefined
 }
 
 /**

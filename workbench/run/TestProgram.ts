@@ -3,7 +3,7 @@
  *
  * After `jepsen.core/run!` and `maelstrom.core/maelstrom-test`.
  */
-import { Clock, Duration, Effect, Option, Schedule, Schema, SubscriptionRef } from "effect"
+import { Clock, Context, Duration, Effect, Option, Schedule, Schema, SubscriptionRef } from "effect"
 import type { NodeId } from "../../src/protocol/NodeId.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import * as Client from "../world/clients/Client.ts"
@@ -29,6 +29,7 @@ import type { AnyWorkload, Generator } from "../workloads/Workload.ts"
 import type { Watch } from "../world/guests/Watch.ts"
 import * as Flood from "./Flood.ts"
 import * as Interpreter from "./Interpreter.ts"
+import * as Remains from "./Remains.ts"
 import { Size } from "./Figures.ts"
 import { nodesOf, type TestOptions } from "./TestOptions.ts"
 
@@ -58,6 +59,11 @@ export interface TestRecord {
   /** The duration of the quiet time before the final operations. Missing without final operations. */
   readonly recoveryMillis?: number
 }
+
+/** Receives the record of a test that is about to fail with `NodeFailed`. */
+export const OnNodeFailure = Context.Reference<(record: TestRecord) => void>("glomers/run/TestProgram/OnNodeFailure", {
+  defaultValue: () => () => undefined
+})
 
 export const Progress = Schema.Struct({
   seconds: Schema.Finite,
@@ -123,7 +129,8 @@ export const make = (parts: TestParts) => {
   const { random = (name) => Seeds.random(options.seed, name) } = parts
   const ids = nodesOf(options)
   const connect = Client.make(network, timeline)
-  const nodeHost = withJitter(host, options.jitter, (node) => random(`jitter/${node}`))
+  const remains = Remains.watch(host, network)
+  const nodeHost = withJitter(remains.host, options.jitter, (node) => random(`jitter/${node}`))
   const settings = { ...options, nodeIds: ids, topology: topologies[options.topology](ids) }
   const disconnect = (id: NodeId) => Effect.sync(() => connect.disconnect(id))
   const restarted = new Set<NodeId>()
@@ -257,9 +264,12 @@ export const make = (parts: TestParts) => {
           Effect.fnUntraced(function* (error: NodeFailed) {
             const record = Option.getOrUndefined(yield* soFar)
             // A node may end because its disk fails.
-            return record === undefined || !restarted.has(error.node) || hasFaultyDisk(error.node, record.history)
-              ? yield* error
-              : { ...record, stopped: failureAfterCrash(error, record.history) }
+            if (record !== undefined && restarted.has(error.node) && !hasFaultyDisk(error.node, record.history)) {
+              return { ...record, stopped: failureAfterCrash(error, record.history) }
+            }
+            const onFailure = yield* OnNodeFailure
+            onFailure({ history: [], originNanos: 0, ...record, ...(yield* remains.at(error)) })
+            return yield* error
           })
         )
       )

@@ -128,6 +128,11 @@ export const nodes = {
     meaning: "Values took longer to reach all nodes than the challenge allows.",
     sentence: () => "Values took too long to reach all nodes"
   },
+  "node-failed": {
+    headline: "A node could not continue.",
+    meaning: "A node ended or broke the protocol. The test is stopped, and its operations are not judged.",
+    sentence: ({ node, problem }: { node: string; problem: string }) => `${node} ${problem}`
+  },
   "failed-after-crash": {
     headline: "A node did not survive a crash.",
     meaning: "A node ended or broke the protocol after the test had crashed and restarted it. The test is stopped.",

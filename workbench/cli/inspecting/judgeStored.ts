@@ -108,7 +108,9 @@ const limitsFor = (run: StoredRun.StoredRun, workload: WorkloadName) =>
 
 /** The parts of a record that only the host of the nodes observed, and that the report has kept. */
 const observedOnly = (report: TestReport.TestReport | undefined): Pick<TestRecord, "complaints" | "stopped"> => {
-  const stopped = report?.anomalies.find(({ name }) => name === "endless-messages" || name === "failed-after-crash")
+  const stopped = report?.anomalies.find(({ name }) =>
+    ["endless-messages", "failed-after-crash", "node-failed"].includes(name)
+  )
   const complaints = (report?.warnings ?? []).flatMap(({ finding }) =>
     finding?.kind === "unfinished-output" ? [[finding.node, finding.problem] as const] : []
   )

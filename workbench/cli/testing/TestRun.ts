@@ -1,5 +1,6 @@
 /** Carries out a plan: runs the test, judges it, and stores the results. */
 import { Clock, Console, Effect, Path, SubscriptionRef } from "effect"
+import { isException } from "../../data/Exceptions.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as Drawings from "../../pages/files/Drawings.ts"
 import * as PageFile from "../../pages/files/PageFile.ts"
@@ -13,7 +14,7 @@ import * as TestReport from "../../plan/TestReport.ts"
 import { RunFailed } from "../../plan/TestReport.ts"
 import { isStuck, NodeFailed } from "../../world/hosts/NodeHost.ts"
 import * as RunFolder from "../../stored-runs/RunFolder.ts"
-import type { Progress, TestRecord } from "../../run/TestProgram.ts"
+import { OnNodeFailure, type Progress, type TestRecord } from "../../run/TestProgram.ts"
 import { reached } from "../../search/Guide.ts"
 import type { Output } from "../output/Output.ts"
 import * as ProgressLine from "../output/ProgressLine.ts"
@@ -33,11 +34,25 @@ export const run = Effect.fn("TestRun.run")(
     // Processes write their logs while they run.
     const begun = nodes.kind === "process" ? yield* makeFolder : undefined
     const logDirectory = begun === undefined ? undefined : yield* RunFolder.nodeLogs(begun)
+    let remains: TestRecord | undefined
+    /** A program that did not even start as a node leaves nothing to look at. */
+    const keepRemains = Effect.fnUntraced(function* (error: NodeFailed) {
+      if (remains === undefined || (remains.history.length === 0 && !error.log.some(isException))) {
+        return yield* error
+      }
+      const record = begun === undefined ? remains : { ...remains, logs: {} }
+      const kept = yield* Effect.flatMap(begun === undefined ? makeFolder : Effect.succeed(begun), (stored) =>
+        storeRemains(plan, stored, record)
+      ).pipe(Effect.orElseSucceed(() => undefined))
+      return yield* RunFailed.because(plan, error, isStuck(error), kept)
+    })
     const record = yield* execute(plan, { progress }).pipe(
       withPrograms({ logDirectory, logStderr: output.logStderr }),
+      Effect.provideService(OnNodeFailure, (record) => void (remains = record)),
+      Effect.catchTag("NodeFailed", keepRemains),
       // Without logs, the folder of a failed run is empty.
       Effect.tapError((error) =>
-        begun === undefined || (error instanceof NodeFailed && error.log.length > 0)
+        begun === undefined || error instanceof RunFailed || (error instanceof NodeFailed && error.log.length > 0)
           ? Effect.void
           : RunFolder.removeFolder(begun)
       )
@@ -89,9 +104,12 @@ export const run = Effect.fn("TestRun.run")(
     return { ...(yield* storeWhole(plan, stored, report, record, smallest)), ...threads, stored }
   },
   (effect, plan) =>
-    Effect.mapError(effect, (error) =>
-      error instanceof NodeFailed ? RunFailed.because(plan, error, isStuck(error)) : CannotRun.because(error)
-    )
+    Effect.mapError(effect, (error) => {
+      if (error instanceof RunFailed) {
+        return error
+      }
+      return error instanceof NodeFailed ? RunFailed.because(plan, error, isStuck(error)) : CannotRun.because(error)
+    })
 )
 
 /** Prints the verdict and the problem of a run that is about to be shrunk. */
@@ -105,6 +123,14 @@ const announce = Effect.fnUntraced(function* (report: TestReport.TestReport) {
         "Searching for the smallest run that fails like this. Ctrl+C ends the search and keeps the run."
     )
   }
+})
+
+/** Stores a run up to the failure of a node, and returns its last steps. */
+const storeRemains = Effect.fnUntraced(function* (plan: TestPlan, stored: string, record: TestRecord) {
+  const report = yield* Computation.run(() => reportOf({ ...plan, limits: null }, record))
+  yield* store(stored, report, record, RunFolder.write)
+  const explanation = report.anomalies[0]?.explanation
+  return { stored, steps: explanation === undefined ? [] : [...EvidenceText.explained(explanation), ""] }
 })
 
 /** Stores a run, and in a subfolder the smallest run that fails in the same way. */

@@ -127,12 +127,6 @@ export const packedIn = (html: string): string => /<script id="run"[^>]*>([^<]*)
 /** The maximum number of characters that a page shows of a message's body or of a log line. */
 export const bodyLength = 400
 
-/** The text of an error, from a body that may be cut off. */
-export const errorText = (body: string): string | undefined => {
-  const [, text] = /"text":("(?:[^"\\]|\\.)*")/.exec(body) ?? []
-  return text === undefined ? undefined : (JSON.parse(text) as string)
-}
-
 /** A body shortened to fit beside an arrow: its type and its fields, without ids. */
 export const shortText = (body: string): string => {
   const type = /"type":"([^"]*)"/.exec(body)?.[1] ?? ""

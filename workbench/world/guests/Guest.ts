@@ -96,7 +96,10 @@ export const run = Effect.fnUntraced(function* (program: Program, place: Place) 
       ? undefined
       : Result.match(Stdout.decodeLine(place.id, line, place.exists), {
           onSuccess: (message) => void transport.sendUnsafe(message),
-          onFailure: end
+          onFailure: (problem) => {
+            place.printed.refused ??= line
+            end(problem)
+          }
         })
 
   const account = place.limits.open(end)

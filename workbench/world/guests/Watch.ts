@@ -5,6 +5,7 @@
  * getter of a guest and never reads its clock, either of which could change the run.
  */
 import { abridge } from "../../data/DisplayText.ts"
+import { condensed, isException } from "../../data/Exceptions.ts"
 import type { Journal } from "../../record/Journal.ts"
 import { withoutColours } from "../hosts/NodeHost.ts"
 import { type Program, splitLines, type Watcher } from "./Guest.ts"
@@ -107,7 +108,7 @@ export const noteLog = (
   )
   const isHandling = latest >= 0 && journal[latest]!.timeNanos >= timeNanos - handlingNanos
   // The frames of a stack trace would take the room of the line that names the exception.
-  const own = lines.filter((line) => !/^\s|^Traceback /.test(line))
+  const own = condensed(lines).filter((line) => !/^\s|^Traceback /.test(line))
   const kept = new Set([own.find(isException) ?? [], own.slice(-maxLoggedLines)].flat())
   const logged = [...kept].map((line) => abridge(withoutColours(line), 200))
   watch.turns.push({
@@ -119,9 +120,6 @@ export const noteLog = (
     variables: {}
   })
 }
-
-/** Whether a log line names an exception, as `TypeError: …` and `panic: …` do. */
-export const isException = (line: string): boolean => /\w(Error|Exception)\b(:|\)|$)|^Error: |\bpanic(:|ked)/.test(line)
 
 /** The time within which a line is read after its cause, even on a busy machine. */
 const handlingNanos = 50e6

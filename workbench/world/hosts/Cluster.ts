@@ -1,6 +1,7 @@
 /** Starts a cluster on any host, initialises its nodes, and stops as soon as one of them fails. */
 import { Duration, Effect, Option, Predicate, type Scope } from "effect"
 import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import { isClient } from "../../record/isClient.ts"
 import type { CallError, Connect } from "../clients/Client.ts"
 import { Init, unmatchedReplies } from "../clients/Replies.ts"
 import type { Network } from "../network/Network.ts"
@@ -39,7 +40,9 @@ export const run = <A, E, R>(
         const complaint = error._tag === "Timeout" ? yield* node.complaint ?? Effect.undefined : undefined
         const unmatched = unmatchedReplies(network.journal).findLast((reply) => reply.node === node.id)
         const reasons = [error.text, complaint && `it ${complaint}`, unmatched?.text].filter(Predicate.isNotNullish)
-        return yield* failureOf(node.id, `did not answer ${what}: ${reasons.join("; ")}`, log)
+        return yield* failureOf(node.id, `did not answer ${what}: ${reasons.join("; ")}`, log, {
+          exchange: lastExchange(network, node.id)
+        })
       })
     )
   const node_ids = ids as [NodeId, ...Array<NodeId>]
@@ -61,6 +64,13 @@ export const run = <A, E, R>(
       Effect.catchIf(Predicate.isTagged("NodeFailed"), (error) => failWithFirst(nodes, error as NodeFailed))
     )
   }).pipe(Effect.scoped)
+}
+
+/** The bodies of the last request of a client to a node, and of the replies to it. */
+const lastExchange = ({ journal }: Network, node: NodeId) => {
+  const sent = journal.flatMap(({ event, message }) => (event === "send" ? message : []))
+  const at = sent.findLastIndex(({ dest, src }) => dest === node && isClient(src))
+  return sent.slice(at).flatMap(({ body, dest }, index) => (index === 0 || dest === sent[at]?.src ? body : []))
 }
 
 /**

@@ -74,7 +74,10 @@ export const make = ({ behaviour, network, random, skewMillis, startupMillis = 0
       let stop: Effect.Effect<void> = Effect.void
       let ask: Effect.Effect<void> = Effect.void
 
-      const fail = (text: string) => Deferred.doneUnsafe(failed, Effect.fail(failureOf(id, text, log)))
+      const fail = (text: string) => {
+        const facts = printed?.refused === undefined ? {} : { line: printed.refused }
+        return Deferred.doneUnsafe(failed, Effect.fail(failureOf(id, text, log, facts)))
+      }
       const whenRunning = (kind: keyof typeof held, event: () => void) =>
         paused ? void held[kind].push(event) : event()
       const logger = Logger.map(Logger.formatLogFmt, (line) => void log.push(line.replace(fiberNumber, "")))

@@ -6,6 +6,7 @@ import { Duration, Effect, Runtime, Schema, type Random, type Scope } from "effe
 import { Init, type Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { truncate } from "../../data/DisplayText.ts"
+import * as Exceptions from "../../data/Exceptions.ts"
 import type { FaultyDisk } from "../disk/SimulatedDisk.ts"
 import * as Seeds from "../time/Seeds.ts"
 import type { ClockSetting } from "../time/VirtualTime.ts"
@@ -14,15 +15,33 @@ import type { ClockSetting } from "../time/VirtualTime.ts"
 export class NodeFailed extends Schema.TaggedError<NodeFailed>()("NodeFailed", {
   node: NodeId,
   text: Schema.String,
-  log: Schema.Array(Schema.String)
+  log: Schema.Array(Schema.String),
+  /** The line on the stdout of a simulated program that was refused. */
+  line: Schema.optionalKey(Schema.String),
+  /** The bodies of the request that the node had to answer, and of its reply if it sent one. */
+  exchange: Schema.optionalKey(Schema.Array(Schema.Record(Schema.String, Schema.Unknown)))
 }) {
   override readonly [Runtime.errorExitCode] = 2
   override readonly message = `${this.node} ${this.text}`
 }
 
-/** The error of a node, with the last 20 lines of its log. */
-export const failureOf = (node: NodeId, text: string, log: ReadonlyArray<string>): NodeFailed =>
-  new NodeFailed({ node, text, log: log.slice(-20) })
+/** The error of a node, with the last 20 lines of its log. A long stack trace does not push its exception out. */
+export const failureOf = (
+  node: NodeId,
+  text: string,
+  log: ReadonlyArray<string>,
+  facts?: Pick<NodeFailed, "line" | "exchange">
+): NodeFailed => {
+  const last = log.slice(-20)
+  const exception = Exceptions.summary(log)
+  const isCut = exception !== undefined && exception !== Exceptions.summary(last)
+  return new NodeFailed({
+    node,
+    text,
+    log: isCut ? [exception, ...last.filter((line) => !exception.endsWith(line))] : last,
+    ...facts
+  })
+}
 
 /** Part of the error of a simulated node that never ends its turn. */
 export const timeStandsStill = "and time stands still meanwhile"
@@ -30,9 +49,15 @@ export const timeStandsStill = "and time stands still meanwhile"
 /** Whether a node failed because it never ended its turn, which takes seconds to find out. */
 export const isStuck = ({ text }: NodeFailed): boolean => text.includes(timeStandsStill)
 
-/** The last lines that a node logged, under a heading. Empty if it logged nothing. */
-export const lastLines = (log: ReadonlyArray<string>): ReadonlyArray<string> =>
-  log.length === 0 ? [] : ["Its last lines on stderr:", ...log.map((line) => `  ${line}`)]
+/** The exception that a node logged, and its other last lines under a heading. Empty if it logged nothing. */
+export const lastLines = (log: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const exception = Exceptions.summary(log)
+  const others = Exceptions.condensed(log).filter((line) => line !== exception)
+  return [
+    ...(exception === undefined ? [] : [`It logged: ${exception}`]),
+    ...(others.length === 0 ? [] : ["Its last lines on stderr:", ...others.map((line) => `  ${line}`)])
+  ]
+}
 
 /** Starts nodes on the network of a test. */
 export interface NodeHost {

@@ -2,6 +2,7 @@
 import type { Scenario } from "../../../plan/Scenario.ts"
 import type { TurningPoint } from "../../../search/TurningPoint.ts"
 import type { Progress } from "../../../run/TestProgram.ts"
+import type { NodeFailed } from "../../../world/hosts/NodeHost.ts"
 import type { PageData } from "../../data/PageData.ts"
 import type { Conclusion } from "../../data/Conclusion.ts"
 
@@ -40,7 +41,14 @@ export type Answer =
   | { readonly kind: "judged"; readonly run: Judged }
   | { readonly kind: "watched"; readonly run: Judged | undefined }
   | { readonly kind: "opened"; readonly scenario: Scenario }
-  | { readonly kind: "failed"; readonly problem: string; readonly node?: string; readonly log: ReadonlyArray<string> }
+  | Failed
+
+/** A test without a verdict. */
+export interface Failed extends Pick<NodeFailed, "exchange" | "line" | "log"> {
+  readonly kind: "failed"
+  readonly problem: string
+  readonly node?: string
+}
 
 /** A run with its verdict. */
 export interface Judged {

@@ -235,7 +235,7 @@ const receive = (answer: Answer, from?: number): void => {
     }
   } else if (answer.kind === "failed") {
     const { log, node, problem } = answer
-    const slip = isScript ? slipIn(problem, editor.text()) : undefined
+    const slip = isScript ? slipIn(answer, editor.text()) : undefined
     const mistake = slip ?? (isScript ? mistakeIn([problem, ...log].join("\n"), editor.text()) : undefined)
     editor.mark(mistake)
     const said =

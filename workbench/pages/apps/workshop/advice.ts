@@ -5,8 +5,8 @@
 import { javascriptLanguage } from "@codemirror/lang-javascript"
 import type { Evidence } from "../../../explain/Evidence.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
-import { bodyLength, errorText } from "../../data/PageData.ts"
-import type { Judged } from "./Answer.ts"
+import { bodyLength } from "../../data/PageData.ts"
+import type { Failed, Judged } from "./Answer.ts"
 import { tasks } from "./tasks.ts"
 
 export interface Mistake {
@@ -15,37 +15,72 @@ export interface Mistake {
 }
 
 /** Explains why a program was stopped. */
-export const slipIn = (problem: string, code: string): Mistake | undefined => {
-  const printing = lineOf(code, /console\.log\(/)
-  if (problem.includes("not JSON") && printing !== undefined) {
+export const slipIn = (
+  { exchange, line, problem }: Pick<Failed, "exchange" | "line" | "problem">,
+  code: string
+): Mistake | undefined => {
+  if (line !== undefined) {
+    return slipInLine(line, code)
+  }
+  if (exchange !== undefined) {
+    return slipInSetup(exchange, code)
+  }
+  // The problem quotes the error of the JavaScript engine.
+  return problem.includes(SyntaxError.name) ? slipInSyntax(code) : undefined
+}
+
+/** Explains a line on stdout that is not a message. */
+const slipInLine = (line: string, code: string): Mistake | undefined => {
+  const { body, dest, src } = fieldsIn(line)
+  if (src === undefined) {
+    const printing = lineOf(code, /console\.log\(/)
     const message = "console.log prints among the messages of the node. Use console.error, which writes to the log."
-    return { message, line: printing }
+    return printing === undefined ? undefined : { message, line: printing }
   }
-  if (/is not a message: (body|dest)\b/.test(problem)) {
-    const message = 'node.send takes the name of a node and an object with a type: node.send("n1", { type: "news", … })'
-    return { message }
+  return typeof dest === "string" && body instanceof Object && !Array.isArray(body)
+    ? undefined
+    : { message: 'node.send takes the name of a node and an object with a type: node.send("n1", { type: "news", … })' }
+}
+
+const slipInSetup = ([request, reply]: NonNullable<Failed["exchange"]>, code: string): Mistake | undefined => {
+  const type = String(request?.["type"])
+  if (reply === undefined) {
+    return type === "init" && !code.includes(".run()")
+      ? { message: "node.run() is missing at the end, so no message arrives." }
+      : undefined
   }
-  const isSyntax = problem.includes("SyntaxError")
-  const waiting = isSyntax ? lineWith(code, isForbiddenAwait) : undefined
+  if (reply["code"] === notSupported && handlerOf(code, type) === "") {
+    return { message: noHandler(type) }
+  }
+  return "0" in reply
+    ? {
+        message: `The function for “${type}” returns a text or a list. With braces after =>, it returns nothing: { … }`
+      }
+    : undefined
+}
+
+const slipInSyntax = (code: string): Mistake | undefined => {
+  const waiting = lineWith(code, isForbiddenAwait)
   if (waiting !== undefined) {
     return { message: "await needs an async function, such as async (src, body) => { … }", line: waiting }
   }
-  const typed = isSyntax ? lineWith(code, ({ name }) => name === "TypeAnnotation") : undefined
-  if (typed !== undefined) {
-    return { message: "Types such as “: string” belong to TypeScript. The workshop runs JavaScript.", line: typed }
+  const typed = lineWith(code, ({ name }) => name === "TypeAnnotation")
+  return typed === undefined
+    ? undefined
+    : { message: "Types such as “: string” belong to TypeScript. The workshop runs JavaScript.", line: typed }
+}
+
+/** The protocol's codes of errors. */
+const timeout = 0
+const notSupported = 10
+
+/** The fields of an object in JSON. Empty for any other text, such as a body that the page has truncated. */
+const fieldsIn = (text: string): Readonly<Record<string, unknown>> => {
+  try {
+    return Object(JSON.parse(text))
+  } catch {
+    return {}
   }
-  const [, unheard] = /^did not answer its setup: (\S+) is not supported/.exec(problem) ?? []
-  if (unheard !== undefined) {
-    return { message: noHandler(unheard) }
-  }
-  const [, unfit] = /^did not answer its setup: (\w+)_ok of \S+ 0 is unknown/.exec(problem) ?? []
-  if (unfit !== undefined) {
-    const message = `The function for “${unfit}” returns a text or a list. With braces after =>, it returns nothing: { … }`
-    return { message }
-  }
-  return problem.startsWith("did not answer init") && !code.includes(".run()")
-    ? { message: "node.run() is missing at the end, so no message arrives." }
-    : undefined
 }
 
 type Node = ReturnType<typeof javascriptLanguage.parser.parse>["topNode"]
@@ -160,12 +195,22 @@ const untypedIn = (data: Data): string | undefined => {
 const unheardIn = (data: Data, code: string): string | undefined => {
   // A type in a variable cannot be read from the code.
   const sent = /\.on\(\s*[^\s"'`]/.test(code) ? [] : newsIn(data)
-  const types = [
-    ...sent.map((text) => /"type":"([^"]*)"/.exec(text)?.[1]),
-    ...data.messages.body.map((text) => /"text":"(\S+) is not supported"/.exec(text)?.[1])
-  ]
-  const unheard = types.find((type) => type !== undefined && handlerOf(code, type) === "")
+  const types = [...sent.map(fieldsIn), ...unsupportedIn(data)]
+    .map(({ type }) => type)
+    .filter((type) => typeof type === "string")
+  const unheard = types.find((type) => handlerOf(code, type) === "")
   return unheard && noHandler(unheard)
+}
+
+/** The bodies of the requests that a node refused as not supported. */
+const unsupportedIn = ({ messages: { body, dest, src }, nodeCount }: Data) => {
+  const bodies = body.map(fieldsIn)
+  const refused = new Set(
+    bodies.flatMap(({ code, in_reply_to }, at) =>
+      code === notSupported && src[at]! < nodeCount ? `${dest[at]} ${src[at]} ${in_reply_to}` : []
+    )
+  )
+  return bodies.filter(({ msg_id }, at) => msg_id !== undefined && refused.has(`${src[at]} ${dest[at]} ${msg_id}`))
 }
 
 /** Says that a transaction came back with too few steps, if the proof is about a single one. */
@@ -185,7 +230,7 @@ const mistakes: Record<string, (problem: Evidence, data: Data, code: string) => 
     refusalIn(data) ??
     "The answers come too late, or never. Does a function wait for something that never happens, or for many answers one after the other?",
   refused: (_, data) => refusalIn(data),
-  lost: (_, data) => refusalIn(data, /^no reply from/),
+  lost: (_, data) => refusalIn(data, timeout),
   phantom: ({ finding }) =>
     finding?.value === null ? "The list has null in it: what the node adds to it is undefined." : undefined,
   internal: missingSteps,
@@ -227,20 +272,19 @@ const handlerOf = (code: string, type: string): string => {
 
 const hasOneParameter = /^[^,]*, *(async *)?(function *\w* *)?(\w+|\((\w+|\{[^}]*\})\)) *(=>|\{)/
 
-/** The first error of this kind that a client received. */
-const refusalIn = ({ messages: { body, dest, src }, nodeCount, parties }: Data, kind = /(?:)/): string | undefined => {
-  const text = body
-    .filter(
-      (text, index) =>
-        src[index]! < nodeCount && parties[dest[index]!]!.startsWith("c") && text.includes('"type":"error"')
-    )
-    .map(errorText)
-    .find((text) => text !== undefined && text !== "" && kind.test(text))
-  if (text === undefined) {
+/** The first error that a client received, or the first with the `wanted` code. */
+const refusalIn = (
+  { messages: { body, dest, src }, nodeCount, parties }: Data,
+  wanted?: number
+): string | undefined => {
+  const error = body
+    .filter((_, index) => src[index]! < nodeCount && parties[dest[index]!]!.startsWith("c"))
+    .map(fieldsIn)
+    .find(({ code, text, type }) => type === "error" && Boolean(text) && (wanted === undefined || code === wanted))
+  if (error === undefined) {
     return undefined
   }
-  const question = text.includes(" knows no ")
-    ? "."
-    : ": node.call throws this error. How could the function go on after it?"
-  return `Requests fail with “${text}”${question}`
+  const question =
+    error["code"] === notSupported ? "." : ": node.call throws this error. How could the function go on after it?"
+  return `Requests fail with “${error["text"]}”${question}`
 }

@@ -51,7 +51,9 @@ const passed: Answer = { kind: "passed", tests: officialTests, isOver: true }
 
 globalThis.addEventListener("message", ({ data }: MessageEvent<Request>) => {
   const answered = answer(data).pipe(
-    Effect.catchTag("NodeFailed", ({ log, node, text }) => Effect.succeed({ ...failed(text, log), node })),
+    Effect.catchTag("NodeFailed", ({ exchange, line, log, node, text }) =>
+      Effect.succeed({ ...failed(text, log), node, ...(exchange && { exchange }), ...(line && { line }) })
+    ),
     Effect.catch(({ text }) => Effect.succeed(failed(text))),
     Effect.catchCause((cause) => Effect.succeed(failed(Cause.pretty(cause).split("\n")[0]!))),
     Effect.raceFirst(rejection)

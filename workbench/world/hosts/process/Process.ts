@@ -234,13 +234,23 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
     return Effect.void
   }
 
+  const scope = yield* Effect.scope
+  let badLine: string | undefined
+  /** Later lines are read and dropped. A closed pipe would make the node log errors that hide the real one. */
+  const refuse = (problem: string) => {
+    badLine = problem
+    return Effect.asVoid(Effect.forkIn(failLater(problem, stderrGrace), scope))
+  }
+
   const unfinished = new Stdout.Unfinished()
   const stderr = yield* Effect.forkScoped(record(handle.stderr))
   const stdout = yield* handle.stdout.pipe(
     Stream.decodeText(),
     Stream.mapEffect((text) => Effect.fromResult(unfinished.note(text))),
     Stream.splitLines,
-    Stream.runForEachArray((lines) => Effect.suspend(() => sendAll(lines))),
+    Stream.runForEachArray((lines) =>
+      Effect.suspend(() => (badLine === undefined ? Effect.catch(sendAll(lines), refuse) : Effect.void))
+    ),
     Effect.forkScoped
   )
   // If reading ends for any reason, so does the test. Otherwise the node would seem to be silent.
@@ -272,7 +282,7 @@ const startProcess = Effect.fnUntraced(function* ({ command, fail, id, mark, net
       const advice = adviceOf(misuse(command.command) ?? scriptProblem(command.command))
       const read = stdout.pollUnsafe()
       const error = read !== undefined && Exit.isFailure(read) ? Cause.squash(read.cause) : undefined
-      const problem = Predicate.isString(error) ? error : undefined
+      const problem = badLine ?? (Predicate.isString(error) ? error : undefined)
       return failure(Stdout.endedWith(`${how}, expected it to run until the test is over${advice}`, problem))
     }),
     Effect.forkScoped

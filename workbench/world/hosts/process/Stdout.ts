@@ -81,8 +81,11 @@ const problemWith = (line: string): string => {
   if (holdsSeveral(line)) {
     return "several messages in one line on stdout, where a newline has to end each"
   }
-  return /^\s*\{(?:.*[,{[])?\s*$/.test(line)
-    ? "only the beginning of a message in a line on stdout, where each message has to be on one line"
+  if (/^\s*\{(?:.*[,{[])?\s*$/.test(line)) {
+    return "only the beginning of a message in a line on stdout, where each message has to be on one line"
+  }
+  return /^\s*\{+"/.test(line)
+    ? "a line on stdout that begins like a message but is not JSON (do two threads write at once?)"
     : "a line on stdout that is not JSON (what is meant for people belongs on stderr)"
 }
 
@@ -95,6 +98,8 @@ const isJson = (text: string): boolean => Result.isSuccess(Result.try(() => pars
 
 /** Tracks the output of a node, and the part of it that is not a complete line yet. */
 export class Unfinished {
+  /** The first complete line that was not a message. */
+  refused: string | undefined
   #printed = false
   #begin = ""
   #length = 0

@@ -287,9 +287,9 @@ node.on("topology", (src, { topology }) => neighbours = topology[node.id])`,
   ])("explains why a program was stopped: $mistake", ({ advice, line, program }) =>
     Effect.gen(function* () {
       const { code, run } = test("3b", program)
-      const { text } = yield* Effect.flip(run)
-      const slip = slipIn(text, code)
-      assert.match(slip?.message ?? text, advice)
+      const failed = yield* Effect.flip(run)
+      const slip = slipIn({ ...failed, problem: failed.text }, code)
+      assert.match(slip?.message ?? failed.text, advice)
       assert.strictEqual(slip?.line, line)
     })
   )

@@ -1,0 +1,28 @@
+/** Keeps the messages and logs of a test up to the failure of a node, which leaves the test without a verdict. */
+import { Effect } from "effect"
+import { found } from "../checkers/findings/Finding.ts"
+import { lastLines, type NodeFailed, type NodeHost, type RunningNode } from "../world/hosts/NodeHost.ts"
+import type { Network } from "../world/network/Network.ts"
+
+/** Returns a host that watches the nodes of another, and the parts of the record that `at` finds for a failure. */
+export const watch = (watched: NodeHost, { journal }: Network) => {
+  const nodes: Array<RunningNode> = []
+  /** The length of the journal when each node failed. Other nodes keep sending to it for a moment. */
+  const ends = new Map<string, number>()
+  const host: NodeHost = {
+    start: (id) =>
+      Effect.map(watched.start(id), (node) => {
+        nodes.push(node)
+        const noteEnd = Effect.sync(() => ends.set(id, ends.get(id) ?? journal.length))
+        return { ...node, failure: Effect.tapError(node.failure, () => noteEnd) }
+      })
+  }
+  const at = Effect.fnUntraced(function* ({ log, node, text }: NodeFailed) {
+    return {
+      journal: journal.slice(0, ends.get(node)),
+      logs: yield* Effect.all(Object.fromEntries(nodes.map((each) => [each.id, each.log]))),
+      stopped: found({ kind: "node-failed", node, problem: text, log: lastLines(log) })
+    }
+  })
+  return { host, at }
+}

@@ -1,0 +1,70 @@
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, layer } from "@effect/vitest"
+import { Effect, FileSystem } from "effect"
+import { invoke } from "../../Invocation.ts"
+import { temporaryDirectory } from "../../Printed.ts"
+import { withoutThreads } from "../../withoutThreads.ts"
+
+const bin = `${import.meta.dirname}/../../../fixtures/explain/misleading.mjs`
+
+const test = Effect.fnUntraced(function* (flags: string, node: string) {
+  const out = yield* temporaryDirectory
+  return {
+    out,
+    ...(yield* invoke(["test", ...flags.split(" "), "--bin", bin, "--out", out, "--", node]).pipe(withoutThreads(out)))
+  }
+})
+
+layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) => {
+  it.effect("finds a missing refresh with --strict --seeds, unless --kv chooses the store", () =>
+    Effect.gen(function* () {
+      const flags = "4 --simulated --strict --time-limit 1 --seeds 2..2"
+      const { code, stdout } = yield* test(flags, "no-refresh")
+      assert.strictEqual(code, 1)
+      assert.match(
+        stdout,
+        /seq-kv answered n\d .* That store may return old values\. .* Maelstrom's own store is usually fresher/
+      )
+      assert.match(stdout, /again: .* --kv stale/)
+      assert.strictEqual((yield* test(`${flags} --kv maelstrom`, "no-refresh")).code, 0)
+    })
+  )
+
+  it.effect("shows the panic of a node first, then its last messages, and stores the run", () =>
+    Effect.gen(function* () {
+      const { code, out, stderr } = yield* test("1 --simulated", "panics")
+      assert.strictEqual(code, 2)
+      assert.match(stderr, /exited with code 101.*\nIt logged: .* panicked at main.rs:4:9: the key is missing\n/)
+      assert.match(stderr, / 3 .* c1 → n0 +echo .*still open when the test stops/)
+      const log = yield* (yield* FileSystem.FileSystem).readFileString(`${out}/latest/node-logs/n0.log`)
+      assert.lengthOf(log.match(/tokio/g)!, 30)
+      const checked = yield* invoke(["check", `${out}/latest`])
+      assert.strictEqual(checked.code, 1)
+      assert.include(checked.stdout, "node-failed: n0 exited with code 101")
+    })
+  )
+
+  it.effect("asks about threads if a line is torn, and breaks no pipe", () =>
+    Effect.gen(function* () {
+      const { stderr } = yield* test("1", "tears")
+      assert.include(stderr, "do two threads write at once?")
+      assert.notInclude(stderr, "EPIPE")
+    })
+  )
+
+  it.effect("shrinks a race among thousands of operations of a log to a few", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* test("5c --simulated --time-limit 3 --json", "timestamps")
+      const { anomalies, smallest } = JSON.parse(stdout)
+      assert.isAbove(anomalies[0].operations.at(-1).index, 2000)
+      assert.isAtMost(smallest.operations, 8)
+    })
+  )
+
+  it.effect("does not count the crashes of a log's clients against its availability", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* test("5a --simulated --time-limit 0.1 --seeds 1..1", "timestamps")
+      assert.include(stdout, "available 1,")
+    })
+  )
+})

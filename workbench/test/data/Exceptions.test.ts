@@ -1,0 +1,65 @@
+import { assert, it } from "@effect/vitest"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { condensed } from "../../data/Exceptions.ts"
+import { failureOf, lastLines } from "../../world/hosts/NodeHost.ts"
+
+const deep = (frame: string) => Array.from({ length: 30 }, () => frame)
+
+it.each([
+  [
+    "node.py:12: KeyError: 'sum'",
+    [
+      "Traceback (most recent call last):",
+      '  File "/app/maelstrom.py", line 87, in _answer',
+      '  File "/app/node.py", line 20, in read',
+      '  File "/app/node.py", line 12, in total',
+      "    raise KeyError",
+      ...deep('  File "/usr/lib/python3.11/json/encoder.py", line 200, in encode'),
+      "KeyError: 'sum'"
+    ]
+  ],
+  [
+    "thread 'main' panicked at src/main.rs:4:9: the key is missing",
+    [
+      "thread 'main' panicked at src/main.rs:4:9:",
+      "the key is missing",
+      "stack backtrace:",
+      ...deep("   3: std::panic::catch_unwind")
+    ]
+  ],
+  [
+    "main.go:12: panic: assignment to entry in nil map",
+    [
+      "panic: assignment to entry in nil map",
+      "",
+      "goroutine 7 [running]:",
+      ...deep("\t/usr/local/go/src/runtime/map.go:580 +0x1"),
+      "main.main.func1({0x1, 0x2})",
+      "\t/app/main.go:12 +0x1d"
+    ]
+  ],
+  [
+    "Main.java:9: java.lang.NullPointerException",
+    [
+      "java.lang.NullPointerException",
+      ...deep("\tat java.base/java.util.Objects.requireNonNull(Objects.java:209)"),
+      "\tat Main.read(Main.java:9)"
+    ]
+  ],
+  [
+    "node.mjs:5: Error: no list",
+    [
+      "Error: no list",
+      "    at Node.send (file:///app/maelstrom.mjs:40:3)",
+      "    at file:///app/node.mjs:5:11",
+      ...deep("    at run (node:internal/timers:5:1)")
+    ]
+  ],
+  [
+    "node.rb:5:in `fetch': key not found (KeyError)",
+    ["node.rb:5:in `fetch': key not found (KeyError)", ...deep("\tfrom node.rb:9:in `run'")]
+  ]
+])("a long stack trace becomes one line with the program's innermost frame: %s", (expected, trace) => {
+  assert.deepStrictEqual(condensed(["starting", ...trace]), [expected, "starting"])
+  assert.deepStrictEqual(lastLines(failureOf(NodeId.make("n0"), "ended", trace).log), [`It logged: ${expected}`])
+})
