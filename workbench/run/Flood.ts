@@ -1,6 +1,6 @@
 /** Notices nodes that send messages without end, while their test is still running. */
 import { Data, Effect } from "effect"
-import type { Journal } from "../record/Journal.ts"
+import type { Journal, JournalEntry } from "../record/Journal.ts"
 import { contentOf, isBetweenServers } from "../record/Trace.ts"
 
 export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
@@ -45,14 +45,16 @@ export const repeatedType = (journal: Journal, { messages, operations }: Counts)
   }
   const seconds = (last.at(-1)!.timeNanos - last[0]!.timeNanos) / 1e9
   const maxOnLink = messages > 500 * (1 + operations) ? 2 : Math.max(2, 200 * seconds)
-  // Long bodies take too long to compare, and replies to different requests may be equal.
-  const sent = ofServers.filter(
-    ({ event, message, size }) => event === "send" && size < 1000 && message.body.in_reply_to === undefined
-  )
-  return [...Map.groupBy(sent, contentOf).values()].find((copies) => {
-    const links = new Set(copies.map(({ message: { dest, src } }) => `${src} ${dest}`))
-    return copies.length > Math.max(100, maxOnLink * links.size)
-  })?.[0]!.message.body.type
+  // Only busy links are parsed. Long bodies take too long to compare, and replies to different requests may be equal.
+  const short = ofServers.filter(({ event, size }) => event === "send" && size < 1000)
+  const sent = [...Map.groupBy(short, linkOf).values()]
+    .filter((link) => link.length > maxOnLink)
+    .flatMap((link) => link.filter(({ message }) => message.body.in_reply_to === undefined))
+  return [...Map.groupBy(sent, contentOf).values()].find(
+    (copies) => copies.length > Math.max(100, maxOnLink * new Set(copies.map(linkOf)).size)
+  )?.[0]!.message.body.type
 }
+
+const linkOf = ({ message: { dest, src } }: JournalEntry): string => `${src} ${dest}`
 
 const examined = 10_000
