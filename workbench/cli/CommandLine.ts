@@ -34,9 +34,10 @@ import { serve } from "./commands/serve/command.ts"
 import { services } from "./commands/services/command.ts"
 import { shrink } from "./commands/shrink/command.ts"
 import { sweep } from "./commands/sweep/command.ts"
-import { mainFlags, test } from "./commands/test/command.ts"
+import { test } from "./commands/test/command.ts"
 import { thread } from "./commands/thread/command.ts"
 import { worker } from "./commands/worker/command.ts"
+import * as Help from "./Help.ts"
 
 /**
  * Runs a command line. Invalid arguments are reported on stderr, one per line, since the stdout of a node belongs to
@@ -61,7 +62,8 @@ const tests = <Name extends string, Input, E, R>(...command: Parameters<typeof r
 const glomers = Command.make("glomers").pipe(
   Command.withDescription(
     "Solutions to the Gossip Glomers challenges in TypeScript and Effect, and a workbench that tests\n" +
-      "  these nodes or yours, in any language, as Maelstrom does. Start with: glomers test all, or glomers init"
+      "  these nodes or yours, in any language, as Maelstrom does.\n" +
+      "  Start with `glomers test all`, or write your own node with `glomers init 3b my-node --lang python`"
   ),
   Command.withSubcommands([
     {
@@ -82,7 +84,8 @@ const glomers = Command.make("glomers").pipe(
         tests(grade, async () => (await import("./commands/grade/gradePrograms.ts")).gradePrograms),
         tests(explore, async () => (await import("./commands/explore/exploreChallenge.ts")).exploreChallenge),
         tests(sweep, async () => (await import("./commands/sweep/runSweep.ts")).runSweep),
-        tests(maelstrom, async () => (await import("./commands/maelstrom/runMaelstrom.ts")).runMaelstrom)
+        tests(maelstrom, async () => (await import("./commands/maelstrom/runMaelstrom.ts")).runMaelstrom),
+        node
       ]
     },
     {
@@ -99,7 +102,6 @@ const glomers = Command.make("glomers").pipe(
     {
       group: "Clusters",
       commands: [
-        node,
         Command.withSubcommands(cluster, [
           runs(up, async () => (await import("./commands/cluster/startCluster.ts")).startCluster),
           remove
@@ -123,28 +125,14 @@ const presenterOf = (args: Arguments) =>
             (problem) => Console.error(`${event.commandPath.join(" ")}: ${problem} (see --help)`),
             { discard: true }
           )
-        : asItIs(presentHelp(args.includes("--all") ? event : abridged(event)))
+        : asItIs(presentHelp(event, args.includes("--all")))
   })
 
-/** Prints the commands of `glomers --help` before the flags that every command has. effect/cli prints them last. */
-const presentHelp = Effect.fnUntraced(function* (event: CliOutput.Presenter.Event) {
-  if (event._tag !== "Help" || event.commandPath.length > 1) {
-    return yield* CliOutput.defaultPresenter.present(event)
-  }
-  const sections = (yield* CliOutput.Formatter).formatHelpDoc(event.helpDoc).split("\n\n")
-  yield* Console.log([...sections.filter((section) => !isFlags(section)), ...sections.filter(isFlags)].join("\n\n"))
+const presentHelp = Effect.fnUntraced(function* (event: CliOutput.Presenter.Event, showsAll: boolean) {
+  yield* event._tag === "Help"
+    ? Console.log(Help.format(yield* CliOutput.Formatter, event.commandPath, event.helpDoc, showsAll))
+    : CliOutput.defaultPresenter.present(event)
 })
-
-const isFlags = (section: string): boolean => section.includes("GLOBAL FLAGS")
-
-/** Limits the help of `glomers test` to its main flags. Its first example shows how to list the others. */
-const abridged = (event: CliOutput.Presenter.Event): CliOutput.Presenter.Event => {
-  if (event._tag !== "Help" || event.commandPath.at(-1) !== test.name) {
-    return event
-  }
-  const flags = mainFlags.flatMap((name) => event.helpDoc.flags.filter((flag) => flag.name === name))
-  return { ...event, helpDoc: { ...event.helpDoc, flags, globalFlags: [] } }
-}
 
 /** Describes the error, and suggests the name that was probably meant. */
 const problemOf = (

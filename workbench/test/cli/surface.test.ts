@@ -23,7 +23,10 @@ const section = (help: string, heading: string): string => help.split(`\n${headi
 /** The lines of the flags in the help of a command. Only the program itself lists the global ones. */
 const flagsIn = (help: string, isProgram: boolean): ReadonlyArray<string> =>
   Array.from(
-    section(help, isProgram ? "GLOBAL FLAGS" : "FLAGS").matchAll(/^ {2}(--[\w-]+(?:, -\w)?)(.*)$/gm),
+    (help.match(isProgram ? /^GLOBAL FLAGS$/gm : /^FLAGS.*$/gm) ?? [])
+      .map((heading) => section(help, heading))
+      .join("")
+      .matchAll(/^ {2}(--[\w-]+(?:, -\w)?)(.*)$/gm),
     ([, names, rest = ""]) => {
       const [, choices] = /\(choices: ([^;)]*)/.exec(rest) ?? []
       return choices === undefined ? `  ${names}` : `  ${names}: ${choices}`
@@ -81,7 +84,7 @@ describe("the surface of the command line", () => {
 
   it.live("groups all commands in its help", () =>
     Effect.gen(function* () {
-      const { stdout } = yield* invoke(["--help"])
+      const { stdout } = yield* invoke(["--help", "--all"])
       assert.deepStrictEqual(stdout.match(/^(SUBCOMMANDS|\w.*:)$/gm), [
         "Start:",
         "Test:",
@@ -91,10 +94,19 @@ describe("the surface of the command line", () => {
     })
   )
 
-  it.live("shows ten flags in the help of test, and how to list the others", () =>
+  it.live("describes twelve commands in its short help, and says how to list the others", () =>
+    Effect.map(invoke(["--help"]), ({ stdout }) => {
+      assert.lengthOf(stdout.match(/^ {2}[a-z]+ {2}/gm) ?? [], 12)
+      assert.match(section(stdout, "Test:"), /^ {2}node /m)
+      assert.match(stdout, /glomers --help --all.*\n.*sweep/)
+    })
+  )
+
+  it.live("shows fourteen flags in the help of test, and how to list the others", () =>
     Effect.gen(function* () {
       const { stdout } = yield* invoke(["test", "--help"])
-      assert.lengthOf(stdout.match(/^ {2}--/gm) ?? [], 10)
+      assert.lengthOf(stdout.match(/^ {2}--/gm) ?? [], 14)
+      assert.includeMembers(stdout.match(/--\w+/g)!, ["--watch", "--latency", "--kv", "--interventions"])
       assert.include(stdout, "glomers test --help --all")
     })
   )
