@@ -5,6 +5,7 @@
 import type { Body } from "../../../src/protocol/Message.ts"
 import type { Crash } from "../../world/disk/SimulatedDisk.ts"
 
+/** @deprecated No new run has these kinds. Read the `explanation` of an anomaly's evidence instead. */
 export type StoredCause = { [Kind in keyof Facts]: Readonly<{ kind: Kind } & Facts[Kind]> }[keyof Facts]
 
 type Sent = { src: string; dest: string; body: Body }

@@ -9,7 +9,11 @@ import type { Origin } from "../../../src/services/replication/Replication.ts"
 
 export * from "../../../src/services/replication/CausalOrder.ts"
 
-/** The same order with callbacks, for `Replication.make`. Pass a `placeholder` there, as for {@link ordered}. */
+/**
+ * The same order with callbacks, for `Replication.make`. Pass a `placeholder` there, as for {@link ordered}.
+ *
+ * @deprecated Use {@link ordered} with `Replicated.gossip`.
+ */
 export interface CausalOrder<A extends Caused> {
   /** Receives the items of another node in the order of its log. An item is applied once its causes are. */
   receive(item: A, origin: Origin): void
@@ -25,7 +29,11 @@ export interface CausalOrder<A extends Caused> {
   merge(elements: ReadonlyArray<HoldBackQueue.Element<A>>): void
 }
 
-/** An order in which nothing has been applied. `apply` must not wait. */
+/**
+ * An order in which nothing has been applied. `apply` must not wait.
+ *
+ * @deprecated Use {@link ordered} with `Replicated.gossip`.
+ */
 export const make = <A extends Caused>(apply: (item: A, origin: Origin) => void): CausalOrder<A> => {
   // Not a `Ref`: the callbacks of `Replication` are synchronous.
   const queue = MutableRef.make<HoldBackQueue.HoldBackQueue<A>>(HoldBackQueue.empty)

@@ -4,7 +4,7 @@ import { CountedFault } from "../../explain/Evidence.ts"
 
 export * from "../../explain/Evidence.ts"
 
-/** @deprecated The former name of `CountedFault`, an element of `causes`. */
+/** @deprecated Use {@link CountedFault}, an element of `causes`. */
 export const Cause = CountedFault
-/** @deprecated */
+/** @deprecated Use {@link CountedFault}. */
 export interface Cause extends Schema.Schema.Type<typeof Cause> {}

@@ -13,6 +13,7 @@ import {
 
 export * from "../../../src/services/replication/HybridLogicalClock.ts"
 
+/** @deprecated Keep a `Timestamp` in your state, and advance it with {@link tick} and {@link observe}. */
 export interface HybridLogicalClock {
   /** A timestamp greater than every timestamp that this clock has issued or observed. */
   now(): Timestamp
@@ -23,7 +24,11 @@ export interface HybridLogicalClock {
   observe(other: Timestamp): boolean
 }
 
-/** A clock that follows the wall clock of the current fiber. */
+/**
+ * A clock that follows the wall clock of the current fiber.
+ *
+ * @deprecated Keep a `Timestamp` in your state, and advance it with {@link tick} and {@link observe}.
+ */
 export const make: Effect.Effect<HybridLogicalClock> = Effect.map(Clock.Clock, (wallClock): HybridLogicalClock => {
   // Not a `Ref`: the callbacks of `Replication` are synchronous. A fold uses the pure `tick` and `observe` instead.
   let last = zero

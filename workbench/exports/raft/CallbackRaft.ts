@@ -7,7 +7,11 @@ import type { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { withAnyTimers } from "../../../src/services/Timers.ts"
 
-/** An application that keeps its own state. It must be deterministic: no clock, no randomness, no identity. */
+/**
+ * An application that keeps its own state. It must be deterministic: no clock, no randomness, no identity.
+ *
+ * @deprecated Use `Raft.Fold` with `Raft.replicate`.
+ */
 export interface StateMachine<C, A, S> {
   readonly command: Schema.Codec<C, Schema.Json>
   /** Changes the state and returns the result for the client that submitted the command. It must not wait or throw. */
@@ -20,6 +24,7 @@ export interface StateMachine<C, A, S> {
   readonly restore: (elements: ReadonlyArray<S>) => void
 }
 
+/** @deprecated Use `Raft.Fold` with `Raft.replicate`. */
 export interface Options<C, A, S>
   extends StateMachine<C, A, S>, Pick<Fold<unknown, C, A, S>, "name" | "hasLeases" | "timing"> {}
 
@@ -42,6 +47,8 @@ export interface Options<C, A, S>
  * const total = yield* counter.submit(7)
  * yield* counter.upToDate // from here on `sum` includes all earlier commands
  * ```
+ *
+ * @deprecated Use `Raft.ReplicatedState` with `Raft.replicate`.
  */
 export interface Raft<C, A> extends Pick<ReplicatedState<unknown, C, A>, "submit"> {
   /**

@@ -13,7 +13,11 @@ export type { Fold, ReplicatedState } from "../../../src/services/raft/Raft.ts"
 export type { Options, Raft, StateMachine } from "./CallbackRaft.ts"
 export { replicate } from "../../../src/services/raft/Raft.ts"
 
-/** Like {@link replicate}, for an application that keeps its own state and changes it in place. */
+/**
+ * Like {@link replicate}, for an application that keeps its own state and changes it in place.
+ *
+ * @deprecated Use {@link replicate}, which keeps the state as a pure fold.
+ */
 export const make = <C, A, S>(
   options: CallbackRaft.Options<C, A, S>
 ): Effect.Effect<CallbackRaft.Raft<C, A>, StorageError, Node | Storage | Scope.Scope> =>
@@ -28,6 +32,8 @@ export const make = <C, A, S>(
  *
  * The step does not see the messages `Inquire` and `Missing`, with which a node finds lost commands, or the `Propose`
  * that repeats a command in answer to `Missing`.
+ *
+ * @deprecated Use {@link replicate}. Its option `timing` and the service `Timers` control Raft's timers.
  */
 export const StepOfServer = Context.Reference<PublicStep.Step>("glomers/raft/Raft/StepOfServer", {
   defaultValue: () => PublicStep.standard
