@@ -7,7 +7,7 @@
 import { typescriptLanguage } from "@codemirror/lang-javascript"
 import { classHighlighter, highlightCode } from "@lezer/highlight"
 import { Effect, Result } from "effect"
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { dirname, join, posix, relative, resolve } from "node:path"
 import { deflateRawSync } from "node:zlib"
 import { Marked, Renderer, type Tokens } from "marked"
@@ -84,14 +84,27 @@ const files = manuals
   .toSorted()
 const isPage = (file: string) => file.endsWith(".md")
 
+/** The files and folders outside the manuals to which a page links. Each gets a page of its own. */
+const linkedSources = new Set<string>()
+
+const htmlOf = (file: string): string => `${file.replace(/\.md$/, "")}.html`
+
 /** The address in the site for a link of a page; undefined if the site lacks the file that it leads to. */
 const addressOf = (page: string, href: string): string | undefined => {
   if (/^(https?:|#)/.test(href)) {
     return href
   }
-  const file = posix.join(posix.dirname(page), href.split("#")[0]!)
-  if (!files.includes(file)) {
+  const file = posix.join(posix.dirname(page), href.split("#")[0]!).replace(/\/$/, "")
+  if (!existsSync(join(root, file)) || leftOut.some((folder) => `${file}/`.startsWith(folder))) {
     return undefined
+  }
+  if (!files.includes(file)) {
+    // Only the manuals bring sources into the site. The README and the architecture lead on to most of the project.
+    if (!files.includes(page) && !linkedSources.has(file)) {
+      return undefined
+    }
+    linkedSources.add(file)
+    return posix.relative(posix.dirname(page), htmlOf(file)) + href.replace(/^[^#]*/, "")
   }
   return isPackaged && !isPage(file)
     ? posix.relative(posix.join("dist/site", posix.dirname(page)), file)
@@ -271,7 +284,7 @@ const playground = () => {
   )
 }
 
-/** JavaScript or TypeScript with a class for each kind of word. */
+/** JavaScript or TypeScript with a class for each kind of word, and an element for each line. */
 const highlighted = (code: string): string => {
   let html = ""
   highlightCode(
@@ -288,7 +301,11 @@ const highlighted = (code: string): string => {
       html += "\n"
     }
   )
-  return `<pre><code>${html}</code></pre>`
+  const indents = code.split("\n").map((line) => line.length - line.trimStart().length)
+  const wrapped = html
+    .split("\n")
+    .map((line, at) => `<span class="line" style="--indent:${indents[at]}">${line}</span>`)
+  return `<pre><code>${wrapped.join("\n")}</code></pre>`
 }
 
 /** A flag; the same with its value if that is short; and the first word of a comment. */
@@ -352,7 +369,7 @@ const markdown = (page: string) => {
         return `${shown}${after.get(token) ?? ""}`
       },
       codespan: ({ text }) => `<code>${unbroken(text, flagOrName)}</code>`,
-      /** Links within the manuals stay links. Links to sources become text, because the site does not contain them. */
+      /** A link to a file that the site lacks becomes text. */
       link({ href, tokens }) {
         const [text, target] = [this.parser.parseInline(tokens), addressOf(page, href)]
         return target === undefined ? text : `<a href="${target}">${text}</a>`
@@ -368,19 +385,35 @@ const markdown = (page: string) => {
   })
 }
 
+/** The title and the text of the page for a file: a document, a source file, or the names in a folder. */
+const contentOf = async (file: string): Promise<readonly [title: string, text: string]> => {
+  if (isPage(file)) {
+    return [titleOf(file), await markdown(file).parse(source(file))]
+  }
+  const heading = `<h1>${posix.basename(file)}</h1><p class="quiet"><code>${file}</code></p>`
+  if (statSync(join(root, file)).isFile()) {
+    return [file, heading + (/\.(tsx?|mjs)$/.test(file) ? highlighted : lines)(source(file).trimEnd())]
+  }
+  const items = readdirSync(join(root, file)).map((name) => {
+    const href = htmlOf(`${posix.basename(file)}/${name}`)
+    return `<li>${linkedSources.has(`${file}/${name}`) ? `<a href="${href}">${name}</a>` : name}</li>`
+  })
+  return [file, `${heading}<ul>${items.join("")}</ul>`]
+}
+
 /** Writes a page of the guide. `player` is the script that draws its runs. */
 const document = async (page: string, player: string) => {
-  const html = page.replace(".md", ".html")
+  const html = htmlOf(page)
   const link = (other: string) => {
     const href = posix.relative(posix.dirname(html), other.replace(".md", ".html"))
     return `<a href="${href}"${other === page ? ' aria-current="page"' : ""}>${titleOf(other)}</a>`
   }
   const contents = chapters.map(([name, group]) => `<h2>${name}</h2>${group.map(link).join("")}`).join("")
-  const text = await markdown(page).parse(source(page))
+  const [title, text] = await contentOf(page)
   write(
     html,
     fill(source("workbench/pages/apps/guide/page.html"), {
-      "<!-- title -->": titleOf(page),
+      "<!-- title -->": title,
       "/* style */": [sharedStyle(html), source("workbench/pages/apps/guide/guide.css")].join("\n"),
       "<!-- header -->": header(html),
       "<!-- contents -->": contents,
@@ -390,7 +423,7 @@ const document = async (page: string, player: string) => {
         .replaceAll(/<td>.*<\/td>/g, (cell) => cell.replaceAll(/(?<=\d) \/ (?=\d)/g, "&nbsp;/&nbsp;"))
         // A column without a name has no header.
         .replaceAll(/<th([^>]*)><\/th>/g, "<td$1></td>")
-        .replaceAll(/<(pre|table)>/g, '<$1 class="scrolls" tabindex="0">'),
+        .replaceAll("<table>", '<table class="scrolls" tabindex="0">'),
       "<!-- script -->": text.includes('class="run') ? `<script type="module">${player}</script>` : ""
     })
   )
@@ -399,6 +432,7 @@ const document = async (page: string, player: string) => {
 const documentation = async () => {
   const player = await bundle("pages/apps/guide/main.tsx", "esm")
   await Promise.all(files.filter(isPage).map((page) => document(page, player)))
+  await Promise.all(Array.from(linkedSources, (file) => document(file, player)))
 }
 
 const pictures = () => {

@@ -1,4 +1,7 @@
 /** Summarises the report of a run for its page. */
+import { find } from "../../../src/challenges/registry.ts"
+import { truncate } from "../../data/DisplayText.ts"
+import { flagsOfNodes, flagsOfOptions, testOptions } from "../../plan/test-flags/TestFlags.ts"
 import { publishedResults } from "../../plan/PublishedResults.ts"
 import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Faults } from "../../world/network/Fate.ts"
@@ -24,8 +27,8 @@ export const summary = (
       challenge === null ? { name: "Workload", text: workload } : { name: "Challenge", text: challenge },
       { name: "Program", text: nodes !== undefined && "bin" in nodes ? nodes.bin : (strategy ?? "") },
       { name: "Faults", text: options === undefined ? "" : faultNames(options).join(", ") },
-      { name: "seq-kv", text: options?.kv === "stale" ? "stale" : "" },
-      { name: "Seed", text: String(seed ?? "") }
+      { name: "Seed", text: String(seed ?? "") },
+      { name: "Flags", text: changedFlags(report).join(" ") }
     ].filter(({ text }) => text !== ""),
     verdict: TestReport.verdict(report),
     isValid: report.valid,
@@ -40,6 +43,24 @@ export const summary = (
     ...surroundings
   }
 }
+
+/** The flags that differ from those of the challenge, or from Maelstrom's defaults. Long values are shortened. */
+const changedFlags = ({ challenge, nodes, options, strict }: TestReport.TestReport): ReadonlyArray<string> => {
+  const official = flagsOfOptions(testOptions({}, find(challenge ?? "")?.flags ?? {}, 0))
+  const flags = {
+    ...(nodes?.kind === "layer" && flagsOfNodes(nodes)),
+    ...(options && flagsOfOptions(options)),
+    nodes: options?.nodeNames?.join(","),
+    // The header shows the strategy as the program.
+    strategy: undefined
+  }
+  const changed = Object.entries(flags).flatMap(([name, text]) =>
+    text === undefined || text === official[name] ? [] : [`--${name} ${quoted(truncate(text, 40))}`]
+  )
+  return [...(strict ? ["--strict"] : []), ...changed]
+}
+
+const quoted = (text: string): string => (/^[\w.,-]+$/.test(text) ? text : `'${text}'`)
 
 /** The messages that show what happened in a run without problems: see `Example`. */
 export const example = (

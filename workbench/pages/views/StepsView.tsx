@@ -2,9 +2,9 @@
  * Draws the steps of a run. One row is open, at first the decisive row; arrow keys, a click or a tap open another.
  * Messages are arrows, requests of clients are filled boxes, and state is in outlined pills.
  */
-import { signal } from "@preact/signals"
+import { signal, useSignal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
-import { useEffect, useMemo, useRef } from "preact/hooks"
+import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks"
 import { seconds } from "../../checkers/findings/Description.ts"
 import type { Sent } from "../../explain/Explanation.ts"
 import type { Mark, Row, Strip } from "../data/Strip.ts"
@@ -40,6 +40,17 @@ export const StepsView = ({ onMarks, strip }: Props) => {
       onMarks?.([])
     }
   }, [strip, open])
+  // The number of characters that fit between two wires.
+  const room = useSignal(Infinity)
+  useLayoutEffect(() => {
+    const picture = host.current!.querySelector(".lanes")!
+    const measure = () => (room.value = (picture.clientWidth / lanes.length - labelMargin) / characterWidth)
+    const resizing = new ResizeObserver(() => requestAnimationFrame(measure))
+    measure()
+    resizing.observe(picture)
+    return () => resizing.disconnect()
+  }, [strip])
+  const places = rows.map((row) => placeOf(row, lanes, room.value))
   const onKeyDown = (event: KeyboardEvent) => {
     const by = arrowKeys[event.key]
     if (by !== undefined) {
@@ -78,12 +89,25 @@ export const StepsView = ({ onMarks, strip }: Props) => {
           {rows.map((row, index) => (
             <li
               key={index}
-              class={classes({ row: true, "is-open": index === open, "is-bad": isBad(row) })}
+              class={classes({
+                row: true,
+                "is-open": index === open,
+                "is-bad": isBad(row),
+                "is-decisive": index === decisive
+              })}
               onClick={() => (chosen.value = index)}
             >
               {index === firstFinal && <p class="remark after">After the operations, the test reads the result</p>}
-              <Caption rows={rows} index={index} isOpen={index === open} />
-              <Picture lanes={lanes} row={row} before={rows[index - 1]} isOpen={index === open} />
+              <Caption rows={rows} index={index} isOpen={index === open}>
+                {places[index] === "caption" && <Label row={row} lanes={lanes} />}
+              </Caption>
+              <Picture
+                lanes={lanes}
+                row={row}
+                place={places[index]!}
+                before={rows[index - 1]}
+                isOpen={index === open}
+              />
               {index === open && <div class="sources">{row.marks.map(quote)}</div>}
             </li>
           ))}
@@ -104,8 +128,64 @@ export const StepsView = ({ onMarks, strip }: Props) => {
 const isBad = ({ answer, event, isWrong, message }: Row): boolean =>
   isWrong || event?.kind === "crash" || message?.fate === "lost" || answer?.fate === "lost"
 
+/** In pixels, as `steps.css` sets a label. */
+const [characterWidth, labelMargin] = [8, 14]
+
+/** A label is on the wire of its server, or between two wires. If it would cross a wire, it is in the caption. */
+type Place = "wire" | "gap" | "caption"
+
+const placeOf = (row: Row, lanes: Strip["lanes"], room: number): Place => {
+  if (endsOf(row, lanes) === undefined && laneOf(row, lanes) !== undefined) {
+    return fits(row.text, 1.5 * room) ? "wire" : "caption"
+  }
+  return lanes.length === 0 || (gapOf(row, lanes) !== undefined && fits(row.text, room)) ? "gap" : "caption"
+}
+
+/** Whether a text takes about two lines of this length at most, and no word has to be broken. */
+const fits = (text: string, room: number): boolean =>
+  text.length <= 2 * room && text.split(" ").every((word) => word.length <= room)
+
+/** The indexes of the lanes that the arrow of a step connects, if it has an arrow. */
+const endsOf = ({ message }: Row, lanes: Strip["lanes"]): readonly [from: number, to: number] | undefined => {
+  const [from, to] = [message?.src, message?.dest].map((name) => lanes.indexOf(name!)) as [number, number]
+  return from >= 0 && to >= 0 && from !== to ? [from, to] : undefined
+}
+
+/** The lane of a step that concerns a single server. */
+const laneOf = ({ event, node }: Row, lanes: Strip["lanes"]): string | undefined =>
+  lanes.find((name) => name === (event ? String(event.nodes) : node))
+
+/** The index of the lane to the left of a label: the label is beside the sender, or in the only gap. */
+const gapOf = (row: Row, lanes: Strip["lanes"]): number | undefined => {
+  const ends = endsOf(row, lanes)
+  if (ends === undefined) {
+    return lanes.length === 2 ? 0 : undefined
+  }
+  return ends[0] < ends[1] ? ends[0] : ends[0] - 1
+}
+
+/** The message or the fault of a step, in words. */
+const Label = ({ lanes, row }: Pick<PictureProps, "lanes" | "row">) => {
+  const kind = row.event ? "fault" : endsOf(row, lanes) ? "says" : row.message ? "request" : "own"
+  return (
+    <span class={classes({ label: true, [kind]: true, "is-wrong": row.isWrong })}>
+      {row.text.split(/ +(?=⇒)/).map((part) => (
+        <>
+          <span>{part}</span>{" "}
+        </>
+      ))}
+    </span>
+  )
+}
+
+interface CaptionProps extends Pick<Strip, "rows"> {
+  readonly index: number
+  readonly isOpen: boolean
+  readonly children: ComponentChildren
+}
+
 /** The number of a step, its time if that has changed, its sender and receiver, and its notes. */
-const Caption = ({ index, isOpen, rows }: Pick<Strip, "rows"> & { index: number; isOpen: boolean }) => {
+const Caption = ({ children, index, isOpen, rows }: CaptionProps) => {
   const { message, node, notes, time } = rows[index]!
   return (
     <button aria-current={isOpen ? "step" : undefined} tabIndex={isOpen ? 0 : -1}>
@@ -113,13 +193,21 @@ const Caption = ({ index, isOpen, rows }: Pick<Strip, "rows"> & { index: number;
       <time>{(index === 0 || seconds(time) !== seconds(rows[index - 1]!.time)) && seconds(time)}</time>
       <span>{message ? `${message.src} → ${message.dest}` : node}</span>
       {notes.map((note) => (
-        <small key={note}>{note}</small>
+        <small key={note}>{withKeyword(note)}</small>
       ))}
+      {children}
     </button>
   )
 }
 
+/** Emphasises the words in capitals that name the kind of a note, such as "OUT OF DATE". */
+const withKeyword = (note: string) => {
+  const [, before, keyword, after] = /^([a-z ]+: )?([A-Z][A-Z ]+[A-Z]\b:?)(.*)/s.exec(note) ?? []
+  return keyword === undefined ? note : [before, <strong>{keyword}</strong>, after]
+}
+
 interface PictureProps {
+  readonly place: Place
   readonly lanes: Strip["lanes"]
   readonly row: Row
   readonly before: Row | undefined
@@ -127,36 +215,22 @@ interface PictureProps {
 }
 
 /** The wires of all lanes, and over them the message or the fault of a step, and then its effects. */
-const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
-  const { answer, changes, cut, down, event, holders, isWrong, logged, message, node, text, variables } = row
-  const [from, to] = [message?.src, message?.dest].map((name) => lanes.indexOf(name!)) as [number, number]
-  const isArrow = from >= 0 && to >= 0 && from !== to
-  const kind = event ? "fault" : isArrow ? "says" : message ? "request" : "own"
-  const words = (
-    <span class={classes({ [kind]: true, "is-wrong": isWrong })}>
-      {text.split(/ +(?=⇒)/).map((part) => (
-        <>
-          <span>{part}</span>{" "}
-        </>
-      ))}
-    </span>
-  )
-  /** The lane of a step that concerns a single server. */
-  const lane = isArrow ? undefined : lanes.find((name) => name === (event ? String(event.nodes) : node))
+const Picture = ({ before, isOpen, lanes, place, row }: PictureProps) => {
+  const { answer, changes, cut, down, holders, logged, message, variables } = row
+  const [ends, gap] = [endsOf(row, lanes), gapOf(row, lanes)]
+  const label = <Label row={row} lanes={lanes} />
   const effects = (name: string) => {
     const isHere = (each: { readonly node: string }) => each.node === name
     const held = isOpen ? variables.filter(isHere) : []
-    // Among many lanes, a pill may cover several wires.
-    const owner = lanes.length > 3 ? `${name}.` : ""
     return [
-      ...changes.filter(isHere).map(({ text }) => pill(`${owner}${text}`)),
+      ...changes.filter(isHere).map(({ text }) => pill(text)),
       ...logged.filter(isHere).map(({ text }) => <samp>logs: {text}</samp>),
       ...(held.length === 0
         ? []
         : [
             <div class="held">
               {held.map(({ name, text }) => (
-                <span key={name}>{unbroken(`${owner}${name} = ${text}`)}</span>
+                <span key={name}>{unbroken(`${name} = ${text}`)}</span>
               ))}
             </div>
           ])
@@ -177,18 +251,17 @@ const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
           />
         ))}
       </div>
-      {lane === undefined ? (
+      {place === "gap" && (
         <div
           class="beside"
-          style={{ gridColumn: "1 / -1", "--wire": isArrow ? (from + to + 1) / 2 / lanes.length : 0.5 }}
+          style={{ gridColumn: gap === undefined ? "1 / -1" : `${2 * gap + 2} / span 2`, "--wire": 0.5 }}
         >
-          {words}
+          {label}
         </div>
-      ) : (
-        <Beside lanes={lanes} of={(name) => (name === lane ? [words] : [])} />
       )}
-      {isArrow && arrow(message!, from, to)}
-      {isArrow && answer && arrow(answer, to, from)}
+      {place === "wire" && <Beside lanes={lanes} of={(name) => (name === laneOf(row, lanes) ? [label] : [])} />}
+      {ends && arrow(message!, ends[0], ends[1])}
+      {ends && answer && arrow(answer, ends[1], ends[0])}
       <div class="effects">
         <Beside lanes={lanes} of={effects} />
       </div>
@@ -199,14 +272,14 @@ const Picture = ({ before, isOpen, lanes, row }: PictureProps) => {
 
 /**
  * Puts the content of each lane at its wire. A lane has two columns of the grid, and content may extend halfway to the
- * next lane that has some, and over at most half of the picture in each direction.
+ * next lane that has some, but never over another wire.
  */
 const Beside = ({ lanes, of }: Pick<Strip, "lanes"> & { of: (name: string) => ReadonlyArray<ComponentChildren> }) => {
   const filled = lanes.map((name, at) => ({ name, at, content: of(name) })).filter(({ content }) => content.length > 0)
   return filled.map(({ at, content, name }, index) => {
     const [wire, left, right] = [2 * at + 1, filled[index - 1], filled[index + 1]]
-    const from = Math.max(left ? left.at + at + 1 : 0, wire - lanes.length)
-    const to = Math.min(right ? right.at + at + 1 : 2 * lanes.length, wire + lanes.length)
+    const from = Math.max(left ? left.at + at + 1 : 0, wire - 2)
+    const to = Math.min(right ? right.at + at + 1 : 2 * lanes.length, wire + 2)
     const style = { gridColumn: `${from + 1} / ${to + 1}`, "--wire": (wire - from) / (to - from) }
     return (
       <div key={name} class="beside" style={style} role="group" aria-label={name}>

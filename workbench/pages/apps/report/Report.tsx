@@ -106,7 +106,13 @@ const Proof = ({ data }: Props) => {
           </li>
           {settings.map(({ name, text }) => (
             <li key={name}>
-              {name} <b>{text}</b>
+              {name}
+              {text.split(/ (?=--)/).map((part) => (
+                <>
+                  {" "}
+                  <b>{part}</b>
+                </>
+              ))}
             </li>
           ))}
         </ul>

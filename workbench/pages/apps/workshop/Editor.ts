@@ -17,18 +17,24 @@ const colours = HighlightStyle.define([
 ])
 
 const look = EditorView.theme({
-  "&": { height: "100%", fontSize: "0.8125rem", color: "var(--ink)" },
+  "&": { height: "100%", fontSize: "0.75rem", color: "var(--ink)" },
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--code)", lineHeight: "1.6", padding: "0.6rem 0" },
   ".cm-gutters": { background: "transparent", color: "var(--soft)", border: "none", paddingLeft: "0.4rem" },
-  ".cm-content": { caretColor: "var(--ink)" },
+  // Without `textRendering`, some systems round the width of each character up to whole pixels.
+  ".cm-content": { letterSpacing: "-0.025em", textRendering: "geometricPrecision", caretColor: "var(--ink)" },
   ".cm-cursor": { borderLeftColor: "var(--ink)", borderLeftWidth: "2px" },
   "&.cm-focused .cm-selectionBackground, .cm-selectionBackground": {
     background: "color-mix(in oklab, var(--known), transparent 65%) !important"
   },
   ".cm-lintRange-error": { background: "color-mix(in oklab, var(--lost), transparent 78%)" },
   ".cm-line[data-note]": { boxShadow: "inset 4px 0 var(--known)", paddingLeft: "10px" },
-  ".cm-line[data-note]::after": { content: "attr(data-note)", display: "block", font: "700 1em / 1.6 var(--text)" },
+  ".cm-line[data-note]::after": {
+    content: "attr(data-note)",
+    display: "block",
+    font: "700 0.8125rem / 1.6 var(--text)",
+    letterSpacing: "0"
+  },
   ".cm-new, .cm-sent": {
     background: "color-mix(in oklab, var(--known), transparent 82%)",
     boxShadow: "inset 4px 0 var(--known)"

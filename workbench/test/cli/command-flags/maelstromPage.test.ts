@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { bounds, ignoredFlags } from "../../../plan/test-flags/TestFlags.ts"
+import { flagGroups } from "../../../cli/commands/test/command.ts"
 import { parameters } from "../../../cli/command-flags/testParameters.ts"
 import { names as services } from "../../../world/stores/Services.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
@@ -52,6 +53,16 @@ describe("the page about Maelstrom", () => {
   it("lists every workload and service", () => {
     assertSame(namesOf(list("differences-from-maelstrom", "Workloads")), [...workloadNames])
     assertSame(namesOf(list("differences-from-maelstrom", "Services")), [...services])
+  })
+})
+
+describe("the help of glomers test", () => {
+  it("has every flag that has an effect in one group", () => {
+    const grouped = flagGroups.flatMap(({ main, others }) => `${main} ${others}`.trim().split(" "))
+    assert.sameMembers(
+      [...grouped.map((name) => `--${name}`), ...flagNames(ignoredFlags)],
+      flagNames(parameters).filter((name) => name.startsWith("--"))
+    )
   })
 })
 

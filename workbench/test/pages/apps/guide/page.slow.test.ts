@@ -51,6 +51,21 @@ describe.skipIf(browserPath === undefined)("the site", () => {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("links from its guide to the sources, and cuts off no code in either", () =>
+      Effect.gen(function* () {
+        const { page } = yield* open(`file://${join(yield* Site, "docs/4-counter.html")}`)
+        const excess = Effect.promise(() =>
+          page.locator("pre").evaluateAll((all) => Math.max(...all.map((pre) => pre.scrollWidth - pre.clientWidth)))
+        )
+        assert.strictEqual(yield* excess, 0)
+        yield* Effect.promise(() => page.locator('a[href$="perNode.ts.html"]').first().click())
+        yield* Effect.promise(() => page.waitForURL(/perNode/))
+        const shown = yield* Effect.promise(() => page.locator("pre").textContent())
+        assert.strictEqual(shown, readFileSync("src/challenges/4-counter/perNode.ts", "utf8").trimEnd())
+        assert.strictEqual(yield* excess, 0)
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("includes every page and picture that its pages link to", () =>
       Effect.gen(function* () {
         const site = yield* Site
@@ -59,7 +74,7 @@ describe.skipIf(browserPath === undefined)("the site", () => {
           // Only the workshop's header is checked, as scripts draw the rest.
           Array.from(
             readFileSync(join(site, file), "utf8")
-              .split("<script")[0]!
+              .replaceAll(/<(script|code)\b.*?<\/\1>/gs, "")
               .matchAll(/ (?:href|src)="([^"#]+)/g)
           )
             .filter(([, target]) => !/^(https?|data):/.test(target!))

@@ -33,6 +33,15 @@ const unfoldDiagram = Effect.fnUntraced(function* (page: Page) {
   )
 })
 
+/** The labels that cover a wire other than that of their own server. */
+const crossingLabels = `[...document.querySelectorAll(".strip li .beside > *")].flatMap((label) => {
+  const { left, right } = label.getBoundingClientRect()
+  const covered = [...label.closest(".lanes").querySelectorAll(".wires i")]
+    .map((wire) => wire.getBoundingClientRect())
+    .filter(({ width, x }) => left < x + width / 2 && x + width / 2 < right)
+  return covered.length > (label.parentElement.role === "group" ? 1 : 0) ? label.textContent : []
+})`
+
 describe.skipIf(browserPath === undefined)("the report page", () => {
   it.live("shows the path of a value that a partition blocked, and its messages in the diagram", () =>
     Effect.gen(function* () {
@@ -46,6 +55,8 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
       assert.match(yield* textOf(page, ".proof .lead"), /^The value 0 was acknowledged/)
       assert.match(yield* textOf(page, "h1"), /^Two know\.\s+Three don’t\.$/)
       assert.strictEqual(yield* lanes, 5)
+      assert.deepStrictEqual(yield* Effect.promise(() => page.evaluate(crossingLabels)), [])
+      assert.strictEqual(yield* textOf(page, ".proof .is-decisive strong"), "LOST:")
       assert.match(yield* textOf(page, ".proof .is-bad"), /n0 → n3\s+LOST: the link is cut\s+tell \[0\]/)
       assert.match(yield* textOf(page, ".figures"), /requests were answered\s+All 199/)
 
@@ -159,6 +170,7 @@ describe.skipIf(browserPath === undefined)("the report page", () => {
     Effect.gen(function* () {
       const { complaints, page } = yield* openReport("3b --strategy flood --nemesis partition --rate 30".split(" "))
       yield* Effect.promise(() => page.setViewportSize({ width: 1280, height: 800 }))
+      assert.match(yield* textOf(page, ".settings"), /Flags --rate 30 --nemesis partition$/)
       assert.match(yield* textOf(page, ".strip li:has(.after)"), /^After the operations.*read/s)
       const isWhole = page
         .locator(".command code")

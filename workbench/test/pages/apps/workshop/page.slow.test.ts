@@ -261,6 +261,19 @@ async function later() {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("has an editor of 80 columns at a width of 1280 px", () =>
+      Effect.gen(function* () {
+        const { page } = yield* openWorkshop("1")
+        yield* write(page, `//\n${"// 80".padEnd(80, ".")}`)
+        for (const height of [720, 1000]) {
+          yield* Effect.promise(() => page.setViewportSize({ width: 1280, height }))
+          const heights = page.locator(".cm-line").evaluateAll((lines) => lines.map((line) => line.clientHeight))
+          const [short, long] = yield* Effect.promise(() => heights)
+          assert.strictEqual(long, short)
+        }
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("shows on a small laptop the reason, the step that decided, and its line in the editor", () =>
       Effect.gen(function* () {
         // Visitors who allow motion get the verdict without a film, too.
