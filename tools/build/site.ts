@@ -54,8 +54,9 @@ const identity = (page: string): string => {
   ].join("")
 }
 
-/** Includes the style and the typefaces that all pages share. */
-const sharedStyle = (page = ""): string => `@import url("${posix.relative(posix.dirname(page), "site.css")}");`
+/** Includes a style that pages share. By default it is the style of all pages, with their typefaces. */
+const sharedStyle = (page = "", file = "site.css"): string =>
+  `@import url("${posix.relative(posix.dirname(page), file)}");`
 
 /** Bundles a module into one script without imports. */
 const bundle = async (input: string, format: "esm" | "iife"): Promise<string> => {
@@ -292,10 +293,10 @@ const highlighted = (code: string): string => {
     typescriptLanguage.parser.parse(code),
     classHighlighter,
     (text, classes) => {
-      html +=
-        classes === ""
-          ? WorkshopReference.escaped(text)
-          : `<span class="${classes}">${WorkshopReference.escaped(text)}</span>`
+      // The guide has styles only for these kinds, and markup for the others would double the size of a page.
+      html += /tok-(keyword|comment|string|number)/.test(classes)
+        ? `<span class="${classes}">${WorkshopReference.escaped(text)}</span>`
+        : WorkshopReference.escaped(text)
     },
     () => {
       html += "\n"
@@ -414,7 +415,7 @@ const document = async (page: string, player: string) => {
     html,
     fill(source("workbench/pages/apps/guide/page.html"), {
       "<!-- title -->": title,
-      "/* style */": [sharedStyle(html), source("workbench/pages/apps/guide/guide.css")].join("\n"),
+      "/* style */": [sharedStyle(html), sharedStyle(html, "guide.css")].join("\n"),
       "<!-- header -->": header(html),
       "<!-- contents -->": contents,
       // What scrolls sideways on a narrow screen has to be reached with keys.
@@ -430,6 +431,7 @@ const document = async (page: string, player: string) => {
 }
 
 const documentation = async () => {
+  write("guide.css", source("workbench/pages/apps/guide/guide.css"))
   const player = await bundle("pages/apps/guide/main.tsx", "esm")
   await Promise.all(files.filter(isPage).map((page) => document(page, player)))
   await Promise.all(Array.from(linkedSources, (file) => document(file, player)))
