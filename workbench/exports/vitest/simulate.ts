@@ -13,14 +13,17 @@ import * as SeededTest from "./SeededTest.ts"
 import * as Switches from "./Switches.ts"
 
 /** The test, and its seeds. */
-export interface Options extends Omit<JudgedTest.Settings, "seed" | "interventions">, SeededTest.Options {
+export interface Options extends Omit<JudgedTest.Settings, "seed">, SeededTest.Options {}
+
+/** {@link Options}, whose interventions may be a text. */
+export interface Input extends Omit<Options, "interventions"> {
   /** Chosen faults, such as `"lose lin-kv n0 cas_ok, 2 crash n1"`. Each message that a text names must be sent. */
   readonly interventions?: string | ReadonlyArray<Intervention.Intervention>
 }
 
 const definedBy =
   (it: SeededTest.It) =>
-  (name: string, nodes: Nodes, options: Options): void => {
+  (name: string, nodes: Nodes, options: Input): void => {
     const { seeds: _seeds, timeout: _timeout, ...settings } = options
     SeededTest.define(it, name, options, (seed, context) => run(nodes, { ...settings, seed }, context))
   }
@@ -41,14 +44,14 @@ const definedBy =
 export const simulate = Object.assign(SeededTest.withVariants(definedBy), {
   each:
     <Case>(cases: ReadonlyArray<Case>) =>
-    (name: string, nodes: Nodes, options: (value: Case) => Options): void =>
+    (name: string, nodes: Nodes, options: (value: Case) => Input): void =>
       SeededTest.forEach(cases, (it, value) => definedBy(it)(name, nodes, options(value)))
 })
 
 /** The test with one seed. Its errors are formatted for Vitest. */
 export const run = Effect.fnUntraced(function* (
   nodes: Nodes,
-  { interventions, ...rest }: Options & { readonly seed: string },
+  { interventions, ...rest }: Input & { readonly seed: string },
   context: FailedTest.TestContext
 ) {
   const chosen = Predicate.isString(interventions) ? Intervention.parseOrThrow(interventions) : interventions
