@@ -172,7 +172,7 @@ describe("the files of a node in JavaScript", () => {
     Effect.gen(function* () {
       const [first] = yield* wrongAfterCrashes("trusting")
       assert.strictEqual(first?.name, "failed-after-crash")
-      assert.match(first!.message, /^n0 ended: SyntaxError: .*\. The test had crashed .*\n.*stderr:\n.*SyntaxError: /)
+      assert.match(first!.message, /^n0 ended: SyntaxError: .*\. The test had crashed .*\n *It logged: .*SyntaxError: /)
       assert.isEmpty(yield* wrongAfterCrashes("careful"))
     })
   )
