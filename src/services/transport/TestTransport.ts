@@ -1,5 +1,5 @@
 /** The transport of a node in a test, which plays its clients, the other nodes and the services. */
-import { Cause, Context, Deferred, Effect, Queue, Ref, type Scope, Stream } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, Queue, Ref, type Scope, Stream } from "effect"
 import { parseJson } from "../../protocol/Json.ts"
 import * as Line from "../../protocol/Line.ts"
 import { type Body, type Message, MessageId } from "../../protocol/Message.ts"
@@ -78,7 +78,7 @@ export const make = Effect.fnUntraced(function* (peers: TestPeers): Effect.fn.Re
   const lastId = yield* Ref.make(1000)
   const failure = yield* Deferred.make<never>()
   const dieIfFailed = Effect.when(Deferred.await(failure), Deferred.isDone(failure))
-  yield* Effect.addFinalizer(() => dieIfFailed)
+  yield* Effect.addFinalizer((exit) => Effect.tapCause(dieIfFailed, (first) => Effect.sync(() => nameIn(exit, first))))
 
   const deliver: TestTransport["Service"]["deliver"] = (src, dest, body) =>
     Effect.asVoid(
@@ -157,6 +157,18 @@ export const make = Effect.fnUntraced(function* (peers: TestPeers): Effect.fn.Re
   })
   return { connection, test, failTest, isAwaited: ({ body, src }) => waiting.has(`${src} ${body.msg_id}`) }
 })
+
+/**
+ * Vitest reports only the test's own error, which often just follows from the first failure. A finalizer cannot replace
+ * that error, so its message is changed in place.
+ */
+const nameIn = (exit: Exit.Exit<unknown, unknown>, first: Cause.Cause<never>): void => {
+  const [own, earlier] = [Exit.isFailure(exit) && Cause.squash(exit.cause), Cause.squash(first)]
+  if (own instanceof Error && own !== earlier) {
+    const value = `${String(earlier)}\nAfter that failure in the background: ${own.message}`
+    Reflect.defineProperty(own, "message", { value })
+  }
+}
 
 /** A copy of a message, as it arrives after being encoded and decoded. */
 const throughJson = (message: Message): Message => parseJson(JSON.stringify(message)) as Message

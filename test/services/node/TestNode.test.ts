@@ -60,6 +60,18 @@ it.effect("a timer that dies fails the test, but a timer whose call times out do
   })
 )
 
+it.effect("an assertion that fails later names the first failure", () =>
+  Effect.gen(function* () {
+    const exit = yield* TestNode.start(everySecond(Effect.die("no list"))).pipe(
+      Effect.andThen(wait),
+      Effect.map(() => assert.fail("too few rounds")),
+      Effect.scoped,
+      Effect.exit
+    )
+    assert.match(String(Exit.isFailure(exit) && Cause.squash(exit.cause)), /no list\n.*too few rounds/)
+  })
+)
+
 it.effect("a handler that dies fails the test, unless the test receives the error as its reply", () =>
   Effect.gen(function* () {
     const start = TestNode.start(broken)
