@@ -4,6 +4,7 @@
  */
 import { Predicate, Record, Schema } from "effect"
 import { catalogue } from "../../src/protocol/RpcError.ts"
+import * as Exceptions from "../data/Exceptions.ts"
 import { found } from "./findings/Finding.ts"
 import {
   type Call,
@@ -349,8 +350,17 @@ export const unknownOutcomes = (history: History, isPunctual = true): ReadonlyAr
     refusalIn(completion) !== undefined ||
     !(isPunctual || completion.time === invocation.time)
       ? undefined
-      : [exceptionKind(completion), problemIn(completion) ?? []].flat().join(": ")
+      : [exceptionKind(completion), problemIn(completion) ?? []].flat().map(inOneLine).join(": ")
   )
+
+/** Many nodes send a whole stack trace as the text of an error. */
+const inOneLine = (text: string): string =>
+  Exceptions.summary(text.split("\n")) ??
+  text
+    .trim()
+    .split("\n")
+    .map((line) => line.trim())
+    .join(" ")
 
 interface Ended extends Call {
   readonly completion: ClientOperation

@@ -403,6 +403,19 @@ describe("Unknown outcomes", () => {
     ])
   })
 
+  it.each([
+    ["node.rb:7:in `put': full (IOError)\n\tfrom node.rb:9:in `main'\n", "node.rb:7:in `put': full (IOError)"],
+    ['Traceback (most recent call last):\n  File "node.py", line 7, in put\nKeyError: 3\n', "node.py:7: KeyError: 3"],
+    ["the store said:\n  full\n", "the store said: full"]
+  ])("quote the error %j in one line, without a stack trace", (text, expected) => {
+    assert.deepStrictEqual(
+      unknownOutcomes(...answered, crash[0]!, [0, "info", "send", 1, { error: ["crash", text] }]),
+      [
+        `1 of 2 send operations had no known outcome, though no fault was in force, for instance with crash: ${expected}.`
+      ]
+    )
+  })
+
   it("exclude refusals and the simulated crashes of log clients", () => {
     assert.deepStrictEqual(unknownOutcomes(...answered, ...refused, [0, "invoke", "crash"], [0, "info", "crash"]), [])
   })
