@@ -86,8 +86,9 @@ export const figures = (page: string): ReadonlyArray<string> =>
   rows(page, "Messages per operation")
     .filter((row) => "Strategy" in row && row["Messages per operation"]!.includes("."))
     .map((row) => {
-      const numbers = ["Messages per operation", "Median ms", "Maximum ms"].flatMap((column) => row[column] ?? [])
-      return `${nameIn(row["Strategy"])} ${numbers.join(" … ")} …`
+      const cost = `${row["Messages per operation"]} ${row["Characters per operation"]}`
+      const latency = "Median ms" in row ? ` ${row["Median ms"]} … ${row["Maximum ms"]}` : ""
+      return `${nameIn(row["Strategy"])} ${cost}${latency} …`
     })
 
 /** The targets of links and images that are files of this repository, each with its anchor if it has one. */
