@@ -12,6 +12,8 @@ import { isError } from "../services/replies.ts"
 import { pass, withTime } from "../services/settle.ts"
 import * as TestCluster from "../services/TestCluster.ts"
 import { key, strategies } from "./5-log/owners.ts"
+import { Json } from "../../src/protocol/Json.ts"
+import { LinKv, Node } from "../../src/services/index.ts"
 import { defaultLimits } from "../../src/services/shared/NodeLimits.ts"
 
 describe("while the store is silent", () => {
@@ -94,16 +96,27 @@ describe("a counter in one shared key", () => {
   )
 })
 
-describe("a record whose segment does not fit into a message", () => {
-  it.effect("is refused, and does not block its log", () =>
+describe("a record that fills more than half of a message", () => {
+  // The request is within its limit, but each number grows to 21 digits.
+  const request = `{"type":"send","key":"k","msg":["${"m".repeat(maxRequestLength - 1_000)}"${",1e20".repeat(100)}]}`
+
+  it.effect("is refused by a compare-and-set that would carry it twice", () =>
+    Effect.gen(function* () {
+      const layer = Node.serve(Kafka.send, ({ key, msg }) =>
+        LinKv.use((kv) => Effect.as(kv.collection({ key: Json, value: Json }).cas(key, msg, msg), { offset: 0 }))
+      )
+      const cluster = yield* TestCluster.start(layer, { nodes: 1 })
+      isError(yield* cluster.ask("n0", request), 12, "too long")
+    })
+  )
+
+  it.effect("is stored by a sharded log, which sends it once", () =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { nodes: 1 })
       // The transport over stdio drops such a message.
       yield* cluster.lose((message) => Result.isFailure(encodeMessage(message)))
-      // The request is within its limit, but each number grows to 21 digits, and a create carries its value twice.
-      const msg = `["${"m".repeat(maxRequestLength - 1_000)}"${",1e20".repeat(100)}]`
-      isError(yield* cluster.ask("n0", `{"type":"send","key":"k","msg":${msg}}`), 12, "too long")
-      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key: "k", msg: "next" }), { offset: 0 })
+      assert.deepInclude(yield* cluster.ask("n0", request), { offset: 0 })
+      assert.deepStrictEqual(yield* cluster.call("n0", Kafka.send, { key: "k", msg: "next" }), { offset: 1 })
     })
   )
 })
