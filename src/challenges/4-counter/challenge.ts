@@ -16,14 +16,9 @@ import * as sharedTotals from "./published/sharedTotals.ts"
 import * as simple from "./simple.ts"
 
 const flawsOfSharedCas: ReadonlyArray<Promises.Exception> = [
-  Promises.forgets,
   {
-    faults: ["partition", "loss", "duplicate", "reorder", "pause", "cut", "oneWay"],
-    consequence: "An addition is counted once for each copy that arrives, which can be many times."
-  },
-  {
-    faults: ["loss", "storeCut", "gone"],
-    consequence: "Once no node's sum matches the store, the stored sum never changes again."
+    faults: ["partition", "loss", "duplicate", "reorder", "pause", "restart", "cut", "oneWay", "gone", "storeCut"],
+    consequence: "An addition can be counted many times, or the stored sum can stop changing for good."
   },
   { faults: ["stale"], consequence: "A read can lack the last additions, even when nothing has failed." }
 ]

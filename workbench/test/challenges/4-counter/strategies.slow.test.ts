@@ -3,15 +3,13 @@ import { Effect } from "effect"
 import { challenge4, pnCounter } from "../../../../src/challenges/4-counter/challenge.ts"
 import { calls } from "../../../record/History.ts"
 import { gCounter } from "../../../workloads/Counter.ts"
-import { crashes, lossy, run, unreliable } from "../runs.ts"
+import { run } from "../runs.ts"
 
 const seeds = ["1", "2", "3"]
 
 const options = { nodeCount: 3, concurrency: 3, rate: 100, timeLimit: "6 seconds", recovery: "5 seconds" } as const
 
 const partitioned = { ...options, nemesis: ["partition"], nemesisInterval: "2 seconds" } as const
-
-const { "broadcast-cas": broadcastCas, cas, crdt, deltas, "per-node": perNode } = challenge4.strategies
 
 describe("the counter's strategies", () => {
   for (const { id, strategies, workload } of [challenge4, pnCounter]) {
@@ -29,65 +27,6 @@ describe("the counter's strategies", () => {
       )
     }
   }
-
-  for (const [name, { layer }] of Object.entries({ perNode: perNode!, crdt: crdt!, deltas: deltas! })) {
-    it.effect.each(seeds)(`${name}: count correctly if messages are lost, duplicated and delayed, seed %s`, (seed) =>
-      Effect.gen(function* () {
-        const { problems } = yield* run(layer, "g-counter", {
-          ...options,
-          latency: "10 millis",
-          faults: unreliable,
-          seed
-        })
-        assert.deepStrictEqual(problems, [])
-      })
-    )
-  }
-
-  for (const [name, { layer }] of Object.entries({ cas: cas!, broadcastCas: broadcastCas! })) {
-    it.effect.each(seeds)(`${name}: count correctly if messages are lost, seed %s`, (seed) =>
-      Effect.gen(function* () {
-        const { problems } = yield* run(layer, "g-counter", { ...options, latency: "10 millis", faults: lossy, seed })
-        // The store may not have replied in time, so a timeout is a correct answer.
-        assert.deepStrictEqual(
-          problems.filter((problem) => !problem.startsWith("unanswered-final-read")),
-          []
-        )
-      })
-    )
-  }
-
-  for (const [name, { layer }] of Object.entries({ perNode: perNode!, cas: cas! })) {
-    it.effect.each(seeds)(`${name}: keep all acknowledged additions if nodes crash, seed %s`, (seed) =>
-      Effect.gen(function* () {
-        const { history, problems } = yield* run(layer, "g-counter", {
-          ...options,
-          latency: "5 millis",
-          nemesis: ["crash"],
-          nemesisInterval: "1 second",
-          seed
-        })
-        assert.isAbove(crashes(history), 1)
-        assert.deepStrictEqual(problems, [])
-      })
-    )
-  }
-
-  it.effect("broadcast-cas: restarts after a crash, although it has lost its count", () =>
-    Effect.gen(function* () {
-      const { history } = yield* run(broadcastCas!.layer, "g-counter", {
-        ...options,
-        nemesis: ["crash"],
-        nemesisInterval: "1 second"
-      })
-      assert.isAbove(crashes(history), 1)
-      const finalReads = calls(history).filter(({ invocation }) => invocation["final"] === true)
-      assert.deepStrictEqual(
-        finalReads.map(({ completion }) => completion?.type),
-        ["ok", "ok", "ok"]
-      )
-    })
-  )
 
   describe("if the sum of two nodes exceeds the safe integers", () => {
     const max = Number.MAX_SAFE_INTEGER

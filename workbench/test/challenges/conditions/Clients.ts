@@ -53,7 +53,7 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
     concurrency: concurrencyOf(conditions),
     topology: topologies.grid(nodes),
     keyCount: load.keys,
-    maxTxnLength: 4,
+    maxTxnLength: load.shape === "long" ? 1 : 4,
     // A read of a list returns all its values.
     maxWritesPerKey: Math.min(load.writesPerKey, workload.name === "txn-list-append" ? 4 : Infinity),
     finalReads: true,
@@ -79,7 +79,8 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
       burst = (bursts[0]?.seconds ?? Infinity) <= seconds() ? bursts.shift() : undefined
       left = burst?.requests ?? 0
     }
-    const wanted = [burst?.at ?? load.at ?? Draw.pick(chance, nodes), ...Draw.shuffle(chance, nodes)]
+    const asked = load.at[seconds() < load.seconds ? 0 : 1]
+    const wanted = [burst?.at ?? Draw.pick(chance, asked), ...Draw.shuffle(chance, nodes)]
     const index = nodes.indexOf(wanted.find(isUp) ?? wanted[0]!)
     const own = free.filter((thread) => thread % nodes.length === index)
     return [Draw.pick(chance, own.length > 0 ? own.slice(0, 2) : free)]

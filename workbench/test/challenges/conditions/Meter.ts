@@ -11,6 +11,8 @@ export class Meter {
   /** The characters that clients have sent and received, and those that servers have sent to each other. */
   useful = 0
   sent = 0
+  /** The number of messages between servers. */
+  messages = 0
   /** The most characters that have waited for the stdout of a node. */
   waiting = 0
   /** The length of the longest line of each kind. A `write` is a line of a journal. */
@@ -33,6 +35,7 @@ export class Meter {
   }
 
   countOfServer(line: string): void {
+    this.messages += 1
     this.sent += line.length
     this.longest.message = Math.max(this.longest.message, line.length)
   }

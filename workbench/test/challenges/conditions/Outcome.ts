@@ -3,7 +3,7 @@ import type { History } from "../../../record/History.ts"
 import type { Conditions } from "./Conditions.ts"
 import type { Meter } from "./Meter.ts"
 import type { Subject } from "./Subjects.ts"
-import type { Request } from "./Witness.ts"
+import type { Request, Setback, Sighting } from "./Witness.ts"
 
 export interface Outcome {
   readonly subject: Subject
@@ -12,8 +12,8 @@ export interface Outcome {
   readonly meter: Meter
   /** The requests of the load. */
   readonly requests: ReadonlyArray<Request>
-  /** The replies that were older than something that their node had shown before. */
-  readonly setbacks: ReadonlyArray<string>
+  readonly sightings: ReadonlyArray<Sighting>
+  readonly setbacks: ReadonlyArray<Setback>
   /** For some final reads, the answer of each node. */
   readonly copies: ReadonlyArray<{ readonly read: string; readonly answers: ReadonlyArray<string> }>
   /** The simulated time of the whole run. */

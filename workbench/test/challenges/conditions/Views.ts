@@ -8,6 +8,10 @@ export interface View {
   readonly of: string
   /** The elements, offsets or values that the reply has acknowledged or returned. */
   readonly shows: ReadonlyArray<number>
+  /** The element, offset or value that a write has added. */
+  readonly writes?: number
+  /** Whether a read shows the sum of the writes, and not the writes themselves. */
+  readonly isSum?: true
   /** Whether the reply is older than something that was shown before its request. Only a read can be. */
   readonly lacks?: (shown: number, wasShownBefore: (value: number) => boolean) => boolean
   /** A request that reads the same thing, and changes nothing. */
@@ -27,7 +31,9 @@ export const viewsOf: {
   ],
 
   "g-counter": (type, { delta }, { value }) => [
-    type === "read" ? highest("the sum", value, [Counter.read, {}]) : part("the sum", delta, [Counter.read, {}])
+    type === "read"
+      ? { ...highest("the sum", value, [Counter.read, {}]), isSum: true }
+      : part("the sum", delta, [Counter.read, {}])
   ],
 
   // A record need not be visible when it is acknowledged, since it may wait for its place in the log.
@@ -35,7 +41,14 @@ export const viewsOf: {
     const asked = Object.entries<number>(offsets)
     switch (type) {
       case "send":
-        return [{ of: `the log ${sentTo}`, shows: [], read: [Kafka.poll, { offsets: { [sentTo]: reply.offset } }] }]
+        return [
+          {
+            of: `the log ${sentTo}`,
+            shows: [],
+            writes: reply.offset,
+            read: [Kafka.poll, { offsets: { [sentTo]: reply.offset } }]
+          }
+        ]
       case "poll":
         return asked.map(([key, from]) => polled(key, from, reply.msgs))
       case "commit_offsets":
@@ -49,7 +62,7 @@ export const viewsOf: {
   "txn-list-append": (_type, _request, { txn }) =>
     (txn as Operations<ReadonlyArray<number> | null>).map(([f, key, list]): View => {
       const [of, read] = [`the list ${key}`, [ListAppend.txn, { txn: [["r", key, null]] }]] as const
-      return f === "r" ? whole(of, list ?? [], read) : { of, shows: [], read }
+      return f === "r" ? whole(of, list ?? [], read) : { of, shows: [], writes: Number(list), read }
     }),
 
   "txn-rw-register": (_type, _request, { txn }) =>
@@ -72,7 +85,7 @@ const listOf = (key: string): View["read"] => [Kafka.list_committed_offsets, { k
 const defined = (value: number | null | undefined): ReadonlyArray<number> => (typeof value === "number" ? [value] : [])
 
 /** An acknowledged write. */
-const part = (of: string, value: number, read: View["read"]): View => ({ of, shows: [value], read })
+const part = (of: string, value: number, read: View["read"]): View => ({ of, shows: [value], writes: value, read })
 
 /** A read of a collection that only grows. */
 const whole = (of: string, shows: ReadonlyArray<number>, read: View["read"]): View => {

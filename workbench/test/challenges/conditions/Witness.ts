@@ -9,8 +9,9 @@ export interface Witness {
   watch(connection: Connection): Connection
   /** All requests, in the order in which they began. */
   readonly requests: ReadonlyArray<Request>
-  /** The replies that were older than something that their node had shown before. */
-  readonly setbacks: ReadonlyArray<string>
+  /** What the successful replies have shown, in the order in which they arrived. */
+  readonly sightings: ReadonlyArray<Sighting>
+  readonly setbacks: ReadonlyArray<Setback>
   /** Requests that read the things that a node has written or shown, the latest first. */
   readsOf(node: NodeId): ReadonlyArray<View["read"]>
 }
@@ -18,8 +19,25 @@ export interface Witness {
 export interface Request {
   readonly node: NodeId
   readonly type: string
+  readonly kind: "read" | "write"
   readonly seconds: number
+  /** `Infinity` while it is pending. */
+  ended: number
   outcome: "pending" | "answered" | CallError
+}
+
+/** A view, with the seconds at which its request began and ended. */
+export interface Sighting {
+  readonly node: NodeId
+  readonly view: View
+  readonly began: number
+  readonly ended: number
+}
+
+/** A reply that was older than something that its node had shown before. */
+export interface Setback {
+  readonly node: NodeId
+  readonly text: string
 }
 
 /** When the first request that showed a value began and ended, counted in requests and replies. */
@@ -30,7 +48,8 @@ interface Shown {
 
 export const make = (workload: WorkloadName, seconds: () => number): Witness => {
   const requests: Array<Request> = []
-  const setbacks: Array<string> = []
+  const sightings: Array<Sighting> = []
+  const setbacks: Array<Setback> = []
   const things = new Map<string, { node: NodeId; read: View["read"]; values: Map<number, Shown> }>()
   let events = 0
 
@@ -42,7 +61,10 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
         ended < now.began && lacks!(value, (other) => (values.get(other)?.ended ?? Infinity) < began)
     )
     if (lacking !== undefined) {
-      setbacks.push(`${name} has shown ${lacking[0]}, but shows [${shows.slice(0, 9)}] at ${seconds().toFixed(2)} s`)
+      setbacks.push({
+        node,
+        text: `${name} has shown ${lacking[0]}, but shows [${shows.slice(0, 9)}] at ${seconds().toFixed(2)} s`
+      })
     }
     for (const value of shows.filter((value) => !values.has(value))) {
       values.set(value, now)
@@ -55,6 +77,7 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
 
   return {
     requests,
+    sightings,
     setbacks,
     readsOf: (id) => [...things.values()].flatMap(({ node, read }) => (node === id ? [read] : [])).toReversed(),
     watch: (connection) => ({
@@ -62,15 +85,26 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
       call: (rpc, payload) =>
         Effect.suspend(() => {
           const { node } = connection
-          const request: Request = { node, type: rpc.type, seconds: seconds(), outcome: "pending" }
+          const request: Request = {
+            node,
+            type: rpc.type,
+            kind: kindOf(rpc.type, payload),
+            seconds: seconds(),
+            ended: Infinity,
+            outcome: "pending"
+          }
           const began = ++events
           requests.push(request)
           return connection.call(rpc, payload).pipe(
+            Effect.ensuring(Effect.sync(() => (request.ended = seconds()))),
             Effect.tapError((error) => Effect.sync(() => (request.outcome = isAnswer(error) ? "answered" : error))),
             Effect.map((reply) => {
               request.outcome = "answered"
               const now = { began, ended: ++events }
-              viewsOf[workload]?.(rpc.type, payload, reply).forEach((view) => note(node, view, now))
+              for (const view of viewsOf[workload]?.(rpc.type, payload, reply) ?? []) {
+                note(node, view, now)
+                sightings.push({ node, view, began: request.seconds, ended: request.ended })
+              }
               return reply
             })
           )
@@ -78,6 +112,11 @@ export const make = (workload: WorkloadName, seconds: () => number): Witness => 
     })
   }
 }
+
+const kindOf = (type: string, { txn }: any): Request["kind"] =>
+  ["read", "poll", "list_committed_offsets"].includes(type) || txn?.every(([f]: [string]) => f === "r")
+    ? "read"
+    : "write"
 
 /** These errors are a key-value store's answers. */
 const isAnswer = ({ _tag }: CallError): boolean => _tag === "KeyDoesNotExist" || _tag === "PreconditionFailed"

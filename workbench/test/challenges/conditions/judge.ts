@@ -3,8 +3,9 @@ import type { Anomaly } from "../../../checkers/Verdict.ts"
 import type { History } from "../../../record/History.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
+import * as Availability from "./Availability.ts"
 import { concurrencyOf, polledBy } from "./Clients.ts"
-import * as Recovery from "./Recovery.ts"
+import * as Freshness from "./Freshness.ts"
 import type { Outcome } from "./Outcome.ts"
 import * as Work from "./Work.ts"
 
@@ -12,17 +13,30 @@ import * as Work from "./Work.ts"
 export const judge = (run: Outcome): ReadonlyArray<string> => [
   ...run.meter.problems,
   ...anomalies(run),
-  ...Recovery.problems(run),
-  ...(run.conditions.durability === "synced" ? run.setbacks.map((setback) => `disappeared: ${setback}`) : []),
+  ...Availability.problems(run),
+  ...Freshness.problems(run),
+  ...differences(run),
+  ...disappearances(run),
   ...Work.problems(run)
 ]
 
+const differences = ({ copies }: Outcome): ReadonlyArray<string> =>
+  copies
+    .filter(({ answers }) => new Set(answers).size > 1)
+    .map(({ answers, read }) => `copies differ: ${read} gives ${answers.map((text) => text.slice(0, 200)).join(" | ")}`)
+
+/** With `memory`, only a node that answers from its own copy, and has not lost it, must never go back. */
+const disappearances = ({ conditions: { durability, trouble }, setbacks, subject }: Outcome): ReadonlyArray<string> => {
+  const emptied = trouble.interventions.flatMap(({ nodes, what }) => (trouble.forgets && what === "crash" ? nodes : []))
+  return setbacks
+    .filter(
+      ({ node }) => durability !== "memory" || (subject.strategy.needs.read.length === 0 && !emptied.includes(node))
+    )
+    .map(({ text }) => `disappeared: ${text}`)
+}
+
 /** The anomalies and warnings of the workload's checker, except for those that the run allows. */
-const anomalies = ({
-  conditions,
-  history,
-  subject: { challenge, claims, strategy }
-}: Outcome): ReadonlyArray<string> => {
+const anomalies = ({ conditions, history, subject: { challenge, strategy } }: Outcome): ReadonlyArray<string> => {
   const { forgets, mayLoseWrites } = conditions.trouble
   const workload: AnyWorkload = workloads[challenge.workload]
   const official = challenge.flags.consistencyModels ?? "strict-serializable"
@@ -33,7 +47,6 @@ const anomalies = ({
     consistencyModels: forgets || mayLoseWrites ? [official] : (strategy.consistencyModels ?? [official])
   })
   return [...verdict.anomalies, ...verdict.warnings]
-    .filter(({ name }) => name !== claims.flaw)
     .filter((anomaly) => !(mayLoseWrites && (losses.has(anomaly.name) || isGoneEverywhere(anomaly, history))))
     .filter((anomaly) => !(forgets && isErasedByRestart(anomaly, history)))
     .map(({ message, name }) => `${name}: ${message}`)

@@ -1,6 +1,6 @@
 /**
- * One run of the sweep. The load goes on through the trouble, and afterwards until the cluster has recovered. After a
- * quiet time, all nodes are asked for their data.
+ * One run of the sweep. The load goes on through the trouble, and afterwards until the cluster has recovered and its
+ * writes have arrived. Only then does a lasting fault end. After a quiet time, all nodes are asked for their data.
  */
 import { Duration, Effect, Fiber, Logger, Option, type Random, References } from "effect"
 import { Init } from "../../../../src/protocol/Message.ts"
@@ -16,23 +16,26 @@ import * as Services from "../../../world/stores/Services.ts"
 import * as FiberOrder from "../../../world/time/FiberOrder.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
+import * as Availability from "./Availability.ts"
 import * as Clients from "./Clients.ts"
 import * as Conditions from "./Conditions.ts"
+import * as Freshness from "./Freshness.ts"
+import * as Hands from "./Hands.ts"
 import * as Links from "./Links.ts"
 import * as Machine from "./Machine.ts"
 import { Meter } from "./Meter.ts"
 import type { Outcome } from "./Outcome.ts"
-import * as Recovery from "./Recovery.ts"
-import type { Subject } from "./Subjects.ts"
+import { dependsOn, type Subject, survives } from "./Subjects.ts"
+import * as Trouble from "./Trouble.ts"
 import * as Witness from "./Witness.ts"
 
 export const run = Effect.fnUntraced(function* (subject: Subject, seed: string) {
   const random: Seeds.Sources = (name) => Seeds.random(`${subject.name}/${seed}`, name)
-  const conditions = Conditions.draw(subject, random("conditions"))
+  const conditions = Conditions.draw(subject, Hands.of(subject, seed), random("conditions"))
   const time = VirtualTime.make(undefined, yield* FiberOrder.make(conditions.fibers, random))
   const meter = new Meter(conditions.limits)
   const links = Links.make(time, random("links"), conditions, meter)
-  Services.attach(links.network, subject.claims.needsFreshStore ? () => newest : random, {
+  Services.attach(links.network, survives(subject, conditions.durability, ["stale"]) ? random : () => newest, {
     kv: conditions.trouble.kinds.includes("stale") ? "stale" : "maelstrom"
   })
   return yield* time.run(
@@ -60,7 +63,8 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
   const start = Effect.fnUntraced(
     function* (id: NodeId) {
       yield* machines.get(id)!.restart
-      const { call } = connect(id, Duration.seconds(30))
+      // A node may wait for the store before it starts.
+      const { call } = connect(id, Duration.seconds(trouble.lasting?.kind === "storeCut" ? 60 : 30))
       yield* call(Init, { node_id: id, node_ids: nodes as [NodeId] })
       machines.get(id)!.setReady()
       yield* workload.setup === undefined ? Effect.void : call(Broadcast.topology, { topology: topologies.grid(nodes) })
@@ -68,6 +72,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     Effect.catch((error) => Effect.sync(() => void meter.problems.push(`a node did not start: ${error.text}`)))
   )
   yield* Effect.forEach(nodes, start, { concurrency: "unbounded" })
+  yield* Effect.sleep(Duration.seconds(trouble.isWarm ? Trouble.warmUpSeconds : 0))
 
   const recorder = Recorder.make(time)
   const seconds = () => (time.nowNanos() - recorder.originNanos) / 1e9
@@ -81,7 +86,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
       concurrency: "unbounded"
     })
   const beforeCrashes = trouble.interventions.flatMap((one) =>
-    one.what === "crash" && conditions.durability === "synced"
+    one.what === "crash" && conditions.durability !== "memory"
       ? [
           at(
             one.seconds - 0.05,
@@ -112,7 +117,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
       })
     )
   )
-  const { absence } = trouble
+  const { lasting } = trouble
   links.faults = trouble.messages
   const troubled = yield* Effect.forkScoped(
     Effect.all(
@@ -120,7 +125,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
         interventions.run,
         ...stalls,
         ...beforeCrashes,
-        absence === undefined ? Effect.void : at(absence.seconds, leave(absence, nodes, faults)),
+        lasting === undefined ? Effect.void : at(lasting.from, strike(lasting, faults)),
         at(
           load.seconds,
           Effect.sync(() => (links.faults = reliable))
@@ -130,10 +135,17 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     )
   )
 
-  yield* clients.runLoad(() => Recovery.isOver({ subject, conditions, requests: witness.requests }, seconds()))
+  const soFar = { subject, conditions, requests: witness.requests, sightings: witness.sightings }
+  const arrival = yield* Effect.forkScoped(
+    at(load.seconds + 1, Freshness.awaitArrival(soFar, clients.connect, seconds))
+  )
+  const hasArrived = () => trouble.kinds.length === 0 || arrival.pollUnsafe() !== undefined
+  yield* clients.runLoad(
+    () => hasArrived() && !isTrickling(world, seconds()) && Availability.isDecided(soFar, seconds())
+  )
   const requests = witness.requests.map((request) => ({ ...request }))
-  yield* Effect.all([Fiber.join(troubled), interventions.heal, faults.heal("absence")])
-  yield* Effect.sleep(Duration.seconds(Recovery.secondsToAgree(subject, conditions)))
+  yield* Effect.all([Fiber.join(arrival), faults.heal("lasting"), Fiber.join(troubled), interventions.heal])
+  yield* Effect.sleep(Duration.seconds(secondsToAgree(subject, trouble)))
   yield* clients.runFinal
   const copies = yield* Effect.forEach(
     nodes.flatMap((id) => witness.readsOf(id).slice(0, 2)),
@@ -153,6 +165,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     history,
     meter,
     requests,
+    sightings: witness.sightings,
     setbacks: witness.setbacks,
     copies,
     seconds: seconds()
@@ -161,16 +174,20 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
 
 const at = (second: number, effect: Effect.Effect<unknown>) => Effect.delay(effect, Duration.seconds(second))
 
-const leave = (
-  { how, node }: NonNullable<Conditions.Conditions["trouble"]["absence"]>,
-  nodes: ReadonlyArray<NodeId>,
-  faults: Faults.Faults<never>
-): Effect.Effect<unknown> => {
-  const others = nodes.filter((other) => other !== node)
-  return how === "gone"
-    ? faults.strike(`crash-${node}`, node, () => ({ what: "crash-for-good", nodes: [node] }))
-    : faults.cut("absence", node, () => Object.fromEntries([[node, others], ...others.map((other) => [other, [node]])]))
+const strike = ({ kind, links, nodes }: Trouble.Lasting, faults: Faults.Faults<never>): Effect.Effect<unknown> => {
+  const sourcesOf = (node: string) => links.flatMap(([src, dest]) => (dest === node ? [src as NodeId] : []))
+  return kind === "gone"
+    ? faults.strike(`crash-${nodes[0]}`, nodes[0], () => ({ what: "crash-for-good", nodes }))
+    : faults.cut("lasting", kind, () => Object.fromEntries(links.map(([, dest]) => [dest, sourcesOf(dest)])))
 }
+
+/** A trickle needs many requests to show a rare failure. It ends early if idle nodes send many messages. */
+const isTrickling = ({ conditions: { load }, meter }: Machine.World, seconds: number): boolean =>
+  load.shape === "trickle" && (seconds < 20 || (seconds < 150 && meter.messages < 600))
+
+/** The heartbeats of Raft cost a run much time, so it gets less, unless a node has only just returned. */
+const secondsToAgree = (subject: Subject, { lasting }: Trouble.Trouble): number =>
+  dependsOn(subject, "a majority") && (lasting?.links ?? []).length === 0 ? 3 : Freshness.arriveWithinSeconds
 
 /** The reply as a text. A set may list its values in any order. */
 const answerOf = (client: Client.Connection, read: ReturnType<Witness.Witness["readsOf"]>[number]) =>

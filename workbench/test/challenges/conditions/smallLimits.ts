@@ -8,6 +8,7 @@ import * as SegmentStore from "../../../../src/challenges/5-log/SegmentStore.ts"
 import * as PagedLog from "../../../../src/challenges/6-transactions/further/PagedLog.ts"
 import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
 import * as Draw from "../../../world/time/Draw.ts"
+import type { Shape } from "./Hands.ts"
 
 /** The limits of a node and of all solutions. Every run starts with an empty store, so it may change formats too. */
 export const allLimits = {
@@ -23,16 +24,29 @@ export const allLimits = {
 type LimitName = Exclude<keyof typeof allLimits, "including" | "isReached" | "reached"> | "chainCharacters"
 type Sizes = { readonly [Name in LimitName]: number }
 
-/** A limit hides others behind it, so each keeps its default in some runs. `fullQueues` keeps those of all queues. */
-export const smallLimits = (random: Random.Random, { fullQueues }: { readonly fullQueues: boolean }): Sizes => {
+/** A limit hides others behind it, so each keeps its default in some runs. An official load keeps those of all queues. */
+export const smallLimits = (random: Random.Random, shape: Shape): Sizes => {
+  if (shape === "long" || shape === "large") {
+    return inProportion(shape === "long" ? 1 : 1 / 128)
+  }
   const message = Draw.pick(random, [1_000, 4_000])
   const inCharacters = Record.map(inMessages, (messages) => messages * message)
   const drawn = Record.map({ ...ofWork, ...ofQueues }, (choices, name) => {
     const [small, isDefault] = [Draw.pick(random, choices), Draw.chance(random, 0.2)]
-    return isDefault || (fullQueues && name in ofQueues) ? allLimits[name] : small
+    return isDefault || (shape === "official" && name in ofQueues) ? allLimits[name] : small
   })
   return { ...inCharacters, ...drawn, unconfirmedItems: drawn.unconfirmedRecords / 4 }
 }
+
+/** The defaults, with all lengths scaled. At 1/128, a state of 100 KB takes as many messages as a real one of 13 MB. */
+const inProportion = (scale: number): Sizes => ({
+  ...Record.map({ ...ofWork, ...ofQueues }, (_, name) => allLimits[name]),
+  ...Record.map(inMessages, (_, name) => scale * { ...allLimits, ...SegmentChains.format }[name]),
+  unconfirmedItems: allLimits.unconfirmedItems,
+  writeCharacters: scale * inMessages.writeCharacters * defaultLimits.messageCharacters,
+  raftSnapshotEntries: 8,
+  retainedItems: 16
+})
 
 /** These keep their proportion to the size of a message. */
 const inMessages = {

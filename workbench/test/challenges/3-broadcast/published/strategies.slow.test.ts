@@ -24,16 +24,8 @@ const efficient = {
   recovery: "5 seconds"
 } as const
 
-const partitioned: TestOptions.Settings = {
-  rate: 10,
-  timeLimit: "8 seconds",
-  nemesis: ["partition"],
-  nemesisInterval: "2 seconds"
-}
-
 const { strategies } = challenge3b
 const published = Object.entries(strategies).filter(([, { isPublished }]) => isPublished)
-const faultTolerant = published.filter(([name]) => !["flood", "jittered-batches"].includes(name))
 
 describe("a published design", () => {
   for (const [name, strategy] of published) {
@@ -49,24 +41,6 @@ describe("a published design", () => {
       )
     }
   }
-
-  for (const [name, strategy] of faultTolerant) {
-    for (const seed of seeds) {
-      it.effect(`loses nothing in partitions: ${name}, seed ${seed}`, () =>
-        Effect.map(run(strategy, { ...partitioned, seed }), ({ anomalies, valid }) => {
-          assert.deepStrictEqual(anomalies, [])
-          assert.isTrue(valid)
-        })
-      )
-    }
-  }
-
-  it.effect.each(["flood", "jittered-batches"])("loses values in partitions if it has no repair: %s", (name) =>
-    Effect.map(run(strategies[name]!, { ...partitioned, seed: seeds[0]! }), ({ anomalies, valid }) => {
-      assert.isFalse(valid)
-      assert.isNotEmpty(anomalies)
-    })
-  )
 
   it.effect.each([
     { name: "flood", topology: "grid", type: "tell", perValue: 2 * 40 - 24 },

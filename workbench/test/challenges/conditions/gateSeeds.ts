@@ -1,0 +1,29 @@
+/** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
+import { Array } from "effect"
+import { defaultStrategy } from "../../../../src/challenges/Challenge.ts"
+import { seeds, sweep } from "../../sweep.ts"
+import { roundLength } from "./Hands.ts"
+import type { Subject } from "./Subjects.ts"
+
+export const ofLongGate = (subject: Subject): ReadonlyArray<string> =>
+  Array.union(fixed(subject), seeds(countOf(subject)))
+
+/** Those of the long gate, or the short gate's share of them. */
+export const ofThisGate = (subject: Subject): ReadonlyArray<string> => sweep(countOf(subject), fixed(subject))
+
+/** One round of hands, and at least 20 seeds for a default. */
+const countOf = (subject: Subject): number =>
+  Math.max(roundLength(subject), subject.name.endsWith(` ${defaultStrategy(subject.challenge)}`) ? 20 : 0)
+
+const fixed = ({ name }: Subject): ReadonlyArray<string> => [showing, found, reaching].flatMap((all) => all[name] ?? [])
+
+type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
+
+/** Each of these has found a bug. */
+const found: Seeds = {}
+
+/** With the others, these reach every limit. */
+const reaching: Seeds = {}
+
+/** Each of these fails without an exception that only few runs show. */
+const showing: Seeds = {}
