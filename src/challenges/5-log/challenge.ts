@@ -18,7 +18,7 @@ import * as simple from "./simple.ts"
 import * as inMemory from "./inMemory.ts"
 import * as sharded from "./sharded.ts"
 
-const owned: Promises.Promises = { ...Promises.stored, readAge: { seconds: 3, through: ["the store"] } }
+const owned: Promises.Promises = { ...Promises.stored, readAge: { seconds: 8, through: ["the store"] } }
 
 const onFirstNode = Promises.except(
   { ...Promises.upToDate("the first node"), ignoresDurability: true },

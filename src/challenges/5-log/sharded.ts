@@ -17,7 +17,8 @@
  * asks all peers, and replays the logs of those that do not answer.
  *
  * Not guaranteed: sends and commits while the store is silent. They fail with a timeout, and may still take effect. An
- * idle owner may take two seconds to show a record that another node has appended.
+ * idle owner may take two seconds to show a record that another node has appended. An owner that has lost the store
+ * answers polls from memory until one of its requests to the store times out.
  */
 import { Array, Effect, Layer, Record, Schema } from "effect"
 import { Kafka, type NodeId, Offset, Offsets, Rpc, type RpcError, type RpcServer } from "../../protocol/index.ts"

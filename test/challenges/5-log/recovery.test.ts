@@ -44,6 +44,33 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect(
+    "shows a peer its records while the owner has lost the store, and is polled from memory again afterwards",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* TestCluster.start(sharded.layer, { latency: "10 millis" })
+        yield* cluster.cut("n0", "lin-kv")
+        yield* cluster.call("n1", Kafka.send, { key, msg: "a" })
+        yield* pass("8 seconds")
+        assert.deepStrictEqual(yield* poll(cluster, "n1"), [[0, "a"]])
+
+        yield* cluster.heal
+        yield* pass("5 seconds")
+        yield* cluster.isolate("lin-kv")
+        assert.deepStrictEqual(yield* poll(cluster, "n0"), [[0, "a"]])
+      })
+  )
+
+  it.effect("accepts a send whose owner has lost the store, and refuses at once because its queue is full", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { settings: withLimits({ queuedRequests: 2 }) })
+      yield* cluster.cut("n0", "lin-kv")
+      const replies = yield* atRate(6, "50 millis", (msg) => send(cluster, msg < 5 ? "n0" : "n1", msg))
+      isError(replies[4]!, 11, "already waiting")
+      assert.include(replies[5], { type: "send_ok", offset: 0 })
+    })
+  )
+
   it.effect.each([0, 1])("accepts sends beside a busy owner that is cut off, after %i earlier partitions", (earlier) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { latency: "50 millis" })

@@ -12,9 +12,6 @@ import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
 /** A network that loses, repeats and delays messages between servers, the store among them. */
 export const unreliable = { loss: 0.05, duplicate: 0.2, reorder: 0.2 } as const
 
-/** A network that loses messages. */
-export const lossy = { loss: 0.05, duplicate: 0, reorder: 0 } as const
-
 /** Runs a test and judges it; `workload` replaces the usual one of that name. */
 export const run = Effect.fnUntraced(function* (
   layer: NodeLayer,
