@@ -6,7 +6,7 @@
  * _silent_ from the deadline of a ping until its answer. Requests then fall back at once. They still go to the peer
  * too, and the first result counts.
  */
-import { Effect, FiberMap, Latch, Schema, type Scope } from "effect"
+import { Effect, Fiber, FiberMap, Latch, Option, Schema, type Scope } from "effect"
 import { type NodeId, Rpc, type RpcError, Timeout } from "../../protocol/index.ts"
 import { LinKv, Node, Policy, sleep, Timers } from "../../services/index.ts"
 
@@ -58,6 +58,13 @@ export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.
       Effect.raceFirst(isSilent.await, Effect.forever(Effect.andThen(ping(peer, isSilent), pause)))
     )
 
+  /** A peer that has lost the store fills its queue too. So a refusal stands only if the peer answers a ping in time. */
+  const isOnlyBusy = Effect.fnUntraced(function* (peer: NodeId, isSilent: Latch.Latch) {
+    yield* ping(peer, isSilent)
+    const answered = Fiber.awaitAll(Option.toArray(yield* FiberMap.get(pings, peer)))
+    return yield* Effect.raceFirst(Effect.as(isSilent.await, false), Effect.as(answered, true))
+  })
+
   return {
     markAlive: (peer) => FiberMap.remove(pings, peer),
     race: (peer, ask, fallback) => {
@@ -66,7 +73,10 @@ export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.
       const fallBack = Effect.catchTag(fallback, "TemporarilyUnavailable", () => Effect.never)
       // A refused request is not repeated, or the peer's queue would stay full. The error must be indefinite, because
       // the peer may still execute a retransmission.
-      const onBusy = (text: string) => (isSilent.isOpen() ? Effect.never : Effect.fail(new Timeout({ text })))
+      const onBusy = (text: string) =>
+        Effect.flatMap(isOnlyBusy(peer, isSilent), (isBusy) =>
+          isBusy ? Effect.fail(new Timeout({ text })) : Effect.never
+        )
       return Effect.raceFirst(
         Effect.catch(Policy.idempotent(ask), ({ _tag, text }) =>
           _tag === "TemporarilyUnavailable" || _tag === "Timeout" ? onBusy(text) : fallBack
