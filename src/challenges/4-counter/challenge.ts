@@ -15,6 +15,13 @@ import * as sharedCas from "./published/sharedCas.ts"
 import * as sharedTotals from "./published/sharedTotals.ts"
 import * as simple from "./simple.ts"
 
+const ofSimple = Promises.except(Promises.eventual(4, "the store"), Promises.forgets)
+
+const ofSharedTotals = Promises.except(Promises.stored, {
+  faults: ["gone"],
+  consequence: "The store may show an old total of that node for ever, so reads can lack its last additions."
+})
+
 const flawsOfSharedCas: ReadonlyArray<Promises.Exception> = [
   {
     faults: ["partition", "loss", "duplicate", "reorder", "pause", "restart", "cut", "oneWay", "gone", "storeCut"],
@@ -34,7 +41,7 @@ const strategies = (kind: Kind): Challenge["strategies"] => ({
   simple: {
     summary: "every node writes its total to seq-kv once a second, and reads the others'",
     layer: simple.layer(kind),
-    ...Promises.except(Promises.eventual(4, "the store"), Promises.forgets),
+    ...ofSimple,
     ignoresDurability: true
   },
   crdt: {
@@ -72,10 +79,7 @@ const strategies = (kind: Kind): Challenge["strategies"] => ({
   "shared-totals": {
     summary: "every node keeps its total in seq-kv and sends it to the others every second; a read merges both",
     layer: sharedTotals.layer(kind),
-    ...Promises.except(Promises.stored, {
-      faults: ["gone"],
-      consequence: "The store may show an old total of that node for ever, so reads can lack its last additions."
-    }),
+    ...ofSharedTotals,
     readAge: { seconds: 2, through: ["a peer"] }
   }
 })
