@@ -15,6 +15,15 @@ import * as sharedCas from "./published/sharedCas.ts"
 import * as sharedTotals from "./published/sharedTotals.ts"
 import * as simple from "./simple.ts"
 
+const ofPerNode = Promises.except(
+  { ...Promises.stored, ...Promises.eventual(4, "the store"), needs: { read: [], write: ["the store"] } },
+  {
+    faults: ["storeCut"],
+    onlyWith: "restart",
+    consequence: "The restarted node answers no read until it has reached the store."
+  }
+)
+
 const ofSimple = Promises.except(Promises.eventual(4, "the store"), Promises.forgets)
 
 const ofSharedTotals = Promises.except(Promises.stored, {
@@ -34,9 +43,7 @@ const strategies = (kind: Kind): Challenge["strategies"] => ({
   "per-node": {
     summary: "every node keeps its own total in seq-kv, by compare-and-set, and reads the others'",
     layer: perNode.layer(kind),
-    ...Promises.stored,
-    needs: { read: [], write: ["the store"] },
-    readAge: { seconds: 4, through: ["the store"] }
+    ...ofPerNode
   },
   simple: {
     summary: "every node writes its total to seq-kv once a second, and reads the others'",

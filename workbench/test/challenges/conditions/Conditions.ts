@@ -58,7 +58,7 @@ export const draw = (subject: Subject, hand: Hands.Hand, random: Random.Random):
 
   const batched = limits.messageCharacters / (Math.max(20, 2 * latencyMillis, subject.strategy.batchMillis ?? 0) / 1000)
   const load = Load.draw(subject, hand, { nodes, victim, batched }, random)
-  const speeds = isFrugal(subject) ? drawSpeeds(random, nodes, load) : unlimited
+  const speeds = isFrugal(subject) ? drawSpeeds(subject, random, nodes, load) : unlimited
   const capacity = Math.min(batched, speeds.link / 2, speeds.disk / 2, speeds.stdout / nodes.length / 2)
   const burstCount = shape === "bursts" ? Draw.pick(random, [1, 2]) : 0
   const trouble = Trouble.draw(subject, hand, { nodes, victim, load }, random)
@@ -116,12 +116,15 @@ const drawLatency = ({ challenge, strategy }: Subject, shape: Hands.Shape, rando
 const unlimited: Speeds = { link: Infinity, stdout: Infinity, disk: Infinity, syncMillis: 0 }
 
 const drawSpeeds = (
+  { challenge }: Subject,
   random: Random.Random,
   nodes: ReadonlyArray<NodeId>,
   { characters, rate, shape }: Load.Load
 ): Speeds => {
   if (shape !== "steady" && shape !== "bursts") {
-    return shape === "long" ? { ...unlimited, link: 4 * characters } : unlimited
+    // A value has up to twice the mean length, and a compare-and-set has two values.
+    const longest = (challenge.workload === "lin-kv" ? 4 : 2) * characters
+    return shape === "long" ? { ...unlimited, link: 2 * longest } : unlimited
   }
   // A request has several values and causes several messages, and an idle node sends heartbeats.
   const needed = rate * (4 * characters + 600) + 4_000

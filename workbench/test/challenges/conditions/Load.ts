@@ -79,7 +79,7 @@ export const draw = (
     // The state has the size of several messages before the faults begin.
     case "large":
       return { ...everywhere, rate: 15, fillSeconds: 8, seconds: 10, characters: 800, reads: 0, writesPerKey: 1 }
-    // A value takes up to half a second to cross a link.
+    // A request takes up to half a second to cross a link.
     case "long":
       return { ...everywhere, rate: 0.5, seconds: 16, characters: 100_000, reads: 0, writesPerKey: 1 }
   }

@@ -20,10 +20,28 @@ const fixed = ({ name }: Subject): ReadonlyArray<string> => [showing, found, rea
 type Seeds = { readonly [subject: string]: ReadonlyArray<string> }
 
 /** Each of these has found a bug. */
-const found: Seeds = {}
+const found: Seeds = {
+  "3d tree": ["10"],
+  "4 broadcast-cas": ["5", "22"],
+  "5b leader": ["10"],
+  "5b sharded": ["55"],
+  "5c replicated": ["9"],
+  "6c replicated": ["18"],
+  "append raft": ["2"],
+  "g-set replicated": ["2"]
+}
 
 /** With the others, these reach every limit. */
 const reaching: Seeds = {}
 
 /** Each of these fails without an exception that only few runs show. */
-const showing: Seeds = {}
+const showing: Seeds = {
+  "2 simple": ["71"],
+  "3c flood-sync": ["11"],
+  "4 shared-cas": ["5"],
+  "5c leaderless": ["172", "9366"],
+  "5c raft": ["52", "58"],
+  "6c raft": ["48"],
+  "6c simple": ["504"],
+  "lin-kv proxy": ["31"]
+}
