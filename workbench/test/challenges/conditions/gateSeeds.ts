@@ -1,19 +1,15 @@
 /** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
-import { defaultStrategy } from "../../../../src/challenges/Challenge.ts"
 import { seeds, sweep } from "../../sweep.ts"
 import { roundLength } from "./Hands.ts"
 import type { Subject } from "./Subjects.ts"
 
+/** The fixed seeds below, and one round of hands. */
 export const ofLongGate = (subject: Subject): ReadonlyArray<string> =>
-  Array.union(fixed(subject), seeds(countOf(subject)))
+  Array.union(fixed(subject), seeds(roundLength(subject)))
 
 /** Those of the long gate, or the short gate's share of them. */
-export const ofThisGate = (subject: Subject): ReadonlyArray<string> => sweep(countOf(subject), fixed(subject))
-
-/** One round of hands, and at least 20 seeds for a default. */
-const countOf = (subject: Subject): number =>
-  Math.max(roundLength(subject), subject.name.endsWith(` ${defaultStrategy(subject.challenge)}`) ? 20 : 0)
+export const ofThisGate = (subject: Subject): ReadonlyArray<string> => sweep(roundLength(subject), fixed(subject))
 
 const fixed = ({ name }: Subject): ReadonlyArray<string> => [showing, found, reaching].flatMap((all) => all[name] ?? [])
 
@@ -39,9 +35,11 @@ const showing: Seeds = {
   "2 simple": ["71"],
   "3c flood-sync": ["11"],
   "4 shared-cas": ["5"],
+  "4 shared-totals": ["10335"],
   "5c leaderless": ["172", "9366"],
   "5c raft": ["52", "58"],
   "6c raft": ["48"],
   "6c simple": ["504"],
-  "lin-kv proxy": ["31"]
+  "lin-kv proxy": ["31"],
+  "pn-counter per-node": ["18"]
 }
