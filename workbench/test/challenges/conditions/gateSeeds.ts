@@ -28,18 +28,30 @@ const found: Seeds = {
 }
 
 /** With the others, these reach every limit. */
-const reaching: Seeds = {}
+const reaching: Seeds = {
+  "5b cas": ["7"],
+  "5b leader": ["8171"],
+  "5b read-replicas": ["1"],
+  "5c raft": ["710"],
+  "5c replicated": ["12"],
+  "6c total-order": ["2"],
+  "append raft": ["4"],
+  "g-set replicated": ["82", "3201"],
+  "lin-kv raft": ["7"],
+  "pn-counter broadcast-cas": ["20"]
+}
 
 /** Each of these fails without an exception that only few runs show. */
 const showing: Seeds = {
-  "2 simple": ["71"],
+  "2 simple": ["26"],
   "3c flood-sync": ["11"],
   "4 shared-cas": ["5"],
   "4 shared-totals": ["10335"],
-  "5c leaderless": ["172", "9366"],
+  "5b primary": ["11"],
+  "5c leaderless": ["172", "839", "9366"],
   "5c raft": ["52", "58"],
   "6c raft": ["48"],
   "6c simple": ["504"],
-  "lin-kv proxy": ["31"],
+  "lin-kv proxy": ["14922"],
   "pn-counter per-node": ["18"]
 }

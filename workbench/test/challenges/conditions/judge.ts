@@ -27,11 +27,11 @@ const differences = ({ copies }: Outcome): ReadonlyArray<string> =>
 
 /** With `memory`, only a node that answers from its own copy, and has not lost it, must never go back. */
 const disappearances = ({ conditions: { durability, trouble }, setbacks, subject }: Outcome): ReadonlyArray<string> => {
-  const emptied = trouble.interventions.flatMap(({ nodes, what }) => (trouble.forgets && what === "crash" ? nodes : []))
+  const emptied = new Set(
+    trouble.interventions.flatMap(({ nodes, what }) => (trouble.forgets && what === "crash" ? nodes : []))
+  )
   return setbacks
-    .filter(
-      ({ node }) => durability !== "memory" || (subject.strategy.needs.read.length === 0 && !emptied.includes(node))
-    )
+    .filter(({ node }) => durability !== "memory" || (subject.strategy.needs.read.length === 0 && !emptied.has(node)))
     .map(({ text }) => `disappeared: ${text}`)
 }
 
