@@ -58,7 +58,7 @@ export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.
       Effect.raceFirst(isSilent.await, Effect.forever(Effect.andThen(ping(peer, isSilent), pause)))
     )
 
-  /** A peer that has lost the store fills its queue too. So a refusal stands only if the peer answers a ping in time. */
+  /** A peer without the store fills its queue too. So a refusal counts only if the peer answers a ping in time. */
   const isOnlyBusy = Effect.fnUntraced(function* (peer: NodeId, isSilent: Latch.Latch) {
     yield* ping(peer, isSilent)
     const answered = Fiber.awaitAll(Option.toArray(yield* FiberMap.get(pings, peer)))
