@@ -6,7 +6,7 @@
  * _silent_ from the deadline of a ping until its answer. Requests then fall back at once. They still go to the peer
  * too, and the first result counts.
  */
-import { Effect, Fiber, FiberMap, Latch, Option, Schema, type Scope } from "effect"
+import { Effect, Fiber, FiberMap, Latch, Option, Schedule, Schema, type Scope } from "effect"
 import { type NodeId, Rpc, type RpcError, Timeout } from "../../protocol/index.ts"
 import { LinKv, Node, Policy, sleep, Timers } from "../../services/index.ts"
 
@@ -29,6 +29,9 @@ export const Ping = Rpc.make("ping", {})
  * made more round trips to the store than that, and `pingTimeout` is over too.
  */
 const policy = { pingAfter: "500 millis", pingTimeout: "500 millis", roundTrips: 3 } as const
+
+/** While this node's queue for the store is full, a request waits for room or for the peer's answer. */
+const whileFull = Policy.whileUnavailable(Schedule.spaced("500 millis"))
 
 export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.Scope> = Effect.gen(function* () {
   const node = yield* Node
@@ -69,8 +72,7 @@ export const make: Effect.Effect<FallBack, never, Node | LinKv | Timers | Scope.
     markAlive: (peer) => FiberMap.remove(pings, peer),
     race: (peer, ask, fallback) => {
       const isSilent = silent.get(peer)!
-      // If this node's queue for the store is full, the peer may still answer.
-      const fallBack = Effect.catchTag(fallback, "TemporarilyUnavailable", () => Effect.never)
+      const fallBack = Policy.retry(fallback, whileFull)
       // A refused request is not repeated, or the peer's queue would stay full. The error must be indefinite, because
       // the peer may still execute a retransmission.
       const onBusy = (text: string) =>

@@ -71,6 +71,14 @@ describe("a sharded log", () => {
     })
   )
 
+  it.effect("stores a send for a silent owner once its own queue has room again", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(sharded.layer, { settings: withLimits({ queuedRequests: 2 }) })
+      yield* cluster.cut("n0", "n1")
+      assert.isEmpty(failures(yield* atOnce(Array.makeBy(4, (msg) => send(cluster, "n1", msg)))))
+    })
+  )
+
   it.effect.each([0, 1])("accepts sends beside a busy owner that is cut off, after %i earlier partitions", (earlier) =>
     Effect.gen(function* () {
       const cluster = yield* TestCluster.start(sharded.layer, { latency: "50 millis" })
