@@ -24,7 +24,7 @@ import * as Stores from "./Stores.ts"
 import * as Suspects from "./Suspects.ts"
 import * as Trails from "./Trails.ts"
 
-export const { CountedFault } = FirstLosses
+export const CountedFault = FirstLosses.CountedFault
 
 /** A value of a set, see `Spread`. Its `fate` is `everywhere` or `partial`; old runs have the others, and a `key`. */
 const Life = Schema.Struct({
