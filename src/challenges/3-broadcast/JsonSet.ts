@@ -14,6 +14,8 @@ export const fromArray = (values: ReadonlyArray<Schema.Json>): JsonSet =>
 
 export const toArray = (set: JsonSet): ReadonlyArray<Schema.Json> => HashMap.toValues(set)
 
+export const has = (set: JsonSet, value: Schema.Json): boolean => HashMap.has(set, keyOf(value))
+
 export const union = (set: JsonSet, others: JsonSet): JsonSet => HashMap.union(set, others)
 
 /** The values of `set` that are not in `others`. */

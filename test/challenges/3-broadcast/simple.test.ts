@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Array, Effect } from "effect"
 import { layer } from "../../../src/challenges/3-broadcast/simple.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
+import { withLimits } from "../../services/load.ts"
 import { pass } from "../../services/settle.ts"
 import * as TestCluster from "../../services/TestCluster.ts"
 import { read } from "./line.ts"
@@ -18,6 +19,20 @@ describe("simple broadcast", () => {
       yield* cluster.call("n0", Broadcast.broadcast, { message: 7 })
       yield* pass("2 seconds")
       assert.deepStrictEqual(batches(cluster), [["n0", "n1", [7]]])
+    })
+  )
+
+  it.effect("sends the oldest values first if they need several batches, so new values starve none", () =>
+    Effect.gen(function* () {
+      const cluster = yield* TestCluster.start(layer, { settings: withLimits({ messageCharacters: 40 }) })
+      const values = Array.makeBy(12, (index) => `value ${index}`)
+      yield* Effect.forEach(values, (message) => cluster.call("n0", Broadcast.broadcast, { message }))
+      yield* Effect.replicateEffect(pass("500 millis"), 6)
+      assert.isAbove(batches(cluster).length, 2)
+      assert.deepStrictEqual(
+        batches(cluster).flatMap(([, , batch]) => batch),
+        values
+      )
     })
   )
 
