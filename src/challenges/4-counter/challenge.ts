@@ -33,7 +33,19 @@ const ofSharedTotals = Promises.except(Promises.stored, {
 
 const flawsOfSharedCas: ReadonlyArray<Promises.Exception> = [
   {
-    faults: ["partition", "loss", "duplicate", "reorder", "pause", "restart", "cut", "oneWay", "gone", "storeCut"],
+    faults: [
+      "partition",
+      "loss",
+      "duplicate",
+      "reorder",
+      "pause",
+      "restart",
+      "stall",
+      "cut",
+      "oneWay",
+      "gone",
+      "storeCut"
+    ],
     consequence: "An addition can be counted many times, or the stored sum can stop changing for good."
   },
   { faults: ["stale"], consequence: "A read can lack the last additions, even when nothing has failed." }
