@@ -153,7 +153,8 @@ describe.skipIf(!hasLockStep)("with a program in lock step", () => {
         const args = ["2", "--bin", fixture("probe.py"), "--simulated", "--seeds", "1..1000", "--", "block"]
         const { code, stderr } = yield* inStore("blocked").glomers("test", ...args)
         assert.strictEqual(code, 2)
-        assert.match(stderr, /n\d is blocked in a call that is not simulated.*\nNo further seed is tried/)
+        assert.match(stderr, /^glomers: .* n\d is blocked in a call that is not simulated/)
+        assert.match(stderr, /\nThe run and its logs are in .*\nNo further seed is tried/)
       })
     )
 
