@@ -179,6 +179,12 @@ describe("totally available lists", () => {
         yield* cluster.heal
         yield* cluster.isolate("n1")
         yield* cluster.restart("n0")
+        if (durability === "replicated") {
+          // At this level, the node assigns no position before it has recovered from n1 too.
+          const refusal = yield* cluster.ask("n0", { type: "txn", txn: [["append", "x", "too early"]] })
+          assert.deepInclude(refusal, { code: 11 })
+          yield* cluster.heal
+        }
         yield* run("n0", ["append", "x", "new"])
         yield* cluster.heal
         yield* converge(10_000)
