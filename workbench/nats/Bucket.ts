@@ -170,7 +170,7 @@ const replicate = Effect.fnUntraced(function* (name: string, replicas: number) {
 
 /**
  * Repeats an idempotent request until it is answered. The servers that store a new bucket must elect a leader first.
- * Until then they report that there is no responder or no such bucket, or do not respond at all.
+ * Until then they report a missing responder or bucket, or do not respond at all.
  */
 const untilAnswered = Effect.fnUntraced(function* <A>(ask: Effect.Effect<A, NatsError, Nats>) {
   const { isConnected } = yield* Nats

@@ -68,7 +68,7 @@ const isLost = Effect.fnUntraced(
     yield* (yield* Nats).hasOtherServers() ? Bucket.fence(name) : Effect.void
     return !(yield* Bucket.hasStored(name, entry))
   },
-  // A server that is starting may not know of the bucket yet.
+  // A server that is starting may not have loaded the bucket yet.
   Effect.retry({ while: Bucket.isMissing, times: 3, schedule: Schedule.spaced("1 second") }),
   Effect.catchIf(Bucket.isMissing, () => Effect.succeed(true))
 )
