@@ -109,6 +109,15 @@ export const nodes = {
     sentence: ({ content, count, dest, src }: { src: string; dest: string; content: string; count: number }) =>
       `In the last second before the final reads, ${src} still sent ${dest} the same message ${count} times: ${content}`
   },
+  "forwarded-forever": {
+    name: "endless-messages",
+    headline: "The nodes never stop sending.",
+    meaning: "Until the final reads, nodes kept forwarding a message as soon as they had received it again.",
+    sentence: ({ content, count, dest, src }: { src: string; dest: string; content: string; count: number }) =>
+      `${src} sent ${dest} the same message ${count} times, each time just after it had received a copy, and still did ` +
+      `so in the last second before the final reads: ${content}`,
+    questions: { always: ["Does a node forward a value that it already knows?"] }
+  },
   "refused-forever": {
     name: "endless-messages",
     headline: "The nodes never stop sending.",

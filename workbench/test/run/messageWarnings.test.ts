@@ -69,6 +69,55 @@ describe("messages that circulate until the final reads", () => {
   )
 })
 
+const hop = (seconds: number, src: string, dest: string, value: number, took = 0.1) => [
+  sent(seconds, src, dest, { type: "tell", value }),
+  Object.assign(sent(seconds + took, src, dest, { type: "tell", value }), { event: "recv" })
+]
+
+/** After a request, a message goes back and forth between n0 and n1, with a hop every 100 ms. */
+const rally = ({ hops = 100, took = (_hop: number): number => 0.1, step = 0 }) => [
+  ...hop(1, "c1", "n0", 7, 0),
+  ...Array.from({ length: hops }).flatMap((_, at) =>
+    hop(1 + at / 10, `n${at % 2}`, `n${1 - (at % 2)}`, at * step, took(at))
+  )
+]
+
+/** Both nodes send their state every 100 ms, just when the other's state arrives. The request meets a tick too. */
+const gossipInPhase = [
+  ...hop(1, "c1", "n0", 7, 0),
+  ...Array.from({ length: 100 }).flatMap((_, at) => {
+    const [there, back] = [hop(1 + at / 10, "n0", "n1", 7), hop(1 + at / 10, "n1", "n0", at === 0 ? 0 : 7)]
+    return [there[0]!, back[0]!, there[1]!, back[1]!]
+  })
+]
+
+describe("a message that is forwarded whenever it arrives", () => {
+  it("gets a warning, although latency slows it down", () =>
+    assert.deepStrictEqual(warningsOf(rally({})), [
+      { kind: "forwarded-forever", src: "n1", dest: "n0", content: '{"type":"tell","value":0}', count: 50 }
+    ]))
+
+  it("gets a warning if a process is late once", () =>
+    assert.containSubset(warningsOf(rally({ took: (at) => (at === 40 ? 0.05 : 0.1) })), [{ count: 49 }]))
+
+  it.each([
+    { what: "timers that fire just when a copy arrives", journal: gossipInPhase },
+    { what: "timers that take turns", journal: rally({ took: () => 0.05 }) },
+    { what: "a token that counts its hops", journal: rally({ step: 1 }) },
+    { what: "a loop that has ended", journal: rally({ hops: 50 }) }
+  ])("is not confused with $what", ({ journal }) => assert.deepStrictEqual(warningsOf(journal), []))
+
+  it.effect("makes a strict test with the latency of 3d invalid", () =>
+    Effect.gen(function* () {
+      const program = `${import.meta.dirname}/../fixtures/nodes/ping-pong.mjs`
+      const settings = { nodeCount: 2, latency: "100 millis", timeLimit: "1 second", strict: true } as const
+      const { result } = yield* JudgedTest.run({ program }, { workload: "broadcast", ...settings })
+      assert.isFalse(result.valid)
+      assert.strictEqual(result.warnings[0]?.finding?.kind, "forwarded-forever")
+    })
+  )
+})
+
 /** A `cas` every 100 ms from the first second on, which the store answers after `tripSeconds`. */
 const attempts = ({ count = 100, tripSeconds = 0.1, answer = { type: "error", code: 22 } as object, step = 0 }) =>
   Array.from({ length: count }).flatMap((_, id): ReadonlyArray<JournalEntry> => [
