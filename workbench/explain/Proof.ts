@@ -127,18 +127,25 @@ type Lists = { values: ReadonlyArray<unknown>; reads: ReadonlyArray<{ node: stri
 export const isNamed = (named: Named, { key, value }: Written): boolean =>
   same(key, named.key) && named.values.some((each) => same(each, value))
 
-/** The first poll that asked for the offset of a missing record or an earlier one, and returned a later one. */
+/**
+ * The first poll that asked for the offset of a missing record or an earlier one, and returned a later one. Otherwise
+ * the last that returned nothing in the final phase, when no record may be missing any more.
+ */
 const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Call | undefined => {
   if (send === undefined || (finding?.kind !== "lost-record" && finding?.kind !== "unseen")) {
     return undefined
   }
   const replyOf = (request: Traced | undefined) => Object(request && run.trace.replyTo(request)?.message.body)
   const { offset } = replyOf(run.requestsOf(send).at(-1))
-  const passes = (request: Traced) =>
-    Object(request.message.body["offsets"])[finding.key] <= offset &&
-    replyOf(request).msgs?.[finding.key]?.at?.(-1)?.[0] > offset
+  const asksFor = (request: Traced) => Object(request.message.body["offsets"])[finding.key] <= offset
+  const passes = (request: Traced) => asksFor(request) && replyOf(request).msgs?.[finding.key]?.at?.(-1)?.[0] > offset
+  const isEmpty = (request: Traced) => asksFor(request) && replyOf(request).msgs?.[finding.key]?.[0] === undefined
   const ownRequests = (call: Call) => run.requestsOf(call).filter((each) => typeOf(each) === call.invocation.f)
-  return run.calls.find((call) => call.completion?.type === "ok" && ownRequests(call).some(passes))
+  const succeeded = run.calls.filter(({ completion }) => completion?.type === "ok")
+  return (
+    succeeded.find((call) => ownRequests(call).some(passes)) ??
+    succeeded.findLast((call) => call.invocation.final === true && ownRequests(call).some(isEmpty))
+  )
 }
 
 const blamedOf = (anomaly: Anomaly, calls: ReadonlyArray<Call>): ReadonlyArray<Call> => {

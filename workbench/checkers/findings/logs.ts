@@ -204,6 +204,7 @@ export const logs = {
       "A record was acknowledged, and no successful poll returned it. A poll fails if the commit after it fails.",
     sentence: (facts: OneRecord) =>
       `Record ${canonical(facts.value)} was sent to ${log(facts)}, but no successful poll contains it`,
+    remark: ({ value }: OneRecord) => `${canonical(value)} is missing.`,
     blames: "none"
   },
   "hidden-records": {

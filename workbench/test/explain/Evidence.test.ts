@@ -365,3 +365,21 @@ describe("the cause of a wrong total", () => {
     assert.isUndefined(total(({ write }) => [write("n0", "k", 1), write("n1", "k", 2)]))
   })
 })
+
+describe("a record that no poll returned", () => {
+  it.each([
+    { poll: "a final poll that asked for it", offsets: { a: 0 }, more: { final: true }, isBlamed: true },
+    { poll: "a final poll of later offsets", offsets: { a: 1 }, more: { final: true }, isBlamed: false },
+    { poll: "a final poll of another log", offsets: { b: 0 }, more: { final: true }, isBlamed: false },
+    { poll: "an earlier poll, which may lag", offsets: { a: 0 }, more: {}, isBlamed: false }
+  ])("is blamed on $poll: $isBlamed", ({ isBlamed, more, offsets }) => {
+    const { call, explain } = script("kafka")
+    const sent = call(0, { type: "send", key: "a", msg: 7 }, [["send", "a", 7]], { offset: 0 })
+    call(0, { type: "poll", offsets }, [["poll"]], { msgs: {} }, [["poll", {}]], more)
+    const { steps } = explain({ kind: "unseen", key: "a", value: 7 }, [sent]).explanation!
+    assert.strictEqual(
+      steps.some(({ isWrong }) => isWrong),
+      isBlamed
+    )
+  })
+})
