@@ -11,6 +11,8 @@ export const make = (library: Library) => {
   let first: Usage.Usage | undefined
   let last: Usage.Usage | undefined
   let blocked = 0
+  /** A thread that sleeps in short calls may wake just when its call is read, so an earlier reading can name it. */
+  let named: string | undefined
   return (usage: Usage.Usage, readOutput: () => boolean): Refusal.Refusal | undefined => {
     const hasComputed = usage.cpuMillis !== last?.cpuMillis
     first ??= usage
@@ -21,8 +23,9 @@ export const make = (library: Library) => {
       const call = number === undefined ? undefined : nameOfCall(library, number)
       // Threads also seem to sleep while they pass the baton, or wait for the simulator to empty a pipe.
       const isExcused = call === undefined ? hasComputed : call.startsWith("write") && readOutput()
+      named = isExcused ? named : (call ?? named)
       if (!isExcused && ++blocked >= maxReadingsBlocked) {
-        return Refusal.ofBlocking(call)
+        return Refusal.ofBlocking(named)
       }
     }
     return usage.cpuMillis - first.cpuMillis > maxComputingMillis ? Refusal.ofComputing(maxComputingMillis) : undefined

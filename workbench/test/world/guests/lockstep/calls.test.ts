@@ -29,12 +29,20 @@ describe.skipIf(!hasLockStep)("in lock step", () => {
     { mode: "barrier", rule: "threads can meet at a barrier" },
     { mode: "flockfile", rule: "a thread can wait while it holds the lock of a stream" },
     { mode: "stdin", rule: "stdin can be opened again" },
-    { mode: "thrd_sleep", rule: "thrd_sleep takes simulated time" }
+    { mode: "thrd_sleep", rule: "thrd_sleep takes simulated time" },
+    { mode: "clock_gettime", rule: "a clock that is read through syscall has the simulated time" }
   ])("$rule", ({ mode }) => passes("contract", mode))
 
   it.effect.each(["write", "writev", "fprintf", "sem_post", "pthread_cond_signal", "pthread_cond_broadcast"])(
     "a thread can be interrupted after %s",
     (call) => passes("race", call)
+  )
+
+  it.effect.each(["timerfd_settime", "timer_settime", "setitimer"])("%s is refused through syscall too", (call) =>
+    Effect.gen(function* () {
+      const { message } = yield* Effect.flip(passes("contract", call))
+      assert.include(message, `n0 called ${call}, whose timer would run in real time`)
+    })
   )
 
   it.effect("a call that is not simulated is named, even if its thread keeps logging", () =>

@@ -17,8 +17,8 @@
  *   3. If no thread can continue, the turn of the process is over.
  *
  * The other files each replace one family of calls in terms of `park` and `wake`, and calls.h lists all those calls. A
- * file uses only the files whose sections precede its own below; refusals.c and process.c come last. launcher.c is a
- * program of its own, which starts a node with this library and ends it.
+ * file uses only the files whose sections precede its own below; process.c comes last. launcher.c is a program of its
+ * own, which starts a node with this library and ends it.
  */
 #pragma once
 
@@ -192,5 +192,10 @@ long useFutex(int *word, int operation, int value, const struct timespec *time);
 /* ---- descriptors.c and streams.c ---- */
 
 void adoptStdin(void);
+
+/* ---- refusals.c ---- */
+
+/* Ends the test if this system call would arm a timer of the kernel. */
+void refuseTimerByNumber(long number, const long args[]);
 
 #pragma GCC visibility pop

@@ -50,7 +50,10 @@ int sched_getaffinity(pid_t process UNUSED, size_t size, cpu_set_t *processors) 
   return 0;
 }
 
-/* glibc has no function for futexes, and had none for random bytes, so programs ask for both by number. */
+/*
+ * Programs ask by number for futexes, for which glibc has no function, and for calls that an older C library may lack.
+ * A call that blocks is noticed anyway, but a real clock or timer would not be.
+ */
 long syscall(long number, ...) {
   long args[6];
   va_list list;
@@ -59,5 +62,7 @@ long syscall(long number, ...) {
   va_end(list);
   if (number == SYS_futex) return useFutex((int *)args[0], args[1], args[2], (const struct timespec *)args[3]);
   if (number == SYS_getrandom) return getrandom((void *)args[0], args[1], 0);
+  if (number == SYS_clock_gettime) return clock_gettime(args[0], (struct timespec *)args[1]);
+  refuseTimerByNumber(number, args);
   return REAL(syscall)(number, args[0], args[1], args[2], args[3], args[4], args[5]);
 }

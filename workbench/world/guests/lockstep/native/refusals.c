@@ -6,6 +6,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <threads.h>
@@ -61,6 +62,7 @@ FILE *popen(const char *command, const char *mode) {
 /* ---- The kernel's timers. Disarming one is harmless. ---- */
 
 static bool isArmed(const struct itimerspec *setting) { return setting->it_value.tv_sec || setting->it_value.tv_nsec; }
+static bool isSet(const struct itimerval *setting) { return setting && timerisset(&setting->it_value); }
 
 unsigned alarm(unsigned seconds) {
   if (seconds > 0) refuse("timer", "alarm");
@@ -73,7 +75,7 @@ useconds_t ualarm(useconds_t micros, useconds_t interval UNUSED) {
 }
 
 int setitimer(__itimer_which_t which, const struct itimerval *setting, struct itimerval *old) {
-  if (setting && timerisset(&setting->it_value)) refuse("timer", "setitimer");
+  if (isSet(setting)) refuse("timer", "setitimer");
   return REAL(setitimer)(which, setting, old);
 }
 
@@ -102,6 +104,15 @@ int timer_settime(timer_t timer, int flags, const struct itimerspec *setting, st
   if (hasRepeater && timer == repeater) return 0;
   if (isArmed(setting)) refuse("timer", "timer_settime");
   return REAL(timer_settime)(timer, flags, setting, old);
+}
+
+void refuseTimerByNumber(long number, const long args[]) {
+  if (number == SYS_timerfd_settime && isArmed((void *)args[2])) refuse("timer", "timerfd_settime");
+  if (number == SYS_timer_settime && isArmed((void *)args[2])) refuse("timer", "timer_settime");
+  if (number == SYS_setitimer && isSet((void *)args[1])) refuse("timer", "setitimer");
+#ifdef SYS_alarm
+  if (number == SYS_alarm) alarm(args[0]);
+#endif
 }
 
 /* ---- The threads of C11, which glibc starts without `pthread_create` ---- */
