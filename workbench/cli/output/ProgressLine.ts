@@ -57,6 +57,20 @@ export const showing = Effect.fnUntraced(function* <P, A, E, R>(
   return yield* Effect.raceFirst(test(progress), Effect.andThen(shown, Effect.never)).pipe(Effect.ensuring(clear))
 })
 
+/** Runs one of several tests at once. They have no line of progress, so only a flood is printed, and only once. */
+export const showingFlood = Effect.fnUntraced(function* <A, E, R>(
+  title: string,
+  test: (progress: SubscriptionRef.SubscriptionRef<Progress>) => Effect.Effect<A, E, R>
+) {
+  const progress = yield* SubscriptionRef.make(notStarted)
+  const shown = SubscriptionRef.changes(progress).pipe(
+    Stream.filter(({ flood }) => flood !== undefined),
+    Stream.take(1),
+    Stream.runForEach((now) => Console.log(`${title}: ${ofTest.describe(now)}`))
+  )
+  return yield* Effect.raceFirst(test(progress), Effect.andThen(shown, Effect.never))
+})
+
 /** Erases the progress line before permanent output. */
 export const clear = Effect.gen(function* () {
   const stdio = yield* Stdio.Stdio

@@ -9,11 +9,12 @@ import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as FailureText from "../../plan/FailureText.ts"
 import * as ReportTable from "../../plan/ReportTable.ts"
 import { counted } from "../../plan/Text.ts"
-import { seedOf, type TestPlan, type TestPlans, withSeed } from "../../plan/TestPlan.ts"
+import { seedOf, subject, type TestPlan, type TestPlans, withSeed } from "../../plan/TestPlan.ts"
 import { idle, problemsOf, type RunFailed } from "../../plan/TestReport.ts"
 import * as Guide from "../../search/Guide.ts"
 import { type Seeds, size } from "../../plan/SeedSet.ts"
 import { type Output, remark } from "../output/Output.ts"
+import * as ProgressLine from "../output/ProgressLine.ts"
 import * as RepeatCommand from "../output/RepeatCommand.ts"
 import { fromRun, isBlocked, isJudged, jsonLine, noVerdict, type RunOutcome } from "../../plan/RunOutcome.ts"
 import * as ThreadPool from "../threads/ThreadPool.ts"
@@ -58,7 +59,9 @@ export const runSeeds = Effect.fnUntraced(function* (
   const all = withSeeds(plans, seeds, (plan) => Tally.isHopeless(soFar(plan).tally))
   const { run, size: cores } = yield* ThreadPool.makeFor(all.length)
   const runOne = Effect.fnUntraced(function* (plan: TestPlan) {
-    const outcome = yield* fromRun(RepeatCommand.during(run(plan, output), plan, { json }))
+    const title = `${subject(plan)}, seed ${plan.options.seed}`
+    const test = json ? run(plan, output) : ProgressLine.showingFlood(title, (progress) => run(plan, output, progress))
+    const outcome = yield* fromRun(RepeatCommand.during(test, plan, { json }))
     if (!isJudged(outcome) && isBlocked(outcome)) {
       return yield* cannotRun(
         `${outcome.description}\nNo further seed is tried. Again: ${yield* RepeatCommand.command(plan)}`

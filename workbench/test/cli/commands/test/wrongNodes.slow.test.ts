@@ -1,17 +1,24 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
-import { Effect, FileSystem } from "effect"
+import { Effect, FileSystem, Stream, SubscriptionRef } from "effect"
+import { notStarted, type Progress } from "../../../../run/TestProgram.ts"
 import { invoke } from "../../Invocation.ts"
 import { temporaryDirectory } from "../../Printed.ts"
 import { withoutThreads } from "../../withoutThreads.ts"
 
 const bin = `${import.meta.dirname}/../../../fixtures/explain/misleading.mjs`
 
-const test = Effect.fnUntraced(function* (flags: string, node: string) {
+const test = Effect.fnUntraced(function* (
+  flags: string,
+  node: string,
+  progress?: SubscriptionRef.SubscriptionRef<Progress>
+) {
   const out = yield* temporaryDirectory
   return {
     out,
-    ...(yield* invoke(["test", ...flags.split(" "), "--bin", bin, "--out", out, "--", node]).pipe(withoutThreads(out)))
+    ...(yield* invoke(["test", ...flags.split(" "), "--bin", bin, "--out", out, "--", node]).pipe(
+      withoutThreads(out, progress)
+    ))
   }
 })
 
@@ -27,6 +34,13 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
       )
       assert.match(stdout, /again: .* --kv stale/)
       assert.strictEqual((yield* test(`${flags} --kv maelstrom`, "no-refresh")).code, 0)
+    })
+  )
+
+  it.effect("names a flood once while one of several seeds is still running", () =>
+    Effect.gen(function* () {
+      const { stdout } = yield* test("3b --node-count 2 --time-limit 1 --recovery 4 --seeds 1..1", "floods")
+      assert.lengthOf(stdout.match(/^challenge 3b, seed 1: .* the same broadcast keeps repeating$/gm) ?? [], 1)
     })
   )
 
@@ -52,12 +66,21 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
     })
   )
 
-  it.effect("shrinks a race among thousands of operations of a log to a few", () =>
+  it.effect("shrinks a race among thousands of operations of a log to a few, without a long run in between", () =>
     Effect.gen(function* () {
-      const { stdout } = yield* test("5c --simulated --time-limit 3 --json", "timestamps")
+      const progress = yield* SubscriptionRef.make(notStarted)
+      const sizes = new Set<number>()
+      yield* SubscriptionRef.changes(progress).pipe(
+        Stream.runForEach(({ smallest }) => Effect.sync(() => smallest && sizes.add(smallest.operations))),
+        Effect.forkChild
+      )
+      const { stdout } = yield* test("5c --simulated --time-limit 3 --json", "timestamps", progress)
       const { anomalies, smallest } = JSON.parse(stdout)
       assert.isAbove(anomalies[0].operations.at(-1).index, 2000)
       assert.isAtMost(smallest.operations, 8)
+      assert.include([...sizes], smallest.operations)
+      // Only the whole run is long. Replaying long parts of it would use up the search's time on a slower machine.
+      assert.isAtMost([...sizes].filter((size) => size > 50).length, 1)
     })
   )
 
