@@ -88,7 +88,10 @@ const isPage = (file: string) => file.endsWith(".md")
 /** The files and folders outside the manuals to which a page links. Each gets a page of its own. */
 const linkedSources = new Set<string>()
 
-const htmlOf = (file: string): string => `${file.replace(/\.md$/, "")}.html`
+/** The list of a folder lies inside it, because a document beside the folder may have the same name. */
+const htmlOf = (file: string): string => (isFolder(file) ? `${file}/index.html` : `${file.replace(/\.md$/, "")}.html`)
+
+const isFolder = (file: string): boolean => statSync(join(root, file)).isDirectory()
 
 /** The address in the site for a link of a page; undefined if the site lacks the file that it leads to. */
 const addressOf = (page: string, href: string): string | undefined => {
@@ -392,11 +395,11 @@ const contentOf = async (file: string): Promise<readonly [title: string, text: s
     return [titleOf(file), await markdown(file).parse(source(file))]
   }
   const heading = `<h1>${posix.basename(file)}</h1><p class="quiet"><code>${file}</code></p>`
-  if (statSync(join(root, file)).isFile()) {
+  if (!isFolder(file)) {
     return [file, heading + (/\.(tsx?|mjs)$/.test(file) ? highlighted : lines)(source(file).trimEnd())]
   }
   const items = readdirSync(join(root, file)).map((name) => {
-    const href = htmlOf(`${posix.basename(file)}/${name}`)
+    const href = posix.relative(file, htmlOf(`${file}/${name}`))
     return `<li>${linkedSources.has(`${file}/${name}`) ? `<a href="${href}">${name}</a>` : name}</li>`
   })
   return [file, `${heading}<ul>${items.join("")}</ul>`]

@@ -1,6 +1,6 @@
 import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { browserPath, open } from "../../Browser.ts"
 import { Site, siteInBrowser } from "../../Site.ts"
@@ -64,6 +64,18 @@ describe.skipIf(browserPath === undefined)("the site", () => {
         assert.strictEqual(shown, readFileSync("src/challenges/4-counter/perNode.ts", "utf8").trimEnd())
         assert.strictEqual(yield* excess, 0)
       }).pipe(Effect.scoped)
+    )
+
+    it.effect("shows each page of the manuals, even if a linked folder has the same name", () =>
+      Effect.gen(function* () {
+        const site = yield* Site
+        const pages = globSync("{docs,workbench/docs}/**/*.md")
+        assert.include(pages, "workbench/docs/course/anomalies.md")
+        for (const page of pages) {
+          const html = readFileSync(join(site, page.replace(/md$/, "html")), "utf8")
+          assert.include(/<title>.*<\/title>/.exec(html)![0], /^# (.*)$/m.exec(readFileSync(page, "utf8"))![1]!)
+        }
+      })
     )
 
     it.effect("includes every page and picture that its pages link to", () =>
