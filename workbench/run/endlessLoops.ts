@@ -54,8 +54,8 @@ const maxAlike = 20
 /**
  * A message that a client's request began, and that nodes still forward in that last second as soon as they receive
  * it. Latency makes such a loop as slow as periodic gossip, and a timer may even fire just when each copy arrives. But
- * a timer also sends the first copies, which follow no other. So one such copy clears a message, unless the loop was
- * proved before: a process is sometimes late.
+ * a timer also sends before any copy has come back. So the first copies must form an unbroken chain from one request.
+ * Later copies need not, since a process is sometimes late.
  */
 const forwardedForever = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
   const late = new Set(
@@ -70,7 +70,9 @@ const forwardedForever = (record: TestRecord, nodes: ReadonlySet<string>): Reado
     const { dest, src } = last.entry.message
     const isForward = ({ after, entry: { message } }: Copy) =>
       after === "copy" && message.src === src && message.dest === dest
-    if (Arrays.takeWhile(alike, ({ after }) => after !== "pause").filter(isForward).length >= minRepeats) {
+    const isInChain = ({ after, entry }: Copy) =>
+      after === "copy" || (after === "request" && entry.timeNanos - alike[0]!.entry.timeNanos <= atOnceNanos)
+    if (Arrays.takeWhile(alike, isInChain).filter(isForward).length >= minRepeats) {
       const count = alike.filter(isForward).length
       return [found({ kind: "forwarded-forever", src, dest, content: truncate(content, 120), count })]
     }

@@ -91,6 +91,14 @@ const gossipInPhase = [
   })
 ]
 
+/** n1 returns each heartbeat of n0. At first, clients are so busy that a request precedes every heartbeat. */
+const heartbeats = Array.from({ length: 100 }).flatMap((_, at) =>
+  (at < 50 ? hop(1 + at / 10, "c1", "n0", 7, 0) : []).concat(
+    hop(1 + at / 10, "n0", "n1", 0, 0),
+    hop(1 + at / 10, "n1", "n0", 0, 0)
+  )
+)
+
 describe("a message that is forwarded whenever it arrives", () => {
   it("gets a warning, although latency slows it down", () =>
     assert.deepStrictEqual(warningsOf(rally({})), [
@@ -102,6 +110,7 @@ describe("a message that is forwarded whenever it arrives", () => {
 
   it.each([
     { what: "timers that fire just when a copy arrives", journal: gossipInPhase },
+    { what: "heartbeats between many requests", journal: heartbeats },
     { what: "timers that take turns", journal: rally({ took: () => 0.05 }) },
     { what: "a token that counts its hops", journal: rally({ step: 1 }) },
     { what: "a loop that has ended", journal: rally({ hops: 50 }) }
