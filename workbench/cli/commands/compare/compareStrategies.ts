@@ -24,7 +24,7 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
   const seed = Option.getOrUndefined(input.seed)
   const plan = yield* makePlan({ id: input.challenge, flags: input, seed, programs })
   if (Option.isSome(input.out)) {
-    yield* prepareFolder((yield* Path.Path).dirname(input.out.value))
+    yield* prepareFile(input.out.value)
   }
   const measurements = yield* ThreadPool.makeFor(plan.contestants.length).pipe(
     Effect.flatMap(({ run }) => measure(plan, (task) => run(task, output))),
@@ -48,6 +48,15 @@ export const compareStrategies = Effect.fn("compareStrategies")(function* (input
   return yield* measurements.every(({ strategy, verdict }) => Measurement.isCorrect(verdict) || published.has(strategy))
     ? Effect.void
     : new Invalid()
+})
+
+/** Fails before the runs begin if the chart cannot be written. */
+const prepareFile = Effect.fnUntraced(function* (file: string) {
+  const path = yield* Path.Path
+  const existing = yield* Effect.option((yield* FileSystem.FileSystem).stat(file))
+  return yield* file.endsWith(path.sep) || Option.exists(existing, ({ type }) => type === "Directory")
+    ? cannotRun(`${file} is a folder, but --out needs a file, such as ${path.join(file, "chart.svg")}`)
+    : prepareFolder(path.dirname(file))
 })
 
 export const measure = Effect.fnUntraced(function* <E, R>(

@@ -43,6 +43,16 @@ layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true
       })
     )
 
+    it.effect("refuses a folder as the chart's file before it runs anything", () =>
+      Effect.gen(function* () {
+        const folder = yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped()
+        const { code, stderr, stdout } = yield* run(["compare", "3c", "--time-limit", "1", "--out", folder])
+        assert.strictEqual(stdout, "")
+        assert.include(stderr, `--out needs a file, such as ${folder}/chart.svg`)
+        assert.strictEqual(code, 2)
+      })
+    )
+
     it.effect("keeps the chart library out of the code that a node loads", () =>
       Effect.gen(function* () {
         const fileSystem = yield* FileSystem.FileSystem
