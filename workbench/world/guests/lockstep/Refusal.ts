@@ -24,7 +24,10 @@ export const ofCall = (kind: string, call: string): Refusal => {
     case "thread":
       return { how: `called ${call}, whose thread would run in real time`, remedy: "use pthread_create" }
     case "timer":
-      return { how: `called ${call}, whose timer would run in real time`, remedy: "sleep in a thread instead" }
+      return {
+        how: `called ${call}, whose timer would run in real time`,
+        remedy: "if your own code sets that timer, sleep in a thread instead"
+      }
     default:
       return { how: `called ${call}, which is not simulated` }
   }
