@@ -215,7 +215,7 @@ const faultsOf = (
   rows: ReadonlyArray<Rows.Row>
 ): Pick<Evidence, "faults" | "faultsLeftOut"> => {
   const times = calls.flatMap(entries).map(({ time }) => time)
-  const [first, last] = [calls.every(({ invocation }) => invocation.final) ? -Infinity : minOf(times), maxOf(times)]
+  const [first, last] = [calls.every(run.isFinal) ? -Infinity : minOf(times), maxOf(times)]
   const culprits = Rows.culpritsOf(run, rows)
   const periods = run.periods.filter((period) =>
     rows.length === 0

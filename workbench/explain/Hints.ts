@@ -22,7 +22,7 @@ export const find = (
   const has = (kind: Fact["kind"]) => facts.some((fact) => fact.kind === kind)
   const excess = Suspects.excess(run, anomaly)
   const hasDisk = Object.values(run.disks ?? {}).some((crashes) => crashes.length > 0)
-  const isMissing = (excess < 0 || !run.workload.added) && proof.blamed.every(({ invocation }) => invocation.final)
+  const isMissing = (excess < 0 || !run.workload.added) && proof.blamed.every(run.isFinal)
   const [first, ...others] = proof.requests.map(({ message }) => message)
   const holds: Record<Condition, boolean> = {
     always: true,

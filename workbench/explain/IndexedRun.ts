@@ -7,6 +7,7 @@ import { same } from "../data/JsonValue.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
 import { firstWhere } from "../data/Sorted.ts"
 import * as FaultsInForce from "../record/FaultsInForce.ts"
+import { firstFinal } from "../record/firstFinal.ts"
 import { allNodes, type Call, calls, type ClientBinding, type History, nodeName } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Journal } from "../record/Journal.ts"
@@ -51,6 +52,7 @@ export interface Run extends Setting {
   readonly periods: ReadonlyArray<FaultsInForce.Period>
   /** When the final phase began; infinite if there was none. */
   readonly finalTime: number
+  readonly isFinal: (call: Call) => boolean
   readonly callAt: (entry: number) => Call | undefined
   readonly nodeOf: (call: Call) => string
   /** The requests that the client of an operation sent for it. */
@@ -69,6 +71,7 @@ export const index = (setting: Setting): Run => {
   const { faults, history, journal = [], originNanos = 0, workload } = setting
   const trace = Trace.make(setting)
   const all = calls(history)
+  const final = firstFinal(history)
   const byEntry = new Map<number, Call>()
   for (const call of all) {
     byEntry.set(call.invocation.index, call).set(call.completion?.index ?? -1, call)
@@ -85,7 +88,8 @@ export const index = (setting: Setting): Run => {
     nodes: allNodes(setting),
     calls: all,
     periods: FaultsInForce.periods(history, faults),
-    finalTime: all.find(({ invocation }) => invocation.final)?.invocation.time ?? Infinity,
+    finalTime: final?.time ?? Infinity,
+    isFinal: ({ invocation }) => invocation.index >= (final?.index ?? Infinity),
     callAt: (entry) => byEntry.get(entry),
     nodeOf: ({ invocation }) => nodeName(invocation, setting),
     requestsOf: requestFinder(setting, trace, isSetup),

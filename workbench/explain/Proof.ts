@@ -41,7 +41,7 @@ export interface Proof {
 export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Named = namedIn(anomaly)): Proof => {
   const { replyTo } = run.trace
   const { blames, calls: types } = Finding.description(anomaly)
-  const main = run.calls.filter(({ invocation }) => invocation.final !== true)
+  const main = run.calls.filter((call) => !run.isFinal(call))
   const isSmall = main.length <= fewOperations && run.journal.length <= fewEntries
   const cited = [...new Set(anomaly.operations.flatMap(({ index }) => run.callAt(index) ?? []))]
   const passing = passingPoll(run, anomaly, cited[0])
@@ -50,7 +50,7 @@ export const make = (run: Run, anomaly: Anomaly, isProblem: boolean, named: Name
     run.workload.written?.(call.invocation).some((each) => isNamed(named, each))
   )
   const calls = [...new Set([...own, ...writers.slice(-3)])]
-  const blamed = !isProblem ? [] : passing ? [passing] : blamedOf(anomaly, [...new Set(own)])
+  const blamed = !isProblem ? [] : passing ? [passing] : blamedOf(run, anomaly, [...new Set(own)])
 
   /** An operation of a log's client is several requests, and the next operation may begin in the same instant. */
   const requestsOf = (call: Call): ReadonlyArray<Traced> => {
@@ -128,8 +128,8 @@ export const isNamed = (named: Named, { key, value }: Written): boolean =>
   same(key, named.key) && named.values.some((each) => same(each, value))
 
 /**
- * The first poll that asked for the offset of a missing record or an earlier one, and returned a later one. Otherwise
- * the last that returned nothing in the final phase, when no record may be missing any more.
+ * The first poll that asked for the offset of a missing record or an earlier one, and returned a later one. Falls back
+ * to the last empty poll of the final phase, by which time every record must be visible.
  */
 const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Call | undefined => {
   if (send === undefined || (finding?.kind !== "lost-record" && finding?.kind !== "unseen")) {
@@ -144,15 +144,15 @@ const passingPoll = (run: Run, { finding }: Anomaly, send: Call | undefined): Ca
   const succeeded = run.calls.filter(({ completion }) => completion?.type === "ok")
   return (
     succeeded.find((call) => ownRequests(call).some(passes)) ??
-    succeeded.findLast((call) => call.invocation.final === true && ownRequests(call).some(isEmpty))
+    succeeded.findLast((call) => run.isFinal(call) && ownRequests(call).some(isEmpty))
   )
 }
 
-const blamedOf = (anomaly: Anomaly, calls: ReadonlyArray<Call>): ReadonlyArray<Call> => {
+const blamedOf = (run: Run, anomaly: Anomaly, calls: ReadonlyArray<Call>): ReadonlyArray<Call> => {
   const { blames } = Finding.description(anomaly)
   const { entry = anomaly.operations.at(-1)?.index } = anomaly.finding ?? {}
   // If final reads disagree, the writes before them are not to blame.
-  const finals = blames === "all" ? calls.filter(({ invocation }) => invocation.final === true) : []
+  const finals = blames === "all" ? calls.filter(run.isFinal) : []
   return (finals.length > 1 ? finals : calls).filter(({ completion, invocation }) =>
     blames === undefined ? completion?.index === entry || invocation.index === entry : blames === "all"
   )

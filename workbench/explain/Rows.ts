@@ -43,7 +43,7 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
   const isOpenEnded = pinned.size === 0 || (isProblem && wrong.length === 0 && (isSmall || requests.length > 0))
   const end = isOpenEnded ? run.journal.length - 1 : maxOf(Array.from(pinned, shownAt))
   const first = messages.find((each) => pinned.has(each))
-  const isWhole = isSmall || isUntraceable(subject)
+  const isWhole = isSmall || isUntraceable(run, subject)
   const [since, sinceTime] = isWhole ? [-Infinity, -Infinity] : [first?.position ?? Infinity, first?.sent ?? Infinity]
   const before = messages.filter(
     (each) => each.position <= end && (!run.isSetup(each) || subject.cited.includes(run.trace.requestOf(each) ?? each))
@@ -88,8 +88,8 @@ export const choose = (run: Run, subject: Subject): { readonly rows: ReadonlyArr
 }
 
 /** Whether a final read is wrong and the proof names no write, so that anything in the run may be the reason. */
-const isUntraceable = ({ cited, proof: { answer, calls, writes } }: Subject): boolean =>
-  answer !== undefined && writes.length + cited.length === 0 && calls.every(({ invocation }) => invocation.final)
+const isUntraceable = (run: Run, { cited, proof: { answer, calls, writes } }: Subject): boolean =>
+  answer !== undefined && writes.length + cited.length === 0 && calls.every(run.isFinal)
 
 /** The messages that are always shown and never folded. */
 const pinnedOf = (run: Run, { cited, proof, repeated, suspects, trails }: Subject): ReadonlySet<Traced> => {

@@ -23,9 +23,7 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
   if (stale !== undefined) {
     return staleRead(stale)
   }
-  const begin = calls.every(({ invocation }) => invocation.final)
-    ? -Infinity
-    : minOf(calls.map(({ invocation }) => invocation.time))
+  const begin = calls.every(run.isFinal) ? -Infinity : minOf(calls.map(({ invocation }) => invocation.time))
   const end = maxOf(calls.map(endOf))
   const undone = overwritesOf(run).filter(({ newer }) => begin <= newer.answer.sent && newer.answer.sent <= end)
   const related = changing.length === 0 ? undone : undone.filter(({ newer }) => isDuring(run, calls, newer.last!.asked))
@@ -40,7 +38,7 @@ export const reasonFor = (run: Run, proof: Proof): Reason | undefined => {
  * single old value proves little, since a correct node that reads on a timer gets the new value in its next round.
  */
 const stuckReadsBefore = (run: Run, call: Call): ReadonlyArray<Access> => {
-  const own = (call.invocation.final ? accessesOf(run) : []).filter(
+  const own = (run.isFinal(call) ? accessesOf(run) : []).filter(
     ({ answer, asked }) => asked.message.src === run.nodeOf(call) && arrival(answer) <= endOf(call)
   )
   return [...Map.groupBy(own, userOf).values()].flatMap((ofKey) => {

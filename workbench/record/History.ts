@@ -23,7 +23,8 @@ export type OperationType = typeof OperationType.Type
  * - `f` and `value`: the operation and its argument or result. Their form depends on the workload.
  * - `error`: why an operation failed or has an unknown outcome: a name (`"net-timeout"`), a pair `[name, text]`, or a
  *   text.
- * - `final`: whether it belongs to the final phase, after faults were healed and the network was idle.
+ * - `final`: whether it belongs to the final phase, after faults were healed and the network was idle. The final
+ *   polls of a log lack this key.
  * - `exception`: whether the client itself failed, so that the workload never received a valid reply.
  *
  * Other keys are kept as they are.

@@ -119,6 +119,9 @@ export const contentOf = ({ message }: Pick<Traced, "message">): string => {
   return JSON.stringify(rest)
 }
 
+/** Whether a body is short enough for a search that compares the contents of many messages. */
+export const isShort = ({ size }: Journal[number]): boolean => size < 1000
+
 /** Whether a server may still wait for a reply: no request with the same content on its link was ever answered. */
 export const isWaiting = (journal: Journal): boolean => {
   const { messages, repliesTo } = make({ journal })

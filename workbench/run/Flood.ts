@@ -1,7 +1,7 @@
 /** Notices nodes that send messages without end, while their test is still running. */
 import { Data, Effect } from "effect"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf, isBetweenServers } from "../record/Trace.ts"
+import { contentOf, isBetweenServers, isShort } from "../record/Trace.ts"
 
 export class Flood extends Data.TaggedError("Flood")<{ readonly messages: number }> {}
 
@@ -46,7 +46,7 @@ export const repeatedType = (journal: Journal, { messages, operations }: Counts)
   const seconds = (last.at(-1)!.timeNanos - last[0]!.timeNanos) / 1e9
   const maxOnLink = messages > 500 * (1 + operations) ? 2 : Math.max(2, 200 * seconds)
   // Only busy links are parsed. Long bodies take too long to compare, and replies to different requests may be equal.
-  const short = ofServers.filter(({ event, size }) => event === "send" && size < 1000)
+  const short = ofServers.filter((entry) => entry.event === "send" && isShort(entry))
   const sent = [...Map.groupBy(short, linkOf).values()]
     .filter((link) => link.length > maxOnLink)
     .flatMap((link) => link.filter(({ message }) => message.body.in_reply_to === undefined))

@@ -5,23 +5,32 @@ import { found } from "../checkers/findings/Finding.ts"
 import type { Anomaly } from "../checkers/Verdict.ts"
 import { truncate } from "../data/DisplayText.ts"
 import { getOrInsert } from "../data/MultiMap.ts"
+import { firstFinal } from "../record/firstFinal.ts"
+import { isClientOperation } from "../record/History.ts"
 import { isClient } from "../record/isClient.ts"
 import type { Journal, JournalEntry } from "../record/Journal.ts"
-import { contentOf } from "../record/Trace.ts"
+import { contentOf, isShort } from "../record/Trace.ts"
 import type { TestRecord } from "./TestProgram.ts"
 
 /** At most one loop between the nodes, and one with a store. */
 export const endlessLoops = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
-  const fast = circulating(record, nodes)
-  return [...(fast.length > 0 ? fast : forwardedForever(record, nodes)), ...refusedForever(record, nodes)]
+  const ending = lastSecond(record)
+  const fast = circulating(ending, nodes)
+  const betweenNodes = fast.length > 0 ? fast : forwardedForever(record.journal, ending, nodes)
+  return [...betweenNodes, ...refusedForever(record.journal, ending, nodes)]
 }
 
 /** The entries of the last second before the final operations. Empty unless clients were quiet for all that time. */
 const lastSecond = ({ history, journal, originNanos }: TestRecord): Journal => {
-  const final = history.findIndex((entry) => entry.final === true)
-  const [from, to] = [(history[final]?.time ?? 0) - 1e9, history[final]?.time ?? 0]
+  const final = firstFinal(history)
+  if (final === undefined) {
+    return []
+  }
+  // The clients of a log are replaced just before that phase, which sends nothing.
+  const previous = history.slice(0, final.index).findLast((entry) => !(isClientOperation(entry) && entry.f === "crash"))
+  const from = final.time - 1e9
   const firstAt = (time: number) => journal.findLastIndex(({ timeNanos }) => timeNanos - originNanos < time) + 1
-  return final < 1 || history[final - 1]!.time > from ? [] : journal.slice(firstAt(from), firstAt(to))
+  return previous === undefined || previous.time > from ? [] : journal.slice(firstAt(from), firstAt(final.time))
 }
 
 /**
@@ -29,8 +38,8 @@ const lastSecond = ({ history, journal, originNanos }: TestRecord): Journal => {
  * to do. Both limits must be exceeded, so gossip every 10 ms passes, and so do many values that are each sent every
  * 100 ms. Replies are not counted, since those to different requests may be equal.
  */
-const circulating = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
-  const sent = lastSecond(record).filter(
+const circulating = (ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
+  const sent = ending.filter(
     ({ event, message: { dest, src } }) => event === "send" && nodes.has(src) && nodes.has(dest)
   )
   const [most] = [...Map.groupBy(sent, ({ message: { dest, src } }) => `${src} ${dest}`).values()]
@@ -57,11 +66,9 @@ const maxAlike = 20
  * a timer also sends before any copy has come back. So the first copies must form an unbroken chain from one request.
  * Later copies need not, since a process is sometimes late.
  */
-const forwardedForever = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
-  const late = new Set(
-    copiesIn(lastSecond(record), nodes).flatMap(({ after, entry }) => (after === "copy" ? entry : []))
-  )
-  const copies = late.size === 0 ? [] : copiesIn(record.journal, nodes)
+const forwardedForever = (journal: Journal, ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
+  const late = new Set(copiesIn(ending, nodes).flatMap(({ after, entry }) => (after === "copy" ? entry : [])))
+  const copies = late.size === 0 ? [] : copiesIn(journal, nodes)
   for (const [content, alike] of Map.groupBy(copies, ({ content }) => content)) {
     const last = alike.findLast(({ entry }) => late.has(entry))
     if (last === undefined) {
@@ -93,9 +100,9 @@ const copiesIn = (journal: Journal, nodes: ReadonlySet<string>): ReadonlyArray<C
   const [requested, received] = [new Map<string, number>(), new Map<string, number>()]
   const copies: Array<Copy> = []
   for (const entry of journal) {
-    const { event, message, size, timeNanos } = entry
+    const { event, message, timeNanos } = entry
     const { dest, src } = message
-    const isBetweenNodes = nodes.has(src) && nodes.has(dest) && size < maxCompared
+    const isBetweenNodes = nodes.has(src) && nodes.has(dest) && isShort(entry)
     if (event === "recv" && isClient(src)) {
       requested.set(dest, timeNanos)
     } else if (event === "recv" && isBetweenNodes) {
@@ -114,20 +121,18 @@ const copiesIn = (journal: Journal, nodes: ReadonlySet<string>): ReadonlyArray<C
   return copies
 }
 
-const maxCompared = 1000
-
 /**
  * A request that a store still refuses in that last second, and that its node has kept repeating without a pause.
  * Latency slows such a loop down, so its rate does not show it. A timer that tries for a lease or a missing key passes.
  */
-const refusedForever = (record: TestRecord, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
+const refusedForever = (journal: Journal, ending: Journal, nodes: ReadonlySet<string>): ReadonlyArray<Anomaly> => {
   const isStore = (name: NodeId) => !nodes.has(name) && !isClient(name)
   const isRefusal = ({ event, message }: JournalEntry) =>
     event === "recv" && isStore(message.src) && message.body["code"] === preconditionFailed
-  const late = new Set(lastSecond(record).filter(isRefusal))
+  const late = new Set(ending.filter(isRefusal))
   /** The loops by node and content of the request, and again by node and id of each copy. */
   const [loops, asked] = [new Map<string, Loop>(), new Map<string, Loop>()]
-  for (const entry of late.size === 0 ? [] : record.journal) {
+  for (const entry of late.size === 0 ? [] : journal) {
     const { event, message, timeNanos } = entry
     const { dest, src } = message
     if (event === "send" && isStore(dest)) {

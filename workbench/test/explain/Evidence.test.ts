@@ -368,14 +368,15 @@ describe("the cause of a wrong total", () => {
 
 describe("a record that no poll returned", () => {
   it.each([
-    { poll: "a final poll that asked for it", offsets: { a: 0 }, more: { final: true }, isBlamed: true },
-    { poll: "a final poll of later offsets", offsets: { a: 1 }, more: { final: true }, isBlamed: false },
-    { poll: "a final poll of another log", offsets: { b: 0 }, more: { final: true }, isBlamed: false },
-    { poll: "an earlier poll, which may lag", offsets: { a: 0 }, more: {}, isBlamed: false }
-  ])("is blamed on $poll: $isBlamed", ({ isBlamed, more, offsets }) => {
+    { poll: "a final poll that asked for it", offsets: { a: 0 }, isFinal: true, isBlamed: true },
+    { poll: "a final poll of later offsets", offsets: { a: 1 }, isFinal: true, isBlamed: false },
+    { poll: "a final poll of another log", offsets: { b: 0 }, isFinal: true, isBlamed: false },
+    { poll: "an earlier poll, which may lag", offsets: { a: 0 }, isFinal: false, isBlamed: false }
+  ])("is blamed on $poll: $isBlamed", ({ isBlamed, isFinal, offsets }) => {
     const { call, explain } = script("kafka")
     const sent = call(0, { type: "send", key: "a", msg: 7 }, [["send", "a", 7]], { offset: 0 })
-    call(0, { type: "poll", offsets }, [["poll"]], { msgs: {} }, [["poll", {}]], more)
+    call(0, { type: "assign" }, ["a"], {}, ["a"], isFinal ? { "seek-to-beginning": true } : {})
+    call(0, { type: "poll", offsets }, [["poll"]], { msgs: {} }, [["poll", {}]])
     const { steps } = explain({ kind: "unseen", key: "a", value: 7 }, [sent]).explanation!
     assert.strictEqual(
       steps.some(({ isWrong }) => isWrong),

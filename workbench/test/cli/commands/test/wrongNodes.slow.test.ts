@@ -1,6 +1,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Stream, SubscriptionRef } from "effect"
+import type { Explanation } from "../../../../explain/Explanation.ts"
 import { notStarted, type Progress } from "../../../../run/TestProgram.ts"
 import { invoke } from "../../Invocation.ts"
 import { temporaryDirectory } from "../../Printed.ts"
@@ -83,6 +84,27 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers test", (it) =>
       assert.isAtMost([...sizes].filter((size) => size > 50).length, 1)
     })
   )
+
+  for (const flags of ["5a --simulated", "5a --simulated --strict"]) {
+    it.effect(`shows the final poll that lacks a record, in ${flags}`, () =>
+      Effect.gen(function* () {
+        const { stdout } = yield* test(`${flags} --rate 10 --time-limit 1 --seed 1 --json`, "hides-last")
+        const { explanation, name } = JSON.parse(stdout).anomalies[0]
+        assert.strictEqual(name, "unseen")
+        assert.deepStrictEqual(
+          (explanation as Explanation).steps.filter(({ isWrong }) => isWrong).map(({ answer }) => answer?.type),
+          ["poll_ok"]
+        )
+      })
+    )
+
+    it.effect(`warns of a log that repeats a refused request for ever, in ${flags}`, () =>
+      Effect.gen(function* () {
+        const { stdout } = yield* test(`${flags} --rate 10 --time-limit 1 --latency 50 --seed 1`, "stuck-cas")
+        assert.match(stdout, /n0 repeated a refused request \d+ times without a pause/)
+      })
+    )
+  }
 
   it.effect("does not count the crashes of a log's clients against its availability", () =>
     Effect.gen(function* () {
