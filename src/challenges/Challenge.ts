@@ -1,9 +1,9 @@
 /** A challenge: how it is run and measured, and the strategies that solve it. */
 import type { NodeLayer } from "../services/index.ts"
 import type { Official } from "./Official.ts"
-import type { Promises } from "./Promises.ts"
+import type { Guarantees } from "./Guarantees.ts"
 
-/** Elle's names of the consistency models that a strategy can promise. */
+/** Elle's names of the consistency models that a strategy can guarantee. */
 export type ConsistencyModel =
   | "read-committed"
   | "read-atomic"
@@ -13,12 +13,12 @@ export type ConsistencyModel =
   | "serializable"
   | "strict-serializable"
 
-/** One way to solve a challenge, and what it promises under faults. */
-export interface Strategy extends Promises {
+/** One way to solve a challenge, and what it guarantees under faults. */
+export interface Strategy extends Guarantees {
   /** One line that describes the design, for `glomers doc` and the workshop. */
   readonly summary: string
   readonly layer: NodeLayer
-  /** The consistency models that the strategy promises, if they are stronger than the challenge's. */
+  /** The consistency models that the strategy guarantees, if they are stronger than the challenge's. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
   /** Whether the strategy keeps the flaws of another author's design. If it is invalid, `compare` still succeeds. */
   readonly isPublished?: true

@@ -49,10 +49,11 @@ export const withSamples = ({
 export const usesDurability = ({ levels }: Strategy): boolean => levels !== undefined
 
 /**
- * The consistency models that nodes promise, beyond what their challenge requires: those of their strategy. On a single
- * node, every strategy runs transactions one after another. A program has no strategy, and promises nothing more.
+ * The consistency models that nodes guarantee, beyond what their challenge requires: those of their strategy. On a
+ * single node, every strategy runs transactions one after another. A program has no strategy, and guarantees nothing
+ * more.
  */
-export const promisedModels = (
+export const guaranteedModels = (
   { workload }: Pick<Challenge, "workload">,
   nodeCount: number,
   strategy: Strategy | undefined

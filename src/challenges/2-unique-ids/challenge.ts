@@ -1,19 +1,19 @@
 /** Challenge 2: unique ids, even during partitions. */
 import type { Challenge } from "../Challenge.ts"
 import { official } from "../Official.ts"
-import * as Promises from "../Promises.ts"
+import * as Guarantees from "../Guarantees.ts"
 import * as counter from "./counter.ts"
 import * as simple from "./simple.ts"
 import * as sequential from "./published/sequential.ts"
 import * as snowflake from "./published/snowflake.ts"
 import * as uuid from "./published/uuid.ts"
 
-const independent: Promises.Promises = { ...Promises.upToDate(), survivesCrash: true }
+const independent: Guarantees.Guarantees = { ...Guarantees.upToDate(), survivesCrash: true }
 
-const byClock = Promises.except(independent, {
-  faults: ["clock"],
+const byClock = Guarantees.except(independent, {
+  faults: ["clockSkew"],
   onlyWith: "restart",
-  waives: ["unique"],
+  waives: ["uniqueness"],
   consequence: "Ids can repeat."
 })
 
@@ -34,7 +34,7 @@ export const challenge2: Challenge = {
       layer: snowflake.layer,
       ...byClock
     },
-    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, ...Promises.racing },
+    sequential: { summary: "0, 1, 2, … by compare-and-set on lin-kv", layer: sequential.layer, ...Guarantees.racing },
     uuid: { summary: "random UUIDs, no messages", layer: uuid.layer, ...independent, isPublished: true }
   }
 }

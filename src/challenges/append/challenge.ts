@@ -1,6 +1,6 @@
 /** The transactional lists of Maelstrom's guide, which builds them like Datomic. */
 import type { Challenge } from "../Challenge.ts"
-import * as Promises from "../Promises.ts"
+import * as Guarantees from "../Guarantees.ts"
 import * as datomic from "./datomic.ts"
 import * as leaderless from "./leaderless.ts"
 import * as raft from "./raft.ts"
@@ -16,21 +16,21 @@ export const append: Challenge = {
     raft: {
       summary: "commands of one log by Raft, which all nodes run in the same order",
       layer: raft.layer,
-      ...Promises.raft
+      ...Guarantees.raft
     },
     datomic: {
       summary: "a tree of immutable nodes in lww-kv, and its root in lin-kv by compare-and-set",
       layer: datomic.layer,
-      ...Promises.racing
+      ...Guarantees.racing
     },
     single: {
       summary: "one after another on the first node, to which others pass them on",
       layer: single.layer,
-      ...Promises.local,
-      ...Promises.upToDate("the first node"),
+      ...Guarantees.local,
+      ...Guarantees.upToDate("the first node"),
       exceptions: [
-        { ...Promises.forgets("monotonic"), onlyAt: ["memory"] },
-        Promises.appliesTwice("unique", "consistent")
+        { ...Guarantees.forgets("monotonicReads"), onlyAt: ["memory"] },
+        Guarantees.appliesTwice("uniqueness", "consistency")
       ]
     }
   }
@@ -52,7 +52,7 @@ export const availableAppend: Challenge = {
       summary:
         "on each node's replica, ordered without a leader; an append is visible once all nodes have confirmed it",
       layer: leaderless.layer,
-      ...Promises.leaderless("write")
+      ...Guarantees.leaderless("write")
     }
   }
 }

@@ -1,6 +1,6 @@
 /** The linearizable key-value store of Maelstrom's guide, which builds it over Raft. */
 import type { Challenge } from "../Challenge.ts"
-import * as Promises from "../Promises.ts"
+import * as Guarantees from "../Guarantees.ts"
 import * as leases from "./leases.ts"
 import * as proxy from "./proxy.ts"
 import * as raft from "./raft.ts"
@@ -18,17 +18,17 @@ export const linKv: Challenge = {
     raft: {
       summary: "one log of writes by Raft; reads from a node's own replica, once the leader says how new it has to be",
       layer: raft.layer({ hasLeases: false }),
-      ...Promises.raft
+      ...Guarantees.raft
     },
     leases: {
       summary: "the same, where a leader trusts for a while that it still is the leader",
       layer: leases.layer,
-      ...Promises.raft
+      ...Guarantees.raft
     },
     proxy: {
       summary: "passes every request on to lin-kv",
       layer: proxy.layer,
-      ...Promises.except(Promises.stored, Promises.appliesTwice("consistent"))
+      ...Guarantees.except(Guarantees.stored, Guarantees.appliesTwice("consistency"))
     }
   }
 }

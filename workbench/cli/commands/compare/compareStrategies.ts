@@ -1,7 +1,7 @@
 /** `glomers compare`: runs all strategies of a challenge at the same setting, and prints or draws the comparison. */
 import { Array, Console, Effect, Equal, FileSystem, Option, Path, Record } from "effect"
 import type { Challenge, Strategy } from "../../../../src/challenges/Challenge.ts"
-import { promisedModels, withSamples } from "../../../plan/Challenges.ts"
+import { guaranteedModels, withSamples } from "../../../plan/Challenges.ts"
 import { publishedResults } from "../../../plan/PublishedResults.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import type { Nodes, ProgramNodes, TestPlan } from "../../../plan/TestPlan.ts"
@@ -143,7 +143,8 @@ export const makePlan = Effect.fn("ComparisonPlan.make")(function* ({ flags, id,
   const contestant = Effect.fnUntraced(function* (name: string, id: string, nodes: Nodes, strategy?: Strategy) {
     const usual = yield* planFor(request, { challenge: setting, strategy, workload: setting.workload, nodes })
     // Each strategy is judged by its own guarantees, as under `--strict`.
-    const models = Option.isNone(flags.consistencyModels) && promisedModels(setting, usual.options.nodeCount, strategy)
+    const models =
+      Option.isNone(flags.consistencyModels) && guaranteedModels(setting, usual.options.nodeCount, strategy)
     const options = { ...usual.options, ...(models && { consistencyModels: models }) }
     // Several challenges have different limits, so none of them decides the verdict.
     const plan: TestPlan = { ...usual, challenge: id, options, limits: chosen.length === 1 ? usual.limits : null }

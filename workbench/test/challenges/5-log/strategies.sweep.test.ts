@@ -23,7 +23,7 @@ const options = {
 } as const
 
 /**
- * All strategies, except those that keep everything in the first node's memory and promise nothing under faults, and
+ * All strategies, except those that keep everything in the first node's memory and guarantee nothing under faults, and
  * another author's design (`primary.test.ts`).
  */
 const { primary: _primary, simple: _simple, "read-replicas": _readReplicas, ...overStore } = challenge5b.strategies

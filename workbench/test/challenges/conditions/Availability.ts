@@ -1,5 +1,5 @@
 /** A request succeeds unless something that it needs has been struck, and within a stated time after that. */
-import { type Needs, ofLevels } from "../../../../src/challenges/Promises.ts"
+import { type Needs, ofLevels } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Outcome, Problem } from "./Outcome.ts"
 import { disturbedUntil, nodeInCharge } from "./Reach.ts"
@@ -14,9 +14,9 @@ const provingSeconds = 2
 type Run = Pick<Outcome, "subject" | "conditions" | "requests" | "crashes">
 
 export const problems = (run: Run): ReadonlyArray<Problem> => {
-  const isPromised = (request: Request) => dueFrom(run, request) < Infinity
+  const isGuaranteed = (request: Request) => dueFrom(run, request) < Infinity
   const end = Math.max(run.conditions.load.seconds, run.requests.at(-1)?.seconds ?? 0)
-  const lastSecond = run.requests.filter((request) => request.seconds >= end - 1 && isPromised(request))
+  const lastSecond = run.requests.filter((request) => request.seconds >= end - 1 && isGuaranteed(request))
   const isOverdue = (request: Request) => request.seconds > dueFrom(run, request) || lastSecond.includes(request)
   const failed = run.requests.find((request) => hasFailed(request) && isOverdue(request))
   if (failed === undefined) {
@@ -25,7 +25,7 @@ export const problems = (run: Run): ReadonlyArray<Problem> => {
   const text = `${dueFrom(run, failed) < 0 ? "needless failure" : "no recovery"}: ${describe(failed)}`
   const isStuck = lastSecond.length > 0 && lastSecond.every(hasFailed)
   return [
-    { check: "answers", text },
+    { check: "availability", text },
     ...(isStuck ? [{ check: "progress", text: describe(lastSecond[0]!) } as const] : [])
   ]
 }
@@ -50,7 +50,7 @@ export const isDecided = (run: Run, now: number): boolean => {
 /** Whether a node reaches the needs of a request once all links have healed, though another node may stay down. */
 export const answersInTheEnd = (run: Run, node: NodeId, type: string, kind: Request["kind"] = "read"): boolean => {
   const { trouble } = run.conditions
-  const lasting = trouble.lasting.filter(({ kind }) => kind === "gone")
+  const lasting = trouble.lasting.filter(({ kind }) => kind === "crashStop")
   const healed = { ...run, conditions: { ...run.conditions, trouble: { ...trouble, lasting } } }
   const times = { seconds: Infinity, ended: Infinity }
   return dueFrom(healed, { node, type, kind, log: undefined, outcome: "pending", ...times }) < Infinity
@@ -67,7 +67,9 @@ const dueFrom = (run: Run, request: Request): number => {
   return Math.max(...claims.map((claim) => disturbedUntil(conditions, claim, ended))) + succeedWithinSeconds
 }
 
-/** The needs that a node still has to reach for a request, because it has not answered such a request since its start. */
+/**
+ * The needs that a node still has to reach for a request, because it has not answered such a request since its start.
+ */
 const startNeeds = ({ conditions, crashes, requests, subject }: Run, node: NodeId, request: Request): Needs => {
   const { durability, trouble } = conditions
   const { needs, start } = subject.strategy

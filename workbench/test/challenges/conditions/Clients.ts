@@ -41,7 +41,10 @@ export const make = ({ conditions, isUp, random, recorder, seconds, workload, ..
   const { load, nodes } = conditions
   const chance = random("load")
   const bursts = conditions.bursts.toSorted((one, other) => one.seconds - other.seconds)
-  /** The burst to which the latest operation belongs, and how many operations of that burst, or of `runWrites`, are still to come. */
+  /**
+   * The burst to which the latest operation belongs, and how many operations of that burst, or of `runWrites`, are
+   * still to come.
+   */
   let burst: Burst | undefined
   let left = 0
 

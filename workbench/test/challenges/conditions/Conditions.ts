@@ -1,7 +1,7 @@
 /** The conditions of one run, all drawn from its seed: the cluster, its machines, the load and the trouble. */
 import type { Random } from "effect"
 import { rendezvous } from "../../../../src/challenges/5-log/Ownership.ts"
-import type { Fault } from "../../../../src/challenges/Promises.ts"
+import type { Fault } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Sizes } from "../../../../src/services/shared/NodeLimits.ts"
 import type { DurabilityLevel } from "../../../../src/services/storage/Durability.ts"
@@ -93,8 +93,8 @@ export const draw = (subject: Subject, hand: Hands.Hand, random: Random.Random):
 }
 
 /**
- * Requests wait while a starting node looks for its peers, or while a slow disk stores the backlog of a fault. Small limits
- * have to hold twice the ordinary load for the four seconds that a request may wait, as the real limits do.
+ * Requests wait while a starting node looks for its peers, or while a slow disk stores the backlog of a fault. Small
+ * limits have to hold twice the ordinary load for the four seconds that a request may wait, as the real limits do.
  */
 const withRoomToWait = (limits: Sizes, load: Load.Load): Sizes => ({
   ...limits,
@@ -123,7 +123,8 @@ const drawNodeCount = (subject: Subject, { faults, level, shape }: Hands.Hand, r
   }
   const lastingCount = Hands.lasting.filter((fault) => faults.includes(fault)).length
   const fitsOneNode = (fault: Fault) =>
-    ["pause", "clock", "disk", "stall", "stale"].includes(fault) || (fault === "restart" && keepsData(subject, level))
+    ["pause", "clockSkew", "diskFailure", "storeStall", "staleRead"].includes(fault) ||
+    (fault === "restart" && keepsData(subject, level))
   const needsOthers = lastingCount > 0 && (hasLeader(subject) || level === "replicated" || faults.includes("restart"))
   const min = needsOthers || lastingCount > 1 ? 3 : level !== "replicated" && faults.every(fitsOneNode) ? 1 : 2
   const counts = lastingCount > 1 ? [3, 3, 4, 5] : [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 4, hasLeader(subject) ? 5 : 6]

@@ -1,6 +1,6 @@
-/** A write arrives at the other nodes in the promised time, while the load and the lasting faults go on. */
+/** A write arrives at the other nodes in the guaranteed time, while the load and the lasting faults go on. */
 import { Array, Effect } from "effect"
-import { ofLevels } from "../../../../src/challenges/Promises.ts"
+import { ofLevels } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Connection } from "../../../world/clients/Client.ts"
 import { mayLose } from "./Losses.ts"

@@ -3,7 +3,7 @@
  * untested. A round of consecutive seeds has every pair of a level and a fault, and each round is dealt anew.
  */
 import { Array, Function, type Random } from "effect"
-import type { Fault } from "../../../../src/challenges/Promises.ts"
+import type { Fault } from "../../../../src/challenges/Guarantees.ts"
 import type { DurabilityLevel } from "../../../../src/services/storage/Durability.ts"
 import * as Draw from "../../../world/time/Draw.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
@@ -22,7 +22,14 @@ export type Shape =
   | ("large" | "long" | "wide" | "boundary" | "contended")
 
 /** The faults that go on until the load ends. A run has at most two of them. */
-export const lasting = ["cut", "split", "link", "oneWay", "gone", "storeCut"] as const
+export const lasting = [
+  "lastingPartition",
+  "multiwayPartition",
+  "linkFailure",
+  "asymmetricPartition",
+  "crashStop",
+  "storePartition"
+] as const
 
 export const of = (subject: Subject, seed: string): Hand => {
   const [index, length] = [Number(seed) - 1, roundLength(subject)]
@@ -36,7 +43,8 @@ export const isFairTo = (subject: Subject, { faults, level }: Omit<Hand, "shape"
   Array.difference(waived(subject, level, faults), waived(subject, level, alone(fault))).length === 0
 
 /** The fewest faults with which a run has this fault. */
-export const alone = (fault: Fault): ReadonlyArray<Fault> => (fault === "overlap" ? ["restart", fault] : [fault])
+export const alone = (fault: Fault): ReadonlyArray<Fault> =>
+  fault === "overlappingRestarts" ? ["restart", fault] : [fault]
 
 const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
   const random = Seeds.random(`${subject.name}/${round}`, "hands")
@@ -56,28 +64,31 @@ const deal = (subject: Subject, round: number): ReadonlyArray<Hand> => {
     hand("bursts"),
     hand("moving", ["partition"]),
     ...only(isFrugal(subject), hand("long"), hand("large", ["partition", ...sometimes("restart")])),
-    ...only(flags.nodeCount > 1, hand("wide", ["cut", ...sometimes("gone")])),
-    ...only(storesLog && isFrugal(subject), hand("contended", ["split"])),
+    ...only(flags.nodeCount > 1, hand("wide", ["lastingPartition", ...sometimes("crashStop")])),
+    ...only(storesLog && isFrugal(subject), hand("contended", ["multiwayPartition"])),
     ...only(
       storesLog,
-      hand("boundary", ["restart", ...sometimes("cut")]),
-      hand("boundary", ["storeCut", Draw.pick(random, ["link", "oneWay", "gone"] as const)])
+      hand("boundary", ["restart", ...sometimes("lastingPartition")]),
+      hand("boundary", [
+        "storePartition",
+        Draw.pick(random, ["linkFailure", "asymmetricPartition", "crashStop"] as const)
+      ])
     ),
-    ...only(levels.includes("synced"), hand("boundary", ["restart", ...sometimes("full")], "synced")),
+    ...only(levels.includes("synced"), hand("boundary", ["restart", ...sometimes("diskFull")], "synced")),
     // A node without a disk must not use an offset or a version again. Few of its restarts put that to the test.
     ...only(
       hasOrder && levels.includes("replicated"),
-      ...Array.replicate(hand("returning", ["restart", "partition", "clock"], "replicated"), 3),
+      ...Array.replicate(hand("returning", ["restart", "partition", "clockSkew"], "replicated"), 3),
       hand("returning", ["restart", "partition"], "memory"),
-      hand("returning", ["restart", "link", "gone"], "memory")
+      hand("returning", ["restart", "linkFailure", "crashStop"], "memory")
     ),
     ...levels.flatMap((level) => withFaults(subject, level, random))
   ])
 }
 
 /**
- * Each hand has only some kinds of fault, so that no kind always hides another. Every fault is in a hand that is fair to
- * it. The number of hands is the same in every round.
+ * Each hand has only some kinds of fault, so that no kind always hides another. Every fault is in a hand that is fair
+ * to it. The number of hands is the same in every round.
  */
 const withFaults = (subject: Subject, level: DurabilityLevel, random: Random.Random): ReadonlyArray<Hand> => {
   const affecting = Draw.shuffle(random, faultsOf(subject, level))
@@ -90,7 +101,7 @@ const withFaults = (subject: Subject, level: DurabilityLevel, random: Random.Ran
     // A restart is hardest if the node cannot reach its peers, or cannot trust its clock.
     const withRestart = Draw.pick(random, hands)
     withRestart.push(...(waivedBy([...withRestart, "restart"]) === waivedBy(withRestart) ? alone("restart") : []))
-    hands.push(Array.intersection(["restart", "clock"] as const, affecting))
+    hands.push(Array.intersection(["restart", "clockSkew"] as const, affecting))
     hands.push(Array.intersection(["restart", "partition"] as const, affecting))
   }
   for (const fault of Array.difference(affecting, lasting)) {

@@ -1,4 +1,6 @@
-/** What the sweep has to know about a design to give it conditions that it can carry. Hints promise nothing to users. */
+/**
+ * What the sweep has to know about a design to give it conditions that it can carry. Hints guarantee nothing to users.
+ */
 import type { Subject } from "./Subjects.ts"
 
 export interface Hints {

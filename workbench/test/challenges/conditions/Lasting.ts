@@ -25,21 +25,21 @@ export const draw = (
   const others = Draw.shuffle(random, Array.difference(nodes, [struck]))
   const cutting = (links: ReadonlyArray<Link>) => ({ kind, down: [], links })
   switch (kind) {
-    case "gone":
+    case "crashStop":
       return { kind, down: [struck], links: [] }
-    case "cut":
+    case "lastingPartition":
       return cutting(between(side, Array.difference(nodes, side)))
-    case "split": {
+    case "multiwayPartition": {
       const parts = Array.chunksOf([struck, ...others], Draw.pick(random, [1, 1, Math.ceil(nodes.length / 3)]))
       return cutting(parts.flatMap((part) => Array.cartesian(part, Array.difference(nodes, part))))
     }
-    case "link":
+    case "linkFailure":
       return cutting(between([struck], others.slice(0, 1)))
-    case "oneWay": {
+    case "asymmetricPartition": {
       const peers = others.slice(0, Draw.pick(random, [1, Infinity, Infinity]))
       return cutting(oneDirection([struck], peers, random))
     }
-    case "storeCut":
+    case "storePartition":
       return cutting(
         oneDirection([struck, ...others.slice(0, Draw.integerBelow(random, others.length))], stores, random)
       )

@@ -93,7 +93,7 @@ export const draw = (
     // One log or journal has just filled a block or reached a checkpoint when the faults begin.
     case "boundary": {
       const size =
-        faults.includes("full") || challenge.workload !== "kafka" ? limits.journalRecords : limits.blockSegments
+        faults.includes("diskFull") || challenge.workload !== "kafka" ? limits.journalRecords : limits.blockSegments
       const [writes, lastWrites] = [size * Draw.pick(random, [1, 1, 2]) - 1, Draw.pick(random, [1, 2, 3])]
       // A write takes up to six hops, and usually four. The nodes may also get the time to merge the block.
       const lastAt = Math.ceil((writes * (6 * latencyMillis + 10)) / 1000)

@@ -1,7 +1,10 @@
-/** The writes that a run may lose, as `Promises.ofLevels` declares, and the history without the writes that it did lose. */
+/**
+ * The writes that a run may lose, as `Guarantees.ofLevels` declares, and the history without the writes that it did
+ * lose.
+ */
 import { Record } from "effect"
 import type { WorkloadName } from "../../../../src/challenges/Official.ts"
-import { ofLevels } from "../../../../src/challenges/Promises.ts"
+import { ofLevels } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { calls, type History, type Operation } from "../../../record/History.ts"
 import type { Outcome } from "./Outcome.ts"
@@ -16,7 +19,7 @@ export const mayLose = (run: Run, write: { node: NodeId; log?: string | undefine
   const erased = new Set(erasures(run).flatMap(({ node, seconds }) => (seconds >= write.began ? [node] : [])))
   const { kinds } = conditions.trouble
   // A node that has recovered holds its writes again, so only erasures that overlap add up.
-  const atOnce = kinds.includes("overlap") || kinds.includes("gone") ? erased.size : 1
+  const atOnce = kinds.includes("overlappingRestarts") || kinds.includes("crashStop") ? erased.size : 1
   const holder = nodeInCharge(conditions, subject.strategy.needs.write, write.node, write.log)
   return !hasLeader(subject) && erased.has(holder) && atOnce >= ofLevels[conditions.durability].holders
 }

@@ -1,4 +1,7 @@
-/** Runs a node as a process does, on stdin and stdout, with a stdout of limited speed and a disk of limited speed and size. */
+/**
+ * Runs a node as a process does, on stdin and stdout, with a stdout of limited speed and a disk of limited speed and
+ * size.
+ */
 import {
   Cause,
   Context,

@@ -1,5 +1,5 @@
 /** What happened in a run, for its checks. */
-import type { Check } from "../../../../src/challenges/Promises.ts"
+import type { Check } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { History } from "../../../record/History.ts"
 import type { Conditions } from "./Conditions.ts"

@@ -1,7 +1,7 @@
-/** When a node can count on its declared needs. A promise holds during all faults that leave those needs alone. */
+/** When a node can count on its declared needs. A guarantee holds during all faults that leave those needs alone. */
 import { Function } from "effect"
 import { rendezvous } from "../../../../src/challenges/5-log/Ownership.ts"
-import type { Needs } from "../../../../src/challenges/Promises.ts"
+import type { Needs } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Conditions } from "./Conditions.ts"
 import { type Lasting, stores } from "./Lasting.ts"

@@ -1,7 +1,7 @@
 /** The strategies that the sweep runs, the faults that can affect them, and the checks that their exceptions waive. */
 import { Array, Record } from "effect"
 import type { Challenge, Strategy } from "../../../../src/challenges/Challenge.ts"
-import { type Check, type Exception, type Fault, faults, type Needs } from "../../../../src/challenges/Promises.ts"
+import { type Check, type Exception, type Fault, faults, type Needs } from "../../../../src/challenges/Guarantees.ts"
 import { challenges } from "../../../../src/challenges/registry.ts"
 import type { DurabilityLevel } from "../../../../src/services/storage/Durability.ts"
 
@@ -22,7 +22,7 @@ const all: ReadonlyArray<Subject> = challenges.flatMap((challenge) =>
 
 /**
  * A strategy that several challenges share runs only in the last of them, whose judgement is the strictest. A strategy
- * whose writes need never arrive promises nothing beyond a single node.
+ * whose writes need never arrive guarantees nothing beyond a single node.
  */
 export const subjects: ReadonlyArray<Subject> = Array.dedupeWith(
   all.filter(({ strategy }) => strategy.readAge.seconds < Infinity).toReversed(),
@@ -52,14 +52,14 @@ const canAffect = (subject: Subject, level: DurabilityLevel, fault: Fault): bool
   const hasPeers = subject.challenge.flags.nodeCount > 1
   switch (fault) {
     case "pause":
-    case "clock":
+    case "clockSkew":
       return true
-    case "disk":
-    case "full":
+    case "diskFailure":
+    case "diskFull":
       return level === "synced"
-    case "stall":
-    case "stale":
-    case "storeCut":
+    case "storeStall":
+    case "staleRead":
+    case "storePartition":
       return dependsOn(subject, "the store")
     case "restart":
       // A single node with `memory` loses everything, as that level says.

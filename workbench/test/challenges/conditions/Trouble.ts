@@ -1,6 +1,6 @@
 /** Draws when and where the faults of a hand strike. */
 import { Array, type Random } from "effect"
-import type { Fault } from "../../../../src/challenges/Promises.ts"
+import type { Fault } from "../../../../src/challenges/Guarantees.ts"
 import type { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Intervention } from "../../../world/faults/Intervention.ts"
 import type { Faults } from "../../../world/network/Fate.ts"
@@ -47,7 +47,9 @@ interface Cluster {
   readonly latencyMillis: number
 }
 
-/** Bugs hide where faults coincide. So most faults strike the victim, and many begin or end near one moment, the pivot. */
+/**
+ * Bugs hide where faults coincide. So most faults strike the victim, and many begin or end near one moment, the pivot.
+ */
 export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Random.Random): Trouble => {
   const { latencyMillis, load, nodes, side } = cluster
   const victim = side[0]!
@@ -74,12 +76,14 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
   const lasting = Array.intersection(Hands.lasting, kinds).map((kind, index): Lasting.Lasting => {
     // A node that restarts is not the node that stays down.
     const struck =
-      has("restart") && (kind === "gone" || load.shape === "returning")
+      has("restart") && (kind === "crashStop" || load.shape === "returning")
         ? peers.slice(0, 1)
         : index === 0 || load.shape === "boundary"
           ? side
           : [Draw.pick(random, nodes)]
-    const times = has("restart") ? [anyTime(0.75), kind === "gone" ? soonAfter(downtime.to) : pivot] : [anyTime(0.75)]
+    const times = has("restart")
+      ? [anyTime(0.75), kind === "crashStop" ? soonAfter(downtime.to) : pivot]
+      : [anyTime(0.75)]
     const isFromStart = beginning === "troubled" && (index === 0 || Draw.chance(random, 0.5))
     const from = isFromStart ? 0 : load.shape === "boundary" ? pivot : Draw.pick(random, times)
     return Object.assign(Lasting.draw(kind, nodes, struck, random), { from })
@@ -127,12 +131,12 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
     // Only if nothing else is wrong is a node sure to have recovered by the time another node restarts.
     const isCalm = !has("partition", "loss", "reorder", "pause", ...Hands.lasting) && load.shape === "steady"
     const nextNodes = ({ from }: Span) => {
-      if (has("overlap")) {
+      if (has("overlappingRestarts")) {
         return Draw.chance(random, 0.4) ? staying : [Draw.pick(random, staying)]
       }
       return [isCalm && from >= downtime.to + recoverySeconds ? Draw.pick(random, staying) : crashed]
     }
-    const later = has("overlap")
+    const later = has("overlappingRestarts")
       ? [spanFrom(soonAfter(Draw.pick(random, [downtime.from, downtime.to]))), ...spans(2).slice(1)]
       : [soonAfter(downtime.to + 0.25), downtime.to + recoverySeconds + 0.5]
           .filter((from) => from > downtime.to && from < load.seconds && Draw.chance(random, 0.4))
@@ -152,14 +156,16 @@ export const draw = ({ faults: kinds }: Hands.Hand, cluster: Cluster, random: Ra
     kinds,
     interventions: [
       ...ifDealt("partition", partitions),
-      ...ifDealt("clock", clocks),
+      ...ifDealt("clockSkew", clocks),
       ...ifDealt("restart", restarts),
       ...ifDealt("pause", pauses),
-      ...ifDealt("disk", disks)
+      ...ifDealt("diskFailure", disks)
     ].toSorted((one, other) => one.seconds - other.seconds),
     messages: { loss: probability("loss"), duplicate: probability("duplicate"), reorder: probability("reorder") },
-    stalls: ifDealt("stall", () => spans(2)),
-    fullDisks: ifDealt("full", () => [{ node: crashed, from: pivot - 0.5, room: Draw.pick(random, [0, 0.1, 0.5, 1]) }]),
+    stalls: ifDealt("storeStall", () => spans(2)),
+    fullDisks: ifDealt("diskFull", () => [
+      { node: crashed, from: pivot - 0.5, room: Draw.pick(random, [0, 0.1, 0.5, 1]) }
+    ]),
     lasting,
     beginning
   }

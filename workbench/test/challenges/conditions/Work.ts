@@ -10,7 +10,7 @@ const multiples = ({ conditions: { limits, nodes, trouble }, meter, seconds }: O
   const full = limits.messageCharacters + longest.request
   const hasFaults = trouble.kinds.length > 0
   // A crash can take a line that has never left, such as a compare-and-set with two copies of the longest request.
-  const unsent = trouble.kinds.includes("restart") || trouble.kinds.includes("gone") ? 2 * longest.request : 0
+  const unsent = trouble.kinds.includes("restart") || trouble.kinds.includes("crashStop") ? 2 * longest.request : 0
   return {
     /** The characters between servers, to those of the clients for each node. */
     sent: hasFaults ? 0 : traffic,

@@ -1,6 +1,8 @@
-/** All checks of a run. Only the declarations in `Promises.ts` and in a strategy's `challenge.ts` excuse a failure. */
+/**
+ * All checks of a run. Only the declarations in `Guarantees.ts` and in a strategy's `challenge.ts` excuse a failure.
+ */
 import { Predicate } from "effect"
-import type { Check } from "../../../../src/challenges/Promises.ts"
+import type { Check } from "../../../../src/challenges/Guarantees.ts"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Anomaly, CheckOptions } from "../../../checkers/Verdict.ts"
 import { type History, pairs } from "../../../record/History.ts"
@@ -14,7 +16,7 @@ import type { Outcome, Problem } from "./Outcome.ts"
 import { waived } from "./Subjects.ts"
 import * as Work from "./Work.ts"
 
-/** The problems of a run that break a promise of its strategy. */
+/** The problems of a run that break a guarantee of its strategy. */
 export const judge = (run: Outcome): ReadonlyArray<Problem> => {
   const excused = waived(run.subject, run.conditions.durability, run.conditions.trouble.kinds)
   return problems(run).filter(({ check }) => !excused.includes(check))
@@ -22,13 +24,13 @@ export const judge = (run: Outcome): ReadonlyArray<Problem> => {
 
 /** All problems of a run, including those of checks that an exception waives. */
 export const problems = (run: Outcome): ReadonlyArray<Problem> => [
-  ...failing("alive", run.meter.problems),
+  ...failing("noCrash", run.meter.problems),
   ...anomalies(run),
   ...Availability.problems(run),
-  ...failing("age", Freshness.problems(run)),
-  ...failing("agreement", differences(run)),
-  ...failing("monotonic", disappearances(run)),
-  ...failing("work", Work.problems(run))
+  ...failing("freshness", Freshness.problems(run)),
+  ...failing("convergence", differences(run)),
+  ...failing("monotonicReads", disappearances(run)),
+  ...failing("boundedWork", Work.problems(run))
 ]
 
 const failing = (check: Check, texts: ReadonlyArray<string>): ReadonlyArray<Problem> =>
@@ -70,31 +72,35 @@ const anomalies = (run: Outcome): ReadonlyArray<Problem> => {
 
 const problemOf = (check: Check, { message, name }: Anomaly): Problem => ({ check, text: `${name}: ${message}` })
 
-/** Anomalies that count lost writes too: such a write has used its offset, and a client may have committed that offset. */
-const isOfOffsets = (anomaly: Anomaly) => checkOf(anomaly) === "unique" || anomaly.name === "phantom-commit"
+/**
+ * Anomalies that count lost writes too: such a write has used its offset, and a client may have committed that offset.
+ */
+const isOfOffsets = (anomaly: Anomaly) => checkOf(anomaly) === "uniqueness" || anomaly.name === "phantom-commit"
 
-/** The check that an anomaly breaks. A record that polls pass over is `consistent`'s, though its name is `lost-write`. */
+/**
+ * The check that an anomaly breaks. A record that polls pass over is `consistency`'s, though its name is `lost-write`.
+ */
 const checkOf = ({ finding, name }: Anomaly): Check =>
-  finding?.kind === "lost-record" ? "consistent" : (byName[name] ?? "consistent")
+  finding?.kind === "lost-record" ? "consistency" : (byName[name] ?? "consistency")
 
 const byName: { readonly [anomaly: string]: Check } = {
-  lost: "kept",
-  unseen: "kept",
-  "lost-write": "kept",
-  "hidden-records": "kept",
-  "lost-commit": "kept",
-  "final-read-unacceptable": "kept",
-  "unanswered-final-read": "kept",
-  "unanswered-final-list": "kept",
-  forgotten: "monotonic",
-  "went-back": "monotonic",
-  "nonmonotonic-commit": "monotonic",
-  "unheard-writes": "kept",
-  "final-reads-disagree": "agreement",
-  duplicate: "unique",
-  duplicated: "unique",
-  "duplicate-elements": "unique",
-  "inconsistent-offsets": "unique"
+  lost: "durability",
+  unseen: "durability",
+  "lost-write": "durability",
+  "hidden-records": "durability",
+  "lost-commit": "durability",
+  "final-read-unacceptable": "durability",
+  "unanswered-final-read": "durability",
+  "unanswered-final-list": "durability",
+  forgotten: "monotonicReads",
+  "went-back": "monotonicReads",
+  "nonmonotonic-commit": "monotonicReads",
+  "unheard-writes": "durability",
+  "final-reads-disagree": "convergence",
+  duplicate: "uniqueness",
+  duplicated: "uniqueness",
+  "duplicate-elements": "uniqueness",
+  "inconsistent-offsets": "uniqueness"
 }
 
 /** Whether an anomaly follows from the declared needs, or from the declared level of durability. */
@@ -105,7 +111,7 @@ const isDeclared = (run: Outcome, anomaly: Anomaly): boolean => {
     // Nothing was tested. A lasting fault may keep all requests from their needs, and `Availability` judges that.
     return run.conditions.trouble.lasting.length > 0
   }
-  if (checkOf(anomaly) === "kept" && !run.remaining.every((node) => answersFinalReads(run, node))) {
+  if (checkOf(anomaly) === "durability" && !run.remaining.every((node) => answersFinalReads(run, node))) {
     return true
   }
   switch (finding?.kind) {

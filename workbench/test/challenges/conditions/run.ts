@@ -38,8 +38,8 @@ export const run = Effect.fnUntraced(function* (subject: Subject, seed: string, 
   const meter = new Meter(conditions.limits)
   const links = Links.make(time, random("links"), conditions, meter)
   // Maelstrom's `seq-kv` also shows old states. A strategy with an exception for that meets them only as a fault.
-  const isStale = hand.faults.includes("stale")
-  const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("stale"))
+  const isStale = hand.faults.includes("staleRead")
+  const needsNewest = !isStale && subject.strategy.exceptions?.some(({ faults }) => faults.includes("staleRead"))
   Services.attach(links.network, needsNewest ? () => newest : random, { kv: isStale ? "stale" : "maelstrom" })
   return yield* time.run(
     phases(subject, { time, random, conditions, links, meter }).pipe(
@@ -72,7 +72,7 @@ const phases = Effect.fnUntraced(function* (subject: Subject, world: Machine.Wor
     function* (id: NodeId) {
       yield* machines.get(id)!.restart
       // A node may wait for the store before it starts, and a lasting fault ends only after the load.
-      const { call } = connect(id, Duration.seconds(trouble.kinds.includes("storeCut") ? 300 : 30))
+      const { call } = connect(id, Duration.seconds(trouble.kinds.includes("storePartition") ? 300 : 30))
       yield* call(Init, { node_id: id, node_ids: nodes as [NodeId] })
       machines.get(id)!.setReady()
       const suggest = call(Broadcast.topology, { topology: topologies.grid(nodes) })
@@ -212,7 +212,7 @@ const at = (second: number, effect: Effect.Effect<unknown>) => Effect.delay(effe
 
 const strike = ({ down, kind, links }: Lasting, faults: Faults.Faults<never>): Effect.Effect<unknown> => {
   const sourcesOf = (node: string) => links.flatMap(([src, dest]) => (dest === node ? [src as NodeId] : []))
-  return kind === "gone"
+  return kind === "crashStop"
     ? faults.strike(`crash-${down[0]}`, down[0], () => ({ what: "crash-for-good", nodes: down }))
     : faults.cut(`lasting-${kind}`, kind, () => Object.fromEntries(links.map(([, dest]) => [dest, sourcesOf(dest)])))
 }

@@ -24,7 +24,9 @@ export const allLimits = {
 type LimitName = Exclude<keyof typeof allLimits, "including" | "isReached" | "reached"> | "chainCharacters"
 export type Sizes = { readonly [Name in LimitName]: number }
 
-/** A limit hides others behind it, so each keeps its default in some runs. An official load keeps those of all queues. */
+/**
+ * A limit hides others behind it, so each keeps its default in some runs. An official load keeps those of all queues.
+ */
 export const smallLimits = (random: Random.Random, shape: Shape): Sizes => {
   if (shape === "long" || shape === "large" || shape === "wide" || shape === "contended") {
     return inProportion(shape === "large" ? 1 / 128 : 1)

@@ -1,13 +1,13 @@
-/** Generates the manual's tables of promises. After changing a declaration, run this file with `-u`. */
+/** Generates the manual's tables of guarantees. After changing a declaration, run this file with `-u`. */
 import { expect, it } from "@effect/vitest"
 import { Array, String } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Strategy } from "../../../src/challenges/Challenge.ts"
-import { checks, type Exception, faults, type Needs, ofLevels } from "../../../src/challenges/Promises.ts"
+import { checks, type Exception, faults, type Needs, ofLevels } from "../../../src/challenges/Guarantees.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 
-it("the manual lists the promises and the exceptions that the strategies declare", async () => {
+it("the manual lists the guarantees and the exceptions that the strategies declare", async () => {
   const path = join(import.meta.dirname, "../../../docs/durability.md")
   const tables = [
     format(
@@ -15,7 +15,7 @@ it("the manual lists the promises and the exceptions that the strategies declare
       Object.entries(ofLevels).map(ofLevel)
     ),
     table(["Levels", "A read needs", "A write needs", "A start needs", "Age of a read"], (strategy) => [
-      promised(strategy)
+      guaranteed(strategy)
     ]),
     format(
       ["Check", "What it demands"],
@@ -39,7 +39,7 @@ const ofLevel = ([level, { holders, needs, startNeeds, startsEmpty }]: [string, 
   startsEmpty ? "may hide data that it has shown" : "hides nothing that it has shown"
 ]
 
-const promised = ({ levels, needs, readAge: { seconds, through }, start, survivesCrash }: Strategy): Row => [
+const guaranteed = ({ levels, needs, readAge: { seconds, through }, start, survivesCrash }: Strategy): Row => [
   levels?.map(code).join(", ") ?? (survivesCrash ? "needs none" : code("memory")),
   all(needs.read),
   all(needs.write),

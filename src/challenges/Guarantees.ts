@@ -1,12 +1,12 @@
 /**
- * What a strategy promises under faults. Each `challenge.ts` declares this beside the strategy's layer, mostly with one
- * of the sets below. The tables of `docs/durability.md`, the command's remarks on `--durability` and the sweep of all
- * strategies read these declarations.
+ * What a strategy guarantees under faults. Each `challenge.ts` declares this beside the strategy's layer, mostly with
+ * one of the sets below. The tables of `docs/durability.md`, the command's remarks on `--durability` and the sweep of
+ * all strategies read these declarations.
  */
 import type { DurabilityLevel } from "../services/storage/Durability.ts"
 
 /** A strategy passes all {@link checks} under all {@link faults}, alone or combined, unless it lists an exception. */
-export interface Promises {
+export interface Guarantees {
   /** The levels of `--durability` that the strategy implements. Without this field, it always runs at `memory`. */
   readonly levels?: ReadonlyArray<DurabilityLevel>
   /** Whether a crash loses no acknowledged write at any level, because the data is in a store or there is none. */
@@ -39,21 +39,21 @@ export interface Exception {
 
 /** The properties that the sweep checks, in the words of the manual. */
 export const checks = {
-  answers: "Every request succeeds if its node reaches what the request needs.",
+  availability: "Every request succeeds if its node reaches what the request needs.",
   progress: "At least some of those requests succeed.",
-  age: "A read is no older than promised.",
-  monotonic: "A node never hides data that it has shown.",
-  kept: "Every acknowledged write is visible in the end.",
-  unique: "No write is applied twice, and no id or offset is given out twice.",
-  consistent: "The workload's checker finds no other anomaly, such as a poll that skips a record.",
+  freshness: "A read is no older than guaranteed.",
+  monotonicReads: "A node never hides data that it has shown.",
+  durability: "Every acknowledged write is visible in the end.",
+  uniqueness: "No write is applied twice, and no id or offset is given out twice.",
+  consistency: "The workload's checker finds no other anomaly, such as a poll that skips a record.",
   isolation: "Transactions obey the strategy's consistency models, where those are stronger than the challenge's.",
-  agreement: "All replicas agree in the end.",
-  alive: "Every node starts, keeps running, and logs no error.",
-  work: "The work is bounded."
+  convergence: "All replicas agree in the end.",
+  noCrash: "Every node starts, keeps running, and logs no error.",
+  boundedWork: "The work is bounded."
 } as const
 export type Check = keyof typeof checks
 
-/** All faults, in the words of the manual. The faults from `cut` on last as long as the load does. */
+/** All faults, in the words of the manual. The faults from `lastingPartition` on last as long as the load does. */
 export const faults = {
   partition: "a partition",
   loss: "lost messages",
@@ -61,18 +61,18 @@ export const faults = {
   reorder: "delayed messages",
   pause: "a paused node",
   restart: "a restart",
-  overlap: "a restart before another node has recovered from its own",
-  clock: "a wrong clock",
-  disk: "a disk that fails or hangs",
-  full: "a full disk",
-  stall: "a stalled store",
-  stale: "a stale read of the store",
-  cut: "a lasting partition into two parts",
-  split: "a lasting partition into many parts",
-  link: "a link that stays cut",
-  oneWay: "a lasting one-way cut",
-  gone: "a node that stays down",
-  storeCut: "a store that only some nodes reach"
+  overlappingRestarts: "a restart before another node has recovered from its own",
+  clockSkew: "a wrong clock",
+  diskFailure: "a disk that fails or hangs",
+  diskFull: "a full disk",
+  storeStall: "a stalled store",
+  staleRead: "a stale read of the store",
+  lastingPartition: "a lasting partition into two parts",
+  multiwayPartition: "a lasting partition into many parts",
+  linkFailure: "a link that stays cut",
+  asymmetricPartition: "a lasting one-way cut",
+  crashStop: "a node that stays down",
+  storePartition: "a store that only some nodes reach"
 } as const
 export type Fault = keyof typeof faults
 
@@ -86,20 +86,20 @@ export const ofLevels = {
   replicated: { holders: 2, startsEmpty: false, needs: ["a peer"], startNeeds: ["every node"] }
 } as const
 
-/** The same promises with further exceptions. */
-export const except = (promises: Promises, ...exceptions: ReadonlyArray<Exception>): Promises => ({
-  ...promises,
-  exceptions: [...(promises.exceptions ?? []), ...exceptions]
+/** The same guarantees with further exceptions. */
+export const except = (guarantees: Guarantees, ...exceptions: ReadonlyArray<Exception>): Guarantees => ({
+  ...guarantees,
+  exceptions: [...(guarantees.exceptions ?? []), ...exceptions]
 })
 
 /** Reads and writes have the same needs, and a read includes every acknowledged write. */
-export const upToDate = (...needs: Needs): Promises => ({
+export const upToDate = (...needs: Needs): Guarantees => ({
   needs: { read: needs, write: needs },
   readAge: { seconds: 0, through: [] }
 })
 
 /** A node answers from its own replica, and writes reach the other replicas later. */
-export const eventual = (seconds: number, ...through: Needs): Promises => ({
+export const eventual = (seconds: number, ...through: Needs): Guarantees => ({
   needs: { read: [], write: [] },
   readAge: { seconds, through }
 })
@@ -117,53 +117,62 @@ export const appliesTwice = (...waives: ReadonlyArray<Check>): Exception => ({
 })
 
 /** One node has all data, in its memory or on its disk. */
-export const local: Promises = { ...upToDate(), levels: ["memory", "synced"] }
+export const local: Guarantees = { ...upToDate(), levels: ["memory", "synced"] }
 
 /** A store has all data. */
-export const stored: Promises = { ...upToDate("the store"), survivesCrash: true }
+export const stored: Guarantees = { ...upToDate("the store"), survivesCrash: true }
 
 /** All nodes change the same value of a store, by compare-and-set. */
-export const racing: Promises = except(stored, {
+export const racing: Guarantees = except(stored, {
   faults: [],
-  waives: ["answers"],
+  waives: ["availability"],
   consequence: "Nodes race for one value in the store, so a request can time out."
 })
 
-/** The promises of `services/replication`. Nodes repair by random peers, so a few among many are slow to meet. */
-export const replicated: Promises = except(
+/** The guarantees of `services/replication`. Nodes repair by random peers, so a few among many are slow to meet. */
+export const replicated: Guarantees = except(
   { ...eventual(10, "a third of the nodes", "any route"), levels: ["memory", "synced", "replicated"] },
   {
-    faults: ["overlap"],
+    faults: ["overlappingRestarts"],
     onlyAt: ["replicated"],
-    waives: ["monotonic"],
+    waives: ["monotonicReads"],
     consequence: "The nodes may have been the only holders of data that they have shown."
   }
 )
 
 /** Without a disk, a node learns from its peers which positions of a log it has used. */
 export const reusesPositions: Exception = {
-  faults: ["overlap"],
+  faults: ["overlappingRestarts"],
   onlyAt: ["memory", "replicated"],
-  waives: ["unique", "consistent"],
+  waives: ["uniqueness", "consistency"],
   consequence: "A node may use a position again, so its replica can differ from the others for good."
 }
 
 /** Replication in the order of Lamport clocks. A node must catch up before it answers the requests `before`. */
-export const leaderless = (...before: ReadonlyArray<string>): Promises =>
+export const leaderless = (...before: ReadonlyArray<string>): Guarantees =>
   except(
     { ...replicated, ...eventual(10, "every node"), start: { needs: ["a majority"], before, unlessJournal: true } },
-    { faults: ["gone"], waives: ["kept"], consequence: "Reads return no new data." },
+    { faults: ["crashStop"], waives: ["durability"], consequence: "Reads return no new data." },
     reusesPositions,
-    { ...reusesPositions, faults: ["clock"], onlyWith: "restart", onlyAt: ["memory"], waives: ["unique"] }
+    { ...reusesPositions, faults: ["clockSkew"], onlyWith: "restart", onlyAt: ["memory"], waives: ["uniqueness"] }
   )
 
-/** The promises of `services/raft`. */
-export const raft: Promises = except(
+/** The guarantees of `services/raft`. */
+export const raft: Guarantees = except(
   { ...upToDate("a majority's leader"), levels: ["memory", "synced"] },
   {
     faults: ["restart"],
     onlyAt: ["memory"],
-    waives: ["answers", "age", "kept", "unique", "consistent", "isolation", "agreement", "alive"],
+    waives: [
+      "availability",
+      "freshness",
+      "durability",
+      "uniqueness",
+      "consistency",
+      "isolation",
+      "convergence",
+      "noCrash"
+    ],
     consequence: "The node forgets its vote and its entries, so committed writes can be lost, and a node can stop."
   }
 )

@@ -1,7 +1,7 @@
-/** The long gate tests all that the strategies promise, and their exceptions waive only what really fails. */
+/** The long gate tests all that the strategies guarantee, and their exceptions waive only what really fails. */
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Equal } from "effect"
-import type { Exception, Fault } from "../../../../src/challenges/Promises.ts"
+import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
 import * as Share from "../../gate/Share.ts"
 import { ofLongGate } from "./gateSeeds.ts"
 import * as Hands from "./Hands.ts"
