@@ -5,5 +5,5 @@
  *
  * @module glomers/raft
  */
-export * as Raft from "./raft/PublicRaft.ts"
+export * as Raft from "./namespaces/Raft.ts"
 export * as Timing from "../../src/services/raft/Timing.ts"

@@ -216,14 +216,7 @@ NodeRuntime.runMain(Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) 
   }))
 )
 
-it.live("workbench/exports/protocol.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
-return { layer }
-  }))
-)
-
-it.live("workbench/exports/raft/CallbackRaft.ts", () =>
+it.live("workbench/exports/deprecated/raft/CallbackRaft.ts", () =>
   inNodes(() => Effect.gen(function* () {
 let sum = 0
 const counter = yield* Raft.make({
@@ -240,6 +233,13 @@ const counter = yield* Raft.make({
 const total = yield* counter.submit(7)
 yield* counter.upToDate // from here on `sum` includes all earlier commands
 return { counter, total }
+  }))
+)
+
+it.live("workbench/exports/protocol.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const layer = Echo.toLayer({ echo: ({ echo }) => Effect.succeed({ echo }) })
+return { layer }
   }))
 )
 

@@ -1,11 +1,11 @@
 /** The server as `Raft.StepOfServer` shows it: a live view of the server in `src`, under other names. */
-import type { NodeId } from "../../../src/protocol/NodeId.ts"
-import type * as Persistent from "../../../src/services/raft/Persistent.ts"
-import type { Progress } from "../../../src/services/raft/Progress.ts"
-import type { Timer } from "../../../src/services/raft/RaftEvent.ts"
-import type { Position } from "../../../src/services/raft/RaftLog.ts"
-import type { ReadAnswer } from "../../../src/services/raft/RaftMessage.ts"
-import type { Leader, PendingCommand, Server, Settings } from "../../../src/services/raft/ServerState.ts"
+import type { NodeId } from "../../../../src/protocol/NodeId.ts"
+import type * as Persistent from "../../../../src/services/raft/Persistent.ts"
+import type { Progress } from "../../../../src/services/raft/Progress.ts"
+import type { Timer } from "../../../../src/services/raft/RaftEvent.ts"
+import type { Position } from "../../../../src/services/raft/RaftLog.ts"
+import type { ReadAnswer } from "../../../../src/services/raft/RaftMessage.ts"
+import type { Leader, PendingCommand, Server, Settings } from "../../../../src/services/raft/ServerState.ts"
 
 export interface PublicServer extends Pick<Server, "now" | "term" | "vote" | "log" | "commit" | "applied" | "leader"> {
   settings: Omit<Settings, "maxUncommitted" | "limits"> & {

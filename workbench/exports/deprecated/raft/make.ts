@@ -1,22 +1,18 @@
-/** The namespace `Raft` of the package: the module in `src`, with a replaceable step whose types stay as they are. */
+/** `Raft.make`, with a replaceable step whose types stay as they were released. */
 import { Context, Effect, Random, Schedule, type Scope } from "effect"
-import type { Node } from "../../../src/services/Node.ts"
-import * as Raft from "../../../src/services/raft/Raft.ts"
-import * as Timing from "../../../src/services/raft/Timing.ts"
-import type { Storage } from "../../../src/services/storage/Storage.ts"
-import type { StorageError } from "../../../src/services/storage/StorageError.ts"
-import { Timers, withAnyTimers } from "../../../src/services/Timers.ts"
+import type { Node } from "../../../../src/services/Node.ts"
+import * as Raft from "../../../../src/services/raft/Raft.ts"
+import * as Timing from "../../../../src/services/raft/Timing.ts"
+import type { Storage } from "../../../../src/services/storage/Storage.ts"
+import type { StorageError } from "../../../../src/services/storage/StorageError.ts"
+import { Timers, withAnyTimers } from "../../../../src/services/Timers.ts"
 import * as CallbackRaft from "./CallbackRaft.ts"
 import * as PublicStep from "./PublicStep.ts"
 
-export type { Fold, ReplicatedState } from "../../../src/services/raft/Raft.ts"
-export type { Options, Raft, StateMachine } from "./CallbackRaft.ts"
-export { replicate } from "../../../src/services/raft/Raft.ts"
-
 /**
- * Like {@link replicate}, for an application that keeps its own state and changes it in place.
+ * Like `Raft.replicate`, for an application that keeps its own state and changes it in place.
  *
- * @deprecated Use {@link replicate}, which keeps the state as a pure fold.
+ * @deprecated Use `Raft.replicate`, which keeps the state as a pure fold.
  */
 export const make = <C, A, S>(
   options: CallbackRaft.Options<C, A, S>
@@ -33,7 +29,7 @@ export const make = <C, A, S>(
  * The step does not see the messages `Inquire` and `Missing`, with which a node finds lost commands, or the `Propose`
  * that repeats a command in answer to `Missing`.
  *
- * @deprecated Use {@link replicate}. Its option `timing` and the service `Timers` control Raft's timers.
+ * @deprecated Use `Raft.replicate`. Its option `timing` and the service `Timers` control Raft's timers.
  */
 export const StepOfServer = Context.Reference<PublicStep.Step>("glomers/raft/Raft/StepOfServer", {
   defaultValue: () => PublicStep.standard

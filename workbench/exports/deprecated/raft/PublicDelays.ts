@@ -2,7 +2,7 @@
  * The timers as `Raft.StepOfServer` shows them: each fires once, after a delay that the step computes. The server in
  * `src` computes no delay, and its timers recur until they are stopped.
  */
-import type * as Inner from "../../../src/services/raft/RaftEvent.ts"
+import type * as Inner from "../../../../src/services/raft/RaftEvent.ts"
 import type { PublicServer } from "./PublicServer.ts"
 
 /** An event, as far as it concerns the timers. `chance` is a random number from 0 to 1. */

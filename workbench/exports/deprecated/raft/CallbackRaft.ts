@@ -1,11 +1,11 @@
 /** Raft for an application that keeps its own state, built on the fold of `Raft.replicate`. */
 import { Effect, type Schema, type Scope } from "effect"
-import type { RpcError } from "../../../src/protocol/RpcError.ts"
-import type { Node } from "../../../src/services/Node.ts"
-import { type Fold, replicate, type ReplicatedState } from "../../../src/services/raft/Raft.ts"
-import type { Storage } from "../../../src/services/storage/Storage.ts"
-import type { StorageError } from "../../../src/services/storage/StorageError.ts"
-import { withAnyTimers } from "../../../src/services/Timers.ts"
+import type { RpcError } from "../../../../src/protocol/RpcError.ts"
+import type { Node } from "../../../../src/services/Node.ts"
+import { type Fold, replicate, type ReplicatedState } from "../../../../src/services/raft/Raft.ts"
+import type { Storage } from "../../../../src/services/storage/Storage.ts"
+import type { StorageError } from "../../../../src/services/storage/StorageError.ts"
+import { withAnyTimers } from "../../../../src/services/Timers.ts"
 
 /**
  * An application that keeps its own state. It must be deterministic: no clock, no randomness, no identity.
