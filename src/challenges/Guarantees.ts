@@ -1,7 +1,7 @@
 /**
  * What a strategy guarantees under faults. Each `challenge.ts` declares this beside the strategy's layer, mostly with
- * one of the sets below. The tables of `docs/durability.md`, the command's remarks on `--durability` and the sweep of
- * all strategies read these declarations.
+ * one of the sets below. The tables of `docs/durability.md`, the command's remarks on `--durability` and the swarm test
+ * read these declarations.
  */
 import type { DurabilityLevel } from "../services/storage/Durability.ts"
 
@@ -37,7 +37,7 @@ export interface Exception {
   readonly consequence: string
 }
 
-/** The properties that the sweep checks, in the words of the manual. */
+/** The properties that the swarm test checks, in the words of the manual. */
 export const checks = {
   availability: "Every request succeeds if its node reaches what the request needs.",
   progress: "At least some of those requests succeed.",

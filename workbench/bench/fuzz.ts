@@ -1,7 +1,7 @@
 /** `npm run fuzz`: valid requests in the midst of hostile input, to every strategy, with one seed after the other. */
 import { Clock, Console, Effect } from "effect"
 import { Command, Flag } from "effect/cli"
-import { everyStrategy } from "./fuzz/everyStrategy.ts"
+import { everyStrategy } from "../verification/fuzz/everyStrategy.ts"
 
 interface Options {
   readonly seconds: number

@@ -9,7 +9,7 @@ import { Command, Flag } from "effect/cli"
 import { ChildProcess } from "effect/process"
 import { type Flags, official } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
-import { smallClusters } from "./explore/smallClusters.ts"
+import { smallClusters } from "../verification/states/smallClusters.ts"
 import { fuzzFor } from "./fuzz.ts"
 import { cutHosts } from "./hosts.ts"
 

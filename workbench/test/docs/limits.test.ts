@@ -15,9 +15,9 @@ import { maxCheapCharacters } from "../../../src/services/raft/Proposals.ts"
 import { maxCommandLength } from "../../../src/services/raft/Raft.ts"
 import * as Timing from "../../../src/services/raft/Timing.ts"
 import { defaultLimits as node } from "../../../src/services/shared/NodeLimits.ts"
-import { succeedWithinSeconds } from "../challenges/conditions/Availability.ts"
-import { arriveWithinSeconds } from "../challenges/conditions/Freshness.ts"
-import { bounds, idleCharacters } from "../challenges/conditions/Work.ts"
+import { succeedWithinSeconds } from "../../verification/swarm/Availability.ts"
+import { arriveWithinSeconds } from "../../verification/swarm/Freshness.ts"
+import { bounds, idleCharacters } from "../../verification/swarm/Work.ts"
 import { root } from "../sourceFiles.ts"
 import * as Markdown from "./Markdown.ts"
 
@@ -83,10 +83,10 @@ describe("the figures are those of the code", () => {
     )
   })
 
-  it("in the tables of the sweep's bounds on work and on recovery", () => {
+  it("in the tables of the swarm test's bounds on work and on recovery", () => {
     const { message, sent, sentUnderFaults, waiting, write } = bounds
     const work = [[sent, sentUnderFaults, idleCharacters], [waiting], [message, message], [write]]
-    assert.deepStrictEqual(figuresOfColumn("docs/sweep.md", "At most"), work)
+    assert.deepStrictEqual(figuresOfColumn("docs/verification.md", "At most"), work)
     assert.deepStrictEqual(figuresOfColumn("docs/durability.md", "Within"), [
       [1_000 * succeedWithinSeconds],
       [1_000 * arriveWithinSeconds]

@@ -1,7 +1,7 @@
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Array, Effect, Fiber, FileSystem, Schedule } from "effect"
-import { systemNode } from "../../../../bench/systemNode.ts"
+import { systemNode } from "../../systemNode.ts"
 import { Bundle } from "../../Bundle.ts"
 import { echoes, init, line, run, start } from "../../Process.ts"
 

@@ -1,0 +1,80 @@
+/** The long gate tests all that the strategies guarantee, and their exceptions waive only what really fails. */
+import { assert, describe, it } from "@effect/vitest"
+import { Array, Effect, Equal } from "effect"
+import type { Exception, Fault } from "../../../../src/challenges/Guarantees.ts"
+import * as Share from "../../gate/Share.ts"
+import { ofLongGate } from "./gateSeeds.ts"
+import * as Hands from "../../../verification/swarm/Hands.ts"
+import * as Hints from "../../../verification/swarm/Hints.ts"
+import { problems } from "../../../verification/swarm/judge.ts"
+import { run } from "../../../verification/swarm/run.ts"
+import { showing } from "./showing.ts"
+import { applies, faultsOf, levelsOf, type Subject, subjects, waived } from "../../../verification/swarm/Subjects.ts"
+
+/** Each exception, with the strategies that declare it. */
+const declared = [
+  ...Map.groupBy(
+    subjects.flatMap((subject) => (subject.strategy.exceptions ?? []).map((exception) => ({ exception, subject }))),
+    ({ exception }) => JSON.stringify(exception)
+  ).values()
+].map((same) => ({ exception: same[0]!.exception, holders: same.map(({ subject }) => subject) }))
+
+describe("the long gate", () => {
+  it("runs every pair of a level and a fault, beside no fault that waives further checks", () => {
+    const untested = subjects.flatMap((subject) => {
+      const hands = ofLongGate(subject).map((seed) => Hands.of(subject, seed))
+      const tests = (fault: Fault) => (hand: Hands.Hand) =>
+        hand.faults.includes(fault) && Hands.isFairTo(subject, hand, fault)
+      return levelsOf(subject).flatMap((level) =>
+        faultsOf(subject, level)
+          .filter((fault) => !hands.filter((hand) => hand.level === level).some(tests(fault)))
+          .map((fault) => `${subject.name}: ${level}, ${fault}`)
+      )
+    })
+    assert.isNotEmpty(subjects)
+    assert.deepStrictEqual(untested, [])
+  })
+
+  it("has hints only for strategies that it runs", () => {
+    assert.includeMembers(
+      subjects.map(({ name }) => name),
+      Object.keys(Hints.byName)
+    )
+  })
+
+  for (const { exception, holders } of Share.tenth(Share.current, declared)) {
+    const { consequence, faults, waives } = exception
+    it.effect(`needs the exception of ${holders[0]!.name} for [${faults.join(", ")}]: ${consequence}`, () =>
+      Effect.gen(function* () {
+        // Each fault must fail a waived check on its own, and each waived check must fail in some run.
+        const unshown = new Set<string>([...faults, ...waives])
+        const known = showing.flatMap(({ name, ...rest }) => {
+          const subject = holders.find((holder) => holder.name === name)
+          return subject && applies(exception, rest.hand.level, rest.hand.faults) ? [{ subject, ...rest }] : []
+        })
+        // A change to a node may have taken a seed away from its failure. The next seeds then get their turn.
+        for (const [step, { hand, seed, subject }] of Array.cartesian(Array.range(0, 100), known)) {
+          const fault = faults.find((one) => isAlone(exception, one, hand))
+          const own = Array.difference(waives, waived(without(subject, exception), hand.level, hand.faults))
+          if (unshown.has(fault!) || own.some((check) => unshown.has(check))) {
+            const failed = problems(yield* run(subject, String(seed + step), hand)).map(({ check }) => check)
+            const shown = Array.intersection(own, failed)
+            for (const one of shown.length > 0 ? [fault, ...shown] : []) {
+              unshown.delete(one!)
+            }
+          }
+        }
+        assert.deepStrictEqual([...unshown], [], "Remove these from the exception, or add a run to showing.ts")
+      })
+    )
+  }
+})
+
+/** Whether a hand has no fault besides this fault and the one that the exception requires. */
+const isAlone = ({ onlyWith }: Exception, fault: Fault, { faults }: Hands.Hand): boolean =>
+  faults.includes(fault) && faults.every((one) => one === onlyWith || Hands.alone(fault).includes(one))
+
+const without = (subject: Subject, exception: Exception): Subject => {
+  const exceptions = subject.strategy.exceptions!.filter((other) => !Equal.equals(other, exception))
+  return { ...subject, strategy: { ...subject.strategy, exceptions } }
+}

@@ -1,0 +1,95 @@
+/** A request succeeds unless something that it needs has been struck, and within a stated time after that. */
+import { type Needs, ofLevels } from "../../../src/challenges/Guarantees.ts"
+import type { NodeId } from "../../../src/protocol/NodeId.ts"
+import type { Outcome, Problem } from "./Outcome.ts"
+import { disturbedUntil, nodeInCharge } from "./Reach.ts"
+import type { Request } from "./Witness.ts"
+
+/** A request that begins this long after the trouble succeeds. */
+export const succeedWithinSeconds = 8
+
+/** The load goes on until all requests of this many seconds have succeeded. */
+const provingSeconds = 2
+
+type Run = Pick<Outcome, "subject" | "conditions" | "requests" | "crashes">
+
+export const problems = (run: Run): ReadonlyArray<Problem> => {
+  const isGuaranteed = (request: Request) => dueFrom(run, request) < Infinity
+  const end = Math.max(run.conditions.load.seconds, run.requests.at(-1)?.seconds ?? 0)
+  const lastSecond = run.requests.filter((request) => request.seconds >= end - 1 && isGuaranteed(request))
+  const isOverdue = (request: Request) => request.seconds > dueFrom(run, request) || lastSecond.includes(request)
+  const failed = run.requests.find((request) => hasFailed(request) && isOverdue(request))
+  if (failed === undefined) {
+    return []
+  }
+  const text = `${dueFrom(run, failed) < 0 ? "needless failure" : "no recovery"}: ${describe(failed)}`
+  const isStuck = lastSecond.length > 0 && lastSecond.every(hasFailed)
+  return [
+    { check: "availability", text },
+    ...(isStuck ? [{ check: "progress", text: describe(lastSecond[0]!) } as const] : [])
+  ]
+}
+
+/** Whether the load has shown that the cluster is well, or that it has not recovered in time. */
+export const isDecided = (run: Run, now: number): boolean => {
+  const { bursts, latencyMillis, load, trouble } = run.conditions
+  const since = now - load.seconds
+  if (since < provingSeconds) {
+    return since >= 0 && bursts.length === 0 && trouble.kinds.length === 0
+  }
+  // A request that has waited for ten hops may still fail, and then the load must not have ended.
+  const usualSeconds = Math.max(0.25, latencyMillis / 100)
+  const isDoubtful = ({ outcome, seconds }: Request) =>
+    outcome === "pending" ? seconds < now - usualSeconds : outcome !== "answered" && seconds > now - provingSeconds
+  return (
+    since >= succeedWithinSeconds + provingSeconds ||
+    !run.requests.some((request) => isDoubtful(request) && dueFrom(run, request) < Infinity)
+  )
+}
+
+/** Whether a node reaches the needs of a request once all links have healed, though another node may stay down. */
+export const answersInTheEnd = (run: Run, node: NodeId, type: string, kind: Request["kind"] = "read"): boolean => {
+  const { trouble } = run.conditions
+  const lasting = trouble.lasting.filter(({ kind }) => kind === "crashStop")
+  const healed = { ...run, conditions: { ...run.conditions, trouble: { ...trouble, lasting } } }
+  const times = { seconds: Infinity, ended: Infinity }
+  return dueFrom(healed, { node, type, kind, log: undefined, outcome: "pending", ...times }) < Infinity
+}
+
+/** The time from which such a request has to succeed. */
+const dueFrom = (run: Run, request: Request): number => {
+  const { conditions, subject } = run
+  const { ended, kind, log, node } = request
+  const needs = [...subject.strategy.needs[kind], ...ofLevels[conditions.durability].needs]
+  const inCharge = nodeInCharge(conditions, needs, node, log)
+  const starting = [node, inCharge].map((one) => ({ node: one, inCharge, needs: startNeeds(run, one, request) }))
+  const claims = [{ node, inCharge, needs }, ...starting.filter((claim) => claim.needs.length > 0)]
+  return Math.max(...claims.map((claim) => disturbedUntil(conditions, claim, ended))) + succeedWithinSeconds
+}
+
+/**
+ * The needs that a node still has to reach for a request, because it has not answered such a request since its start.
+ */
+const startNeeds = ({ conditions, crashes, requests, subject }: Run, node: NodeId, request: Request): Needs => {
+  const { durability, trouble } = conditions
+  const { needs, start } = subject.strategy
+  const crashed = crashes.findLast((crash) => crash.node === node && crash.seconds <= request.ended)?.seconds
+  const hasJournal = durability === "synced" && crashed !== undefined && trouble.beginning === "warm"
+  const isNamed = start?.before.some((name) => name === request.kind || name === request.type)
+  const ofStrategy = start !== undefined && isNamed && !(start.unlessJournal && hasJournal) ? start.needs : []
+  const all = [...ofLevels[durability].startNeeds, ...ofStrategy]
+  const provesStart = (other: Request) =>
+    other.outcome === "answered" &&
+    other.seconds > (crashed ?? -Infinity) &&
+    other.ended <= request.seconds &&
+    other.type === request.type &&
+    other.kind === request.kind &&
+    nodeInCharge(conditions, needs[other.kind], other.node, other.log) === node
+  const hasStarted = () => (crashed === undefined && trouble.beginning === "warm") || requests.some(provesStart)
+  return all.length === 0 || hasStarted() ? [] : all
+}
+
+const hasFailed = ({ outcome }: Request): boolean => outcome !== "answered" && outcome !== "pending"
+
+const describe = ({ node, outcome, seconds, type }: Request): string =>
+  `${type} at ${node} at ${seconds.toFixed(2)} s got ${typeof outcome === "string" ? outcome : `${outcome._tag}, ${outcome.text}`}`
