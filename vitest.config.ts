@@ -5,7 +5,7 @@ import { defineConfig } from "vitest/config"
 const hasWorkbench = existsSync(`${import.meta.dirname}/workbench`)
 
 /** Builds the program once for all files that run it as it is shipped. */
-const globalSetup = ["workbench/test/cli/buildProgram.ts"]
+const globalSetup = ["workbench/test/support/cli/buildProgram.ts"]
 
 /**
  * Tests that are slow by nature: much simulated time, long lines, many processes, pages in a browser. The short gate runs
@@ -100,7 +100,7 @@ export default defineConfig({
     execArgv: ["--experimental-vm-modules", "--experimental-import-meta-resolve"],
     // Tests share no state, and a worker per file would load Effect 120 times.
     isolate: false,
-    setupFiles: ["test/propertySeed.ts"],
+    setupFiles: ["test/support/propertySeed.ts"],
     projects: [unit, ...(hasWorkbench ? longProjects : [{ name: "slow", include: [slow] }])].map((test) => ({
       extends: true,
       test

@@ -6,11 +6,11 @@ import { challenges } from "../../src/challenges/registry.ts"
 import { canonicalText, parseJson, Value } from "../../src/protocol/Json.ts"
 import { maxValueDepth } from "../../src/protocol/Limits.ts"
 import type { Body } from "../../src/protocol/Message.ts"
-import { anyJson } from "../protocol/parsable.ts"
-import { withoutRawJson } from "../protocol/withoutRawJson.ts"
-import { isError } from "../services/replies.ts"
-import { pass } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import { anyJson } from "../support/protocol/parsable.ts"
+import { withoutRawJson } from "../support/protocol/withoutRawJson.ts"
+import { isError } from "../support/services/replies.ts"
+import { pass } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels)
 

@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Layer } from "effect"
 import { find } from "../../src/challenges/registry.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../src/services/shared/NodeLimits.ts"
-import { isError } from "../services/replies.ts"
-import { settle, withTime } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import { isError } from "../support/services/replies.ts"
+import { settle, withTime } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 const registers = {
   file: "transactions.log",

@@ -8,8 +8,8 @@ import * as inMemory from "../../src/challenges/5-log/inMemory.ts"
 import * as leaderless from "../../src/challenges/5-log/leaderless.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
-import { pass } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import { pass } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 /** A cluster that starts with the journals in a folder of `journals`. */
 const startWith = Effect.fnUntraced(function* (layer: NodeLayer, folder: string, file: string, nodes: number) {

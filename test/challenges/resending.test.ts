@@ -7,9 +7,9 @@ import * as Log from "../../src/challenges/5-log/simple.ts"
 import * as Transactions from "../../src/challenges/6-transactions/simple.ts"
 import type { NodeLayer } from "../../src/services/node/NodeProgram.ts"
 import type { TestBody, TestPeer } from "../../src/services/transport/Transport.ts"
-import * as LogRecorder from "../services/LogRecorder.ts"
-import { settle } from "../services/settle.ts"
-import * as TestNode from "../services/TestNode.ts"
+import * as LogRecorder from "../support/services/LogRecorder.ts"
+import { settle } from "../support/services/settle.ts"
+import * as TestNode from "../support/services/TestNode.ts"
 
 /**
  * Sends `request` to node `n1`, and runs it for `millis`. Its peer `n0` and the store are silent until `silentUntil`.

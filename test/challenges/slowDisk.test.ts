@@ -2,9 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Fiber, Layer } from "effect"
 import { find } from "../../src/challenges/registry.ts"
-import { isError } from "../services/replies.ts"
-import { pass, withTime } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import { isError } from "../support/services/replies.ts"
+import { pass, withTime } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../src/services/shared/NodeLimits.ts"
 
 const max = 20

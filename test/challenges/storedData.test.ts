@@ -4,7 +4,7 @@ import { Array, Effect, FileSystem, Layer, Logger } from "effect"
 import { challenges } from "../../src/challenges/registry.ts"
 import { Durability } from "../../src/services/storage/Storage.ts"
 import { Storage, StorageOfNode } from "../../src/services/storage/Storage.ts"
-import * as TestNode from "../services/TestNode.ts"
+import * as TestNode from "../support/services/TestNode.ts"
 import type { TestBody } from "../../src/services/transport/Transport.ts"
 
 /** Asks a node that starts with a copy of these files. */

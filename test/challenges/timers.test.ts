@@ -5,9 +5,9 @@ import * as sharded from "../../src/challenges/5-log/sharded.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
 import * as Policy from "../../src/services/Policy.ts"
 import { Timers } from "../../src/services/Timers.ts"
-import { withTime } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
-import * as TestNode from "../services/TestNode.ts"
+import { withTime } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
+import * as TestNode from "../support/services/TestNode.ts"
 
 /** A replacement of `Timers` that notes the name of each timer that fires, and never starts the timer `stopped`. */
 const watchTimers = Effect.fnUntraced(function* (stopped?: string) {

@@ -4,8 +4,8 @@ import { Array, Effect } from "effect"
 import type { WorkloadName } from "../../src/challenges/Official.ts"
 import { challenges } from "../../src/challenges/registry.ts"
 import type { TestBody } from "../../src/services/transport/Transport.ts"
-import { pass } from "../services/settle.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import { pass } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 const counter = () => [{ type: "add", delta: 1 }, { type: "read" }]
 

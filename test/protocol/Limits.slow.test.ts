@@ -6,9 +6,9 @@ import type { Body, Message } from "../../src/protocol/Message.ts"
 import { ClientKeyValue } from "../../src/protocol/Services.ts"
 import { Broadcast, Echo, GrowOnlySet, Kafka, ListAppend, Txn } from "../../src/protocol/WorkloadCalls.ts"
 import { Node } from "../../src/services/Node.ts"
-import { isError } from "../services/replies.ts"
-import * as TestNode from "../services/TestNode.ts"
-import { request } from "../services/TestStdio.ts"
+import { isError } from "../support/services/replies.ts"
+import * as TestNode from "../support/services/TestNode.ts"
+import { request } from "../support/services/TestStdio.ts"
 
 const nested = (levels: number) => "[".repeat(levels) + "]".repeat(levels)
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { Body, Message } from "../../src/protocol/Message.ts"
-import { arbitraryMessage } from "./arbitraryMessage.ts"
+import { arbitraryMessage } from "../support/protocol/arbitraryMessage.ts"
 
 const decode = Schema.decodeUnknownSync(Message)
 const refuses = (message: unknown) => assert.throws(() => decode(message))

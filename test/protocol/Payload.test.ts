@@ -3,7 +3,7 @@ import { DateTime, Duration, Effect, Layer, Option, Schema } from "effect"
 import * as OneWay from "../../src/protocol/OneWay.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { Node } from "../../src/services/Node.ts"
-import * as TestCluster from "../services/TestCluster.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 /** Values that JSON does not have. */
 const fields = {

@@ -3,8 +3,8 @@ import { Arbitrary, Effect, Schema } from "effect"
 import { Init } from "../../src/protocol/Message.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
-import { allRpcs } from "./allRpcs.ts"
-import { parsable } from "./parsable.ts"
+import { allRpcs } from "../support/protocol/allRpcs.ts"
+import { parsable } from "../support/protocol/parsable.ts"
 
 /** The same value, except that JSON knows no -0. */
 const throughJsonText = (value: unknown): unknown => JSON.parse(JSON.stringify(value))

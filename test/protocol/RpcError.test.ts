@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema } from "effect"
 import { CustomError, ErrorBody, fromBody, RpcError, toBody } from "../../src/protocol/RpcError.ts"
-import { parsable } from "./parsable.ts"
+import { parsable } from "../support/protocol/parsable.ts"
 
 /** The table of Maelstrom's `doc/protocol.md`, "Errors": code, name, and whether it is definite. */
 const table = [

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { catalogue } from "../../src/protocol/RpcError.ts"
-import { allRpcs } from "./allRpcs.ts"
+import { allRpcs } from "../support/protocol/allRpcs.ts"
 
 describe("the documentation of calls", () => {
   it.each(Object.entries(allRpcs))("%s matches its schemas", (_, { documentation, reply, request }) => {

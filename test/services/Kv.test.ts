@@ -5,11 +5,11 @@ import { Json, parseJson } from "../../src/protocol/Json.ts"
 import type { RpcError } from "../../src/protocol/RpcError.ts"
 import { LinKv, LwwKv, SeqKv } from "../../src/services/Kv.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { counters, increment, sentOf } from "./counters.ts"
-import * as TestNode from "./TestNode.ts"
-import * as TestStore from "./TestStore.ts"
+import { counters, increment, sentOf } from "../support/services/counters.ts"
+import * as TestNode from "../support/services/TestNode.ts"
+import * as TestStore from "../support/services/TestStore.ts"
 import type { TestPeer } from "../../src/services/transport/Transport.ts"
-import { settle } from "./settle.ts"
+import { settle } from "../support/services/settle.ts"
 
 const unanswered: TestPeer = () => Effect.undefined
 

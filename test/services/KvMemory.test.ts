@@ -6,8 +6,8 @@ import { LinKv, LinTso } from "../../src/services/Kv.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as NodeProgram from "../../src/services/node/NodeProgram.ts"
 import { TestTransport, Transport } from "../../src/services/transport/Transport.ts"
-import * as TestCluster from "./TestCluster.ts"
-import { increment } from "./counters.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
+import { increment } from "../support/services/counters.ts"
 
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 

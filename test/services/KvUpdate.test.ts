@@ -4,10 +4,10 @@ import { TestClock } from "effect/testing"
 import type { RpcError } from "../../src/protocol/RpcError.ts"
 import { LinKv } from "../../src/services/Kv.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { counters, increment, sentOf } from "./counters.ts"
-import * as TestStore from "./TestStore.ts"
+import { counters, increment, sentOf } from "../support/services/counters.ts"
+import * as TestStore from "../support/services/TestStore.ts"
 import type { TestPeer } from "../../src/services/transport/Transport.ts"
-import { settle } from "./settle.ts"
+import { settle } from "../support/services/settle.ts"
 
 describe("Kv.update", () => {
   it.effect("stores the next value and returns it", () =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 import { LinTso } from "../../src/services/Kv.ts"
-import * as TestNode from "./TestNode.ts"
+import * as TestNode from "../support/services/TestNode.ts"
 import type { TestPeer } from "../../src/services/transport/Transport.ts"
 
 const oracle = Effect.fnUntraced(function* (peer: TestPeer) {

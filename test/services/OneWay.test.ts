@@ -4,12 +4,12 @@ import { TestClock } from "effect/testing"
 import * as OneWay from "../../src/protocol/OneWay.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { Node } from "../../src/services/Node.ts"
-import * as LogRecorder from "./LogRecorder.ts"
-import { isError } from "./replies.ts"
-import { echo } from "./testChallenges.ts"
+import * as LogRecorder from "../support/services/LogRecorder.ts"
+import { isError } from "../support/services/replies.ts"
+import { echo } from "../support/services/testChallenges.ts"
 import type { Options } from "../../src/services/node/TestNode.ts"
-import * as TestNode from "./TestNode.ts"
-import { settle } from "./settle.ts"
+import * as TestNode from "../support/services/TestNode.ts"
+import { settle } from "../support/services/settle.ts"
 
 const News = OneWay.make("news", { value: Schema.Int })
 

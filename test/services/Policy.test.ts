@@ -3,8 +3,8 @@ import { Clock, Duration, Effect, Fiber, Random, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import { Crash, Timeout } from "../../src/protocol/RpcError.ts"
 import * as Policy from "../../src/services/Policy.ts"
-import { counters, sentOf } from "./counters.ts"
-import { settle } from "./settle.ts"
+import { counters, sentOf } from "../support/services/counters.ts"
+import { settle } from "../support/services/settle.ts"
 
 describe("Policy.retryForever", () => {
   it.effect("retries a call after any error until it succeeds, at most half a second plus jitter apart", () =>

@@ -3,8 +3,8 @@ import { Effect, Random, Ref } from "effect"
 import { challenges } from "../../src/challenges/registry.ts"
 import { findStrategy } from "../../src/challenges/Challenge.ts"
 import { Broadcast, Counter } from "../../src/protocol/WorkloadCalls.ts"
-import { pass, settle } from "./settle.ts"
-import * as TestCluster from "./TestCluster.ts"
+import { pass, settle } from "../support/services/settle.ts"
+import * as TestCluster from "../support/services/TestCluster.ts"
 
 const defaultOf = (id: string) => findStrategy(challenges.find((challenge) => challenge.id === id)!)!.layer
 

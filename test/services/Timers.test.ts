@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Random, Schedule, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { Timers } from "../../src/services/Timers.ts"
-import * as LogRecorder from "./LogRecorder.ts"
+import * as LogRecorder from "../support/services/LogRecorder.ts"
 
 /** When an effect ran, in milliseconds since the test began. */
 const makeRuns = () => {

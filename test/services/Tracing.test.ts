@@ -4,8 +4,8 @@ import { Counter } from "../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../src/services/Kv.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { Node } from "../../src/services/Node.ts"
-import * as TestNode from "./TestNode.ts"
-import * as TestStore from "./TestStore.ts"
+import * as TestNode from "../support/services/TestNode.ts"
+import * as TestStore from "../support/services/TestStore.ts"
 
 /** Records all spans. */
 const makeTracer = () => {

@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Schema } from "effect"
 import { PreconditionFailed } from "../../src/protocol/RpcError.ts"
 import * as Kv from "../../src/services/Kv.ts"
-import { increment } from "./counters.ts"
-import { jumpingClock } from "./jumpingClock.ts"
-import { withTime } from "./settle.ts"
+import { increment } from "../support/services/counters.ts"
+import { jumpingClock } from "../support/services/jumpingClock.ts"
+import { withTime } from "../support/services/settle.ts"
 
 describe("Policy.retry", () => {
   it.effect.each([-60_000, 60_000])("gives up after the same time if the wall clock jumps by %i ms", (millis) =>

@@ -6,7 +6,7 @@ import { Clock, Console, Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 import * as Text from "../plan/Text.ts"
 import { bugs, causesOf } from "../test/search/pinpoint/bugs.ts"
-import { firstFailure } from "../test/search/pinpoint/firstFailure.ts"
+import { firstFailure } from "../test/support/search/pinpoint/firstFailure.ts"
 import * as ProcessorClock from "./ProcessorClock.ts"
 
 /** The share of a run that the stretch may take. */

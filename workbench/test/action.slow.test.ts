@@ -2,8 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Path, Schema } from "effect"
 import { Yaml } from "effect/encoding"
-import * as Packed from "./exports/Packed.ts"
-import { ending, run } from "./Sources.ts"
+import * as Packed from "./support/exports/Packed.ts"
+import { ending, run } from "./support/Sources.ts"
 
 const Inputs = Schema.Record(Schema.String, Schema.Struct({ default: Schema.optionalKey(Schema.String) }))
 const Step = Schema.Struct({

@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/1-echo/echo.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
-import { anyJson } from "../../protocol/parsable.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import * as TestNode from "../../services/TestNode.ts"
+import { anyJson } from "../../support/protocol/parsable.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 
 describe("echo", () => {
   it.effect("is answered by every node, even if all messages between nodes are lost and a node restarts", () =>

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { challenge2 } from "../../../src/challenges/2-unique-ids/challenge.ts"
 import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** Asks each node for ten ids. */
 const generate = (cluster: TestCluster.TestCluster) =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/2-unique-ids/counter.ts"
-import * as TestNode from "../../services/TestNode.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 
 describe("unique ids by counter", () => {
   it.effect("are never handed out twice, by one node or by several", () =>

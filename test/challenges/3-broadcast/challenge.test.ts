@@ -10,8 +10,8 @@ import {
 import { findStrategy } from "../../../src/challenges/Challenge.ts"
 import { canonicalText } from "../../../src/protocol/Json.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../services/settle.ts"
-import { read, startInLine } from "./line.ts"
+import { pass } from "../../support/services/settle.ts"
+import { read, startInLine } from "../../support/challenges/3-broadcast/line.ts"
 
 const all = {
   ...challenge3b.strategies,

@@ -4,9 +4,9 @@ import { challenge3b } from "../../../src/challenges/3-broadcast/challenge.ts"
 import { layer } from "../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { frame } from "../../../src/services/storage/LogFormat.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { read, startInLine } from "./line.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { read, startInLine } from "../../support/challenges/3-broadcast/line.ts"
 
 describe("replicated broadcast", () => {
   it.effect("brings every value to every node, despite lost messages and a restart", () =>

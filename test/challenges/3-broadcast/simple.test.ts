@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { layer } from "../../../src/challenges/3-broadcast/simple.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
-import { withLimits } from "../../services/load.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { read } from "./line.ts"
+import { withLimits } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { read } from "../../support/challenges/3-broadcast/line.ts"
 
 const batches = ({ sent }: TestCluster.TestCluster) =>
   sent.filter(({ body }) => body.type === "share").map(({ body, dest, src }) => [src, dest, body["values"]])

@@ -3,9 +3,9 @@ import { Effect, Fiber } from "effect"
 import * as perNode from "../../../src/challenges/4-counter/perNode.ts"
 import type { StoredTotal } from "../../../src/challenges/4-counter/StoredTotal.ts"
 import { Counter } from "../../../src/protocol/WorkloadCalls.ts"
-import { isError } from "../../services/replies.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const layer = perNode.layer("grow-only")
 

@@ -4,8 +4,8 @@ import { layer } from "../../../src/challenges/5-log/sharded.ts"
 import { KeyDoesNotExist } from "../../../src/protocol/RpcError.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { fromStore, LinKv, Reconnections } from "../../../src/services/Kv.ts"
-import { isError } from "../../services/replies.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { isError } from "../../support/services/replies.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** A store whose client has a bug. */
 const broken = fromStore("lin-kv", {

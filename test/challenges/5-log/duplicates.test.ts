@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { key, strategies } from "./owners.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { key, strategies } from "../../support/challenges/5-log/owners.ts"
 
 describe.each(strategies)("the owner of a log: $name", ({ forward, layer }) => {
   it.effect("appends a forwarded send once if its copies arrive together, later, or after a restart", () =>

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { layer } from "../../../src/challenges/5-log/inMemory.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const start = TestCluster.start(layer, { nodes: 1, durability: "synced" })
 

@@ -3,9 +3,9 @@ import { Array, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/5-log/leaderless.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { isError } from "../../services/replies.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** Sends a record, and returns it as a poll should. */
 const send = (cluster: TestCluster.TestCluster, id: string, msg: string) =>

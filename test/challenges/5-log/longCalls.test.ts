@@ -6,11 +6,11 @@ import { KeyValue } from "../../../src/protocol/Services.ts"
 import { fromStore, LinKv } from "../../../src/services/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
-import { charactersOf } from "../../services/load.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import * as TestStore from "../../services/TestStore.ts"
-import { keyOf } from "./keyOf.ts"
+import { charactersOf } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
+import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 
 describe("a long record of a sharded log", () => {
   it.effect("does not block the log if its first write is lost, and the store takes two seconds for it", () =>

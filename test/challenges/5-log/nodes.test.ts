@@ -6,13 +6,13 @@ import { challenge5a, challenge5b, challenge5c } from "../../../src/challenges/5
 import * as Poll from "../../../src/challenges/shared/Poll.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { askWithTime } from "../../services/askWithTime.ts"
-import { withLimits } from "../../services/load.ts"
-import { isError } from "../../services/replies.ts"
-import * as TestNode from "../../services/TestNode.ts"
-import * as TestStore from "../../services/TestStore.ts"
+import { askWithTime } from "../../support/services/askWithTime.ts"
+import { withLimits } from "../../support/services/load.ts"
+import { isError } from "../../support/services/replies.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
-import { settle, withTime } from "../../services/settle.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 
 const { leader, sharded, cas } = challenge5b.strategies
 

@@ -4,11 +4,11 @@ import * as replicated from "../../../src/challenges/5-log/further/replicated.ts
 import * as cas from "../../../src/challenges/5-log/published/cas.ts"
 import * as sharded from "../../../src/challenges/5-log/sharded.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { atOnce, atRate, charactersOf, withLimits } from "../../services/load.ts"
-import { isError } from "../../services/replies.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { keyOf } from "./keyOf.ts"
+import { atOnce, atRate, charactersOf, withLimits } from "../../support/services/load.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 
 const key = keyOf("n0", ["n0", "n1"])
 

@@ -4,10 +4,10 @@ import { Effect } from "effect"
 import * as replicated from "../../../src/challenges/5-log/further/replicated.ts"
 import * as leaderless from "../../../src/challenges/5-log/leaderless.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
-import { isError } from "../../services/replies.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { keyOf } from "./keyOf.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 
 const key = keyOf("n0", ["n0", "n1", "n2"])
 

@@ -7,12 +7,12 @@ import * as Topics from "../../../src/challenges/shared/Topics.ts"
 import { TemporarilyUnavailable } from "../../../src/protocol/RpcError.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
-import { askWithTime } from "../../services/askWithTime.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import * as TestNode from "../../services/TestNode.ts"
-import * as TestStore from "../../services/TestStore.ts"
-import { keyOf } from "./keyOf.ts"
+import { askWithTime } from "../../support/services/askWithTime.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
+import { keyOf } from "../../support/challenges/5-log/keyOf.ts"
 
 describe("sharded logs", () => {
   it.effect("keep every record and commit through a partition and a restart of the owner", () =>

@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/6-transactions/local.ts"
 import { Txn } from "../../../src/protocol/WorkloadCalls.ts"
-import { withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { read, write } from "./transact.ts"
+import { withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { read, write } from "../../support/challenges/6-transactions/transact.ts"
 
 describe("transactions on a single node with a disk", () => {
   it.effect("keep a journal that follows the registers and not their history, and recover from it", () =>

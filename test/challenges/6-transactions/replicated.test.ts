@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/6-transactions/replicated.ts"
-import { clockAhead } from "../../services/clockAhead.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { read, write } from "./transact.ts"
+import { clockAhead } from "../../support/services/clockAhead.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { read, write } from "../../support/challenges/6-transactions/transact.ts"
 
 /** A wall clock that is an hour ahead. */
 const ahead = clockAhead(3_600_000)

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/6-transactions/simple.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import { read, write } from "./transact.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { read, write } from "../../support/challenges/6-transactions/transact.ts"
 
 describe("simple transactions", () => {
   it.effect("agree on one of two concurrent transactions after a partition", () =>

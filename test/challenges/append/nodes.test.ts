@@ -5,11 +5,11 @@ import { append, availableAppend } from "../../../src/challenges/append/challeng
 import { layer } from "../../../src/challenges/append/leaderless.ts"
 import { maxAppends, maxReadElements } from "../../../src/protocol/Limits.ts"
 import { fnv1a } from "../../../src/services/shared/hash.ts"
-import { clockAhead } from "../../services/clockAhead.ts"
-import { storedLog } from "../../services/raft/storedLog.ts"
-import { isError } from "../../services/replies.ts"
-import { pass, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { clockAhead } from "../../support/services/clockAhead.ts"
+import { storedLog } from "../../support/services/raft/storedLog.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const strategies = { ...append.strategies, ...availableAppend.strategies }
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../src/challenges/g-set/replicated.ts"
 import { GrowOnlySet } from "../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe("the grow-only set", () => {
   it.effect("is the union of all additions at every node, after a partition and a restart", () =>

@@ -3,9 +3,9 @@ import { Array, Effect, Random } from "effect"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { withAborts } from "../../../src/challenges/shared/AbortRate.ts"
 import type { NodeLayer } from "../../../src/services/index.ts"
-import { isError } from "../../services/replies.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const all = challenges
   .filter(({ workload }) => workload.startsWith("txn-"))

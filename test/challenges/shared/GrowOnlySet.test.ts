@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Schema } from "effect"
 import { add, addAll, empty, has, toArray } from "../../../src/challenges/shared/GrowOnlySet.ts"
 import { canonicalText, parseJson } from "../../../src/protocol/Json.ts"
-import { anyJson } from "../../protocol/parsable.ts"
+import { anyJson } from "../../support/protocol/parsable.ts"
 
 const copy = (value: Schema.Json) => JSON.parse(JSON.stringify(value)) as Schema.Json
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as logs from "../../../src/challenges/5-log/leaderless.ts"
 import * as lists from "../../../src/challenges/append/leaderless.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe.each([
   {

@@ -4,10 +4,10 @@ import * as totalOrder from "../../../src/challenges/6-transactions/further/tota
 import * as datomic from "../../../src/challenges/append/datomic.ts"
 import { Reconnections } from "../../../src/services/Kv.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
-import { isError } from "../../services/replies.ts"
-import { pass, settle, withTime } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import * as TestStore from "../../services/TestStore.ts"
+import { isError } from "../../support/services/replies.ts"
+import { pass, settle, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
 
 /** What `lin-kv` does with a request. `apply` executes the request, and returns the reply. */
 type Behaviour = (body: TestBody, apply: ReturnType<TestPeer>) => ReturnType<TestPeer>

@@ -3,10 +3,10 @@ import { Array, Effect } from "effect"
 import * as totalOrder from "../../../src/challenges/6-transactions/further/totalOrder.ts"
 import * as datomic from "../../../src/challenges/append/datomic.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
-import { atOnce, charactersOf, withLimits } from "../../services/load.ts"
-import { pass } from "../../services/settle.ts"
-import * as TestCluster from "../../services/TestCluster.ts"
-import * as TestStore from "../../services/TestStore.ts"
+import { atOnce, charactersOf, withLimits } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
 
 const transact = (cluster: TestCluster.TestCluster, ...txn: ReadonlyArray<unknown>) =>
   cluster.node("n0").ask({ type: "txn", txn })

@@ -8,11 +8,11 @@ import type { RpcServer } from "../../../src/protocol/Rpcs.ts"
 import { Abort, CustomError, TxnConflict } from "../../../src/protocol/RpcError.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import * as LogRecorder from "../LogRecorder.ts"
-import { answers, isError } from "../replies.ts"
-import { echo, slow } from "../testChallenges.ts"
-import * as TestNode from "../TestNode.ts"
-import { settle, withTime } from "../settle.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
+import { answers, isError } from "../../support/services/replies.ts"
+import { echo, slow } from "../../support/services/testChallenges.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 
 describe("Handlers", () => {
   it.effect("refuses a type without a handler with NotSupported", () =>

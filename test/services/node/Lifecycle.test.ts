@@ -4,8 +4,8 @@ import type { Message } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import { pass, settle } from "../settle.ts"
-import { request } from "../TestStdio.ts"
+import { pass, settle } from "../../support/services/settle.ts"
+import { request } from "../../support/services/TestStdio.ts"
 import { defaultLimits, makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const makeStarting = Effect.gen(function* () {

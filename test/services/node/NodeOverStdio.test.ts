@@ -7,10 +7,10 @@ import { Node } from "../../../src/services/Node.ts"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import * as LogRecorder from "../LogRecorder.ts"
-import { echo } from "../testChallenges.ts"
-import { brokenPipe, bytes, line, recording, request, textInput } from "../TestStdio.ts"
-import { pass, settle } from "../settle.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
+import { echo } from "../../support/services/testChallenges.ts"
+import { brokenPipe, bytes, line, recording, request, textInput } from "../../support/services/TestStdio.ts"
+import { pass, settle } from "../../support/services/settle.ts"
 
 /** A whole node between a stdin and a stdout. */
 const program = (stdio: Partial<Stdio.Stdio>, layer: NodeProgram.NodeLayer = echo) =>

@@ -7,10 +7,10 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Abort } from "../../../src/protocol/RpcError.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { answers, isError } from "../replies.ts"
-import { echo, slow } from "../testChallenges.ts"
-import * as TestNode from "../TestNode.ts"
-import { settle } from "../settle.ts"
+import { answers, isError } from "../../support/services/replies.ts"
+import { echo, slow } from "../../support/services/testChallenges.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+import { settle } from "../../support/services/settle.ts"
 
 describe("NodeProgram", () => {
   describe("before init", () => {

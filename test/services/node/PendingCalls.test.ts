@@ -5,8 +5,8 @@ import { MessageId } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { makePendingCalls } from "../../../src/services/node/PendingCalls.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { jumpingClock } from "../jumpingClock.ts"
-import { settle, withTime } from "../settle.ts"
+import { jumpingClock } from "../../support/services/jumpingClock.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 
 const Call = Schema.Struct({
   startsMillis: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })),

@@ -4,8 +4,8 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../../src/services/Node.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import { settle, withTime } from "../settle.ts"
-import * as TestNode from "../TestNode.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 
 const Ping = Rpc.make("ping", { request: { number: Schema.Int } })
 

@@ -3,9 +3,9 @@ import { Effect, Exit, Fiber, Layer, Schedule } from "effect"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import * as Machine from "../../../src/services/raft/Machine.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import * as LogRecorder from "../LogRecorder.ts"
-import { pass, settle, withTime } from "../settle.ts"
-import * as TestNode from "../TestNode.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
+import { pass, settle, withTime } from "../../support/services/settle.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 import { invariant } from "../../../src/services/shared/Halt.ts"
 
 /** Every event has two actions, which take a second each. The first action of "question" results in "answer". */

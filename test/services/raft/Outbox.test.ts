@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Latch } from "effect"
 import * as Outbox from "../../../src/services/raft/Outbox.ts"
-import { settle } from "../settle.ts"
+import { settle } from "../../support/services/settle.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 describe("an outbox", () => {

@@ -9,9 +9,9 @@ import { Storage } from "../../../src/services/storage/Storage.ts"
 import type { StorageLog } from "../../../src/services/storage/LogFile.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import { pass, settle, withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
-import { storedLog } from "./storedLog.ts"
+import { pass, settle, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { storedLog } from "../../support/services/raft/storedLog.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 type Join = ReturnType<typeof Raft.replicate<void, unknown, number, unknown>>

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Layer } from "effect"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
-import { pass, withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** A cluster in which the requests of the follower n2 to the leader are lost while `link.isDown`. */
 const start = Effect.gen(function* () {

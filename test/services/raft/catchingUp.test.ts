@@ -4,8 +4,8 @@ import * as log from "../../../src/challenges/5-log/further/raft.ts"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import { pass, withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 describe("a follower that needs a snapshot", () => {
   it.effect("catches up under load, although the transfer takes longer than the leader needs for the next one", () =>

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Array, Result } from "effect"
 import { makeLimits } from "../../../src/services/shared/NodeLimits.ts"
-import { mistakes } from "./mistakes.ts"
-import { assertRecovers, runWithFaults } from "./randomFaults.ts"
+import { mistakes } from "../../support/services/raft/mistakes.ts"
+import { assertRecovers, runWithFaults } from "../../support/services/raft/randomFaults.ts"
 
 const seeds = (count: number) => Array.range(1, count).map(String)
 

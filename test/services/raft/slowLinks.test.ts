@@ -4,8 +4,8 @@ import { Array, Effect, Layer, Logger, Queue } from "effect"
 import * as linKv from "../../../src/challenges/lin-kv/raft.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { makeLimits, NodeLimits, type Sizes } from "../../../src/services/shared/NodeLimits.ts"
-import { pass, withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** The messages of this node wait in a queue that the node cannot see, and leave at 1,000 characters a millisecond. */
 const slowNode = Effect.gen(function* () {

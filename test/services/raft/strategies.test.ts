@@ -3,8 +3,8 @@ import { Array, Effect } from "effect"
 import * as log from "../../../src/challenges/5-log/further/raft.ts"
 import * as registers from "../../../src/challenges/6-transactions/further/raft.ts"
 import * as lists from "../../../src/challenges/append/raft.ts"
-import { withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 /** More commands than it takes for a snapshot. */
 const numbers = Array.range(0, 1_000)

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { itemsIn, start } from "./OneReplica.ts"
+import { itemsIn, start } from "../../support/services/replication/OneReplica.ts"
 
 describe("a peer that compares its counts", () => {
   it.effect("receives the items that it lacks, again if they were lost", () =>

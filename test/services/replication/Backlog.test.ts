@@ -5,8 +5,8 @@ import { Node } from "../../../src/services/Node.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const Add = Rpc.make("add", { request: { count: Schema.Int } })
 

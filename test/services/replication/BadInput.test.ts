@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { countsIn, itemsIn, none, start, tooDeep } from "./OneReplica.ts"
+import { countsIn, itemsIn, none, start, tooDeep } from "../../support/services/replication/OneReplica.ts"
 
 describe("Replication, given bad input", () => {
   for (const [what, src, body] of [

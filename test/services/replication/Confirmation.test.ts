@@ -3,7 +3,7 @@ import { Clock, Effect, Fiber, Option } from "effect"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import type { Origin } from "../../../src/services/replication/Replication.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import * as Cluster from "./Cluster.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 /** Milliseconds until an effect is done, or none after this many seconds. */
 const timed = <A, E>(effect: Effect.Effect<A, E>, seconds: number) =>

@@ -3,9 +3,9 @@ import { Effect, Layer } from "effect"
 import * as replicated from "../../../src/challenges/3-broadcast/replicated.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { Flush, Topology } from "../../../src/services/replication/index.ts"
-import { atRate } from "../load.ts"
-import { pass } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { atRate } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const layer = Layer.provide(replicated.base, [Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
 

@@ -7,7 +7,7 @@ import * as ReplicaJournal from "../../../src/services/replication/ReplicaJourna
 import * as Topology from "../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { StorageError } from "../../../src/services/storage/StorageError.ts"
-import { settle } from "../settle.ts"
+import { settle } from "../../support/services/settle.ts"
 import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 

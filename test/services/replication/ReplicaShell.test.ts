@@ -6,8 +6,8 @@ import * as Replication from "../../../src/services/replication/Replication.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { Timers } from "../../../src/services/Timers.ts"
-import { pass, settle } from "../settle.ts"
-import * as TestNode from "../TestNode.ts"
+import { pass, settle } from "../../support/services/settle.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 
 const options = {
   name: "numbers",

@@ -5,8 +5,8 @@ import * as CausalOrder from "../../../src/services/replication/CausalOrder.ts"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass, withTime } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { pass, withTime } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 type Numbers = ReadonlyArray<number>
 type Fold = Replicated.Mergeable<Numbers, number, number>

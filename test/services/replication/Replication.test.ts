@@ -3,8 +3,8 @@ import { Duration, Effect, Schedule } from "effect"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass } from "../settle.ts"
-import * as Cluster from "./Cluster.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const topologies = { direct: Topology.direct, star: Topology.star, tree: Topology.tree(2), ring: Topology.ring }
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { pass } from "../settle.ts"
-import * as Cluster from "./Cluster.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const star = { size: 5, topology: Topology.star, flush: Flush.onGrid("200 millis", "50 millis") }
 

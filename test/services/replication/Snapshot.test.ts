@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { none, start, tooDeep } from "./OneReplica.ts"
+import { none, start, tooDeep } from "../../support/services/replication/OneReplica.ts"
 
 const type = "snapshot of numbers"
 

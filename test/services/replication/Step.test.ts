@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Replica from "../../../src/services/replication/Replica.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
-import { deliversEverything, dropsEverything, Fate } from "./fates.ts"
-import * as Machines from "./Machines.ts"
+import { deliversEverything, dropsEverything, Fate } from "../../support/services/replication/fates.ts"
+import * as Machines from "../../support/services/replication/Machines.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
 const retained = ({ machines }: Machines.Machines) => machines.map(({ replica }) => Replica.retained(replica))

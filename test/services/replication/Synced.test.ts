@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Flush from "../../../src/services/replication/Flush.ts"
-import * as Cluster from "./Cluster.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const itemsOf = (replica: Cluster.Replica) => replica.delivered.map(([, item]) => item).toSorted((a, b) => a - b)
 

@@ -5,9 +5,9 @@ import * as registers from "../../../src/challenges/6-transactions/replicated.ts
 import { Broadcast, Txn } from "../../../src/protocol/WorkloadCalls.ts"
 import { Flush, Topology } from "../../../src/services/replication/index.ts"
 import * as PackedCauses from "../../../src/services/replication/PackedCauses.ts"
-import { atRate } from "../load.ts"
-import { pass } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
+import { atRate } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
 
 const direct = Layer.provide(broadcast.base, [Topology.layer(Topology.direct), Flush.layer(Flush.immediately)])
 

@@ -6,10 +6,10 @@ import * as Flush from "../../../src/services/replication/Flush.ts"
 import * as Replicated from "../../../src/services/replication/Replicated.ts"
 import * as Topology from "../../../src/services/replication/Topology.ts"
 import type { Sizes } from "../../../src/services/shared/NodeLimits.ts"
-import { atOnce, atRate, charactersOf, withLimits } from "../load.ts"
-import { pass } from "../settle.ts"
-import * as TestCluster from "../TestCluster.ts"
-import * as OneReplica from "./OneReplica.ts"
+import { atOnce, atRate, charactersOf, withLimits } from "../../support/services/load.ts"
+import { pass } from "../../support/services/settle.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import * as OneReplica from "../../support/services/replication/OneReplica.ts"
 
 const Add = Rpc.make("add", { request: { value: Schema.String } })
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import * as GroupCommit from "../../../src/services/shared/GroupCommit.ts"
-import { settle } from "../settle.ts"
-import { makeSlow } from "./makeSlow.ts"
+import { settle } from "../../support/services/settle.ts"
+import { makeSlow } from "../../support/services/shared/makeSlow.ts"
 
 const fork = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.forkChild(effect, { startImmediately: true })
 

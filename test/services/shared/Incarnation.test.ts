@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
 import { TestClock } from "effect/testing"
 import { idGenerator } from "../../../src/services/shared/Incarnation.ts"
-import * as TestNode from "../TestNode.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
 
 describe("the ids of an incarnation", () => {
   it.effect("gives a new id each time, on every node and in every incarnation of a node", () =>

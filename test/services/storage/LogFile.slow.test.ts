@@ -3,8 +3,8 @@ import { Effect, Fiber, Layer, Schema } from "effect"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
 import { Storage } from "../../../src/services/storage/Storage.ts"
-import { settle } from "../settle.ts"
-import * as TestDisk from "../TestDisk.ts"
+import { settle } from "../../support/services/settle.ts"
+import * as TestDisk from "../../support/services/TestDisk.ts"
 
 /** The bytes on the heap that survive a garbage collection. */
 const liveBytes = () => {

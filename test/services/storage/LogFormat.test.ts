@@ -1,7 +1,7 @@
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Arbitrary, Result, Schema } from "effect"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
-import { parsable } from "../../protocol/parsable.ts"
+import { parsable } from "../../support/protocol/parsable.ts"
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 

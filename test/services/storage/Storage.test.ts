@@ -4,8 +4,8 @@ import { Context, Effect, Exit, Fiber, FileSystem, Layer, PlatformError, Schema,
 import { Storage } from "../../../src/services/storage/Storage.ts"
 import { makeLimits, NodeLimits } from "../../../src/services/shared/NodeLimits.ts"
 import * as LogFormat from "../../../src/services/storage/LogFormat.ts"
-import { withoutRawJson } from "../../protocol/withoutRawJson.ts"
-import * as LogRecorder from "../LogRecorder.ts"
+import { withoutRawJson } from "../../support/protocol/withoutRawJson.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
 
 const temporaryFolder = FileSystem.FileSystem.use((fileSystem) => fileSystem.makeTempDirectoryScoped())
 

@@ -26,7 +26,12 @@ const folderWith = Effect.fnUntraced(function* (holder?: string) {
 
 /** Starts a process that tries to lock a folder, and waits for the outcome. */
 const startOwner = Effect.fnUntraced(function* (folder: string, prefix: ReadonlyArray<string> = []) {
-  const [command, ...args] = [...prefix, process.execPath, `${import.meta.dirname}/lockOwner.ts`, folder]
+  const [command, ...args] = [
+    ...prefix,
+    process.execPath,
+    `${import.meta.dirname}/../../support/services/storage/lockOwner.ts`,
+    folder
+  ]
   const child = yield* Effect.acquireRelease(
     Effect.sync(() => spawn(command!, args, { stdio: ["pipe", "pipe", "inherit"] })),
     (child) => Effect.sync(() => child.kill("SIGKILL"))

@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Schema, Stream } from "effect"
 import { type PlatformError, systemError } from "effect/PlatformError"
 import type { Message } from "../../../src/protocol/Message.ts"
-import { arbitraryMessage } from "../../protocol/arbitraryMessage.ts"
-import * as LogRecorder from "../LogRecorder.ts"
-import { bytes, line, open, request, textInput } from "../TestStdio.ts"
-import { settle } from "../settle.ts"
+import { arbitraryMessage } from "../../support/protocol/arbitraryMessage.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
+import { bytes, line, open, request, textInput } from "../../support/services/TestStdio.ts"
+import { settle } from "../../support/services/settle.ts"
 
 /** Reads the whole input. */
 const receiveAll = Effect.fnUntraced(function* (stdin: Stream.Stream<Uint8Array, PlatformError>) {

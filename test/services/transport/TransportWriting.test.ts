@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Deferred, Effect, Fiber, Sink, Stream } from "effect"
-import { arbitraryMessage } from "../../protocol/arbitraryMessage.ts"
-import * as LogRecorder from "../LogRecorder.ts"
-import { brokenPipe, bytes, line, open, recording, request, textInput } from "../TestStdio.ts"
-import { settle } from "../settle.ts"
+import { arbitraryMessage } from "../../support/protocol/arbitraryMessage.ts"
+import * as LogRecorder from "../../support/services/LogRecorder.ts"
+import { brokenPipe, bytes, line, open, recording, request, textInput } from "../../support/services/TestStdio.ts"
+import { settle } from "../../support/services/settle.ts"
 
 describe("Transport.layerStdio, writing", () => {
   describe("writing", () => {

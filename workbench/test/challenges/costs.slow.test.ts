@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenges } from "../../../src/challenges/registry.ts"
-import { medianMillis, official, run } from "./runs.ts"
+import { medianMillis, official, run } from "../support/challenges/runs.ts"
 
 /** Messages between servers for each operation, at most, with the official flags. Some tests are shorter here. */
 const limits = [

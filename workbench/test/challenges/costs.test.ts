@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { defaultStrategy } from "../../../src/challenges/Challenge.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { figures } from "../../run/Figures.ts"
-import { official, run } from "./runs.ts"
+import { official, run } from "../support/challenges/runs.ts"
 
 /**
  * Broadcast's figures, of the default strategies: messages per operation, and median and maximum stable latency in ms.

@@ -5,10 +5,10 @@ import { challenges } from "../../../src/challenges/registry.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Durability } from "../../../src/services/storage/Storage.ts"
 import { Storage, StorageOfNode } from "../../../src/services/storage/Storage.ts"
-import { pass } from "../../../test/services/settle.ts"
-import * as TestNode from "../../../test/services/TestNode.ts"
-import * as TestStore from "../../../test/services/TestStore.ts"
-import { official, run } from "./runs.ts"
+import { pass } from "../../../test/support/services/settle.ts"
+import * as TestNode from "../../../test/support/services/TestNode.ts"
+import * as TestStore from "../../../test/support/services/TestStore.ts"
+import { official, run } from "../support/challenges/runs.ts"
 
 describe.each(challenges)("a small test of $id", (challenge) => {
   it.effect.each(withSamples(challenge))("is valid with the strategy %s", ([, { layer }]) =>

@@ -7,8 +7,8 @@ import { defaultStrategy } from "../../../src/challenges/Challenge.ts"
 import { official } from "../../../src/challenges/Official.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import * as TestNode from "../../../test/services/TestNode.ts"
-import * as TestStore from "../../../test/services/TestStore.ts"
+import * as TestNode from "../../../test/support/services/TestNode.ts"
+import * as TestStore from "../../../test/support/services/TestStore.ts"
 
 /** A server that also notes which calls it is given handlers for. */
 const noting = (handled: Array<AnyRpc>) =>

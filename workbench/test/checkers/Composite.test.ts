@@ -4,7 +4,7 @@ import * as Composite from "../../checkers/Composite.ts"
 import { type Checker, defaultOptions, type Validity, worst } from "../../checkers/Verdict.ts"
 import * as Verdict from "../../checkers/Verdict.ts"
 import { check } from "../../workloads/Workloads.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const saying =
   (validity: Validity): Checker =>

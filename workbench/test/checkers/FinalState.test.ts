@@ -3,8 +3,8 @@ import type { History } from "../../record/History.ts"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import * as TxnListAppend from "../../workloads/TxnListAppend.ts"
 import { check } from "../../workloads/TxnRwRegister.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
-import { indices, registerHistory } from "./elle/registerHistory.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
+import { indices, registerHistory } from "../support/checkers/elle/registerHistory.ts"
 
 const binding = { concurrency: 4, nodeCount: 2 }
 

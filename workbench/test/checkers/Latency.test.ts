@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { quantiles } from "../../checkers/Latency.ts"
 import * as Latency from "../../checkers/Latency.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
 
 const distribution = (latency: number) => ({
   minimum: latency,

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import { checker } from "../../checkers/SetChecker.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const add = (value: unknown): ReadonlyArray<TinyEntry> => [
   [0, "invoke", "add", value],

@@ -3,7 +3,7 @@ import { defaultOptions } from "../../checkers/Verdict.ts"
 import { GrowingList, withPrefix } from "../../data/GrowingList.ts"
 import type { History } from "../../record/History.ts"
 import { checker } from "../../checkers/SetChecker.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const broadcast = (value: unknown): ReadonlyArray<TinyEntry> => [
   [0, "invoke", "broadcast", value],

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Predicate, Schema, Struct } from "effect"
 import * as Kafka from "../../checkers/kafka/Checker.ts"
-import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
+import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
 const encode = Schema.encodeSync(Kafka.Results)
 

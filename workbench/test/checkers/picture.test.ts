@@ -4,8 +4,8 @@ import { defaultOptions, Picture, type Verdict } from "../../checkers/Verdict.ts
 import * as Kafka from "../../checkers/kafka/Checker.ts"
 import * as LinKv from "../../checkers/LinKvChecker.ts"
 import * as TxnRwRegister from "../../workloads/TxnRwRegister.ts"
-import { concurrent, serial } from "./elle/registerHistory.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { concurrent, serial } from "../support/checkers/elle/registerHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const runs = (process: number, f: string, value: unknown, result = value): ReadonlyArray<TinyEntry> => [
   [process, "invoke", f, value],

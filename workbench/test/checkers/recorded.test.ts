@@ -4,7 +4,7 @@ import * as Composite from "../../checkers/Composite.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
-import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
+import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
 const all = await Effect.runPromise(recordedRuns)
 

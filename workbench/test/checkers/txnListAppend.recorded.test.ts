@@ -3,7 +3,7 @@ import { Effect, Record, Schema } from "effect"
 import type { Verdict } from "../../checkers/Verdict.ts"
 import { check } from "../../workloads/TxnListAppend.ts"
 import { Results } from "../../checkers/elle/Elle.ts"
-import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
+import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
 const runs = (await Effect.runPromise(recordedRuns)).filter((name) => name.startsWith("la-"))
 

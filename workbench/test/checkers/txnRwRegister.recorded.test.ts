@@ -3,7 +3,7 @@ import { Effect, Record, Schema } from "effect"
 import { check } from "../../workloads/TxnRwRegister.ts"
 import { Results } from "../../checkers/elle/Elle.ts"
 import type { Verdict } from "../../checkers/Verdict.ts"
-import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
+import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
 const runs = (await Effect.runPromise(recordedRuns)).filter((name) => name.startsWith("rw-"))
 

@@ -2,9 +2,9 @@ import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import manifest from "../../../package.json" with { type: "json" }
 import { challenges } from "../../../src/challenges/registry.ts"
-import { Bundle } from "./Bundle.ts"
-import { invoke } from "./Invocation.ts"
-import { run } from "./Process.ts"
+import { Bundle } from "../support/cli/Bundle.ts"
+import { invoke } from "../support/cli/Invocation.ts"
+import { run } from "../support/cli/Process.ts"
 
 layer(Bundle.layer, { excludeTestServices: true })("the command line", (it) => {
   it.effect.each([

@@ -13,9 +13,9 @@ import { flagArguments } from "../../plan/Challenges.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import { workloadNames } from "../../workloads/Workloads.ts"
-import { invoke } from "./Invocation.ts"
-import { parsed, temporaryDirectory } from "./Printed.ts"
-import { withoutThreads } from "./withoutThreads.ts"
+import { invoke } from "../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../support/cli/Printed.ts"
+import { withoutThreads } from "../support/cli/withoutThreads.ts"
 
 const fixture = (name: string) => `${import.meta.dirname}/../fixtures/verdicts/${name}.mjs`
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSyn
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { temporaryDirectory } from "./Printed.ts"
+import { temporaryDirectory } from "../support/cli/Printed.ts"
 
 /** Stores an empty run in the last folder that `--out` names, and prints the run's path. */
 const program = `

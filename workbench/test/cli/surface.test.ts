@@ -6,8 +6,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { withSamples } from "../../plan/Challenges.ts"
 import { challenges } from "../../../src/challenges/registry.ts"
 import * as NatsFlags from "../../cli/command-flags/NatsFlags.ts"
-import { invoke } from "./Invocation.ts"
-import { temporaryDirectory } from "./Printed.ts"
+import { invoke } from "../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../support/cli/Printed.ts"
 import { offered } from "../../../src/challenges/Challenge.ts"
 
 /**

@@ -2,7 +2,7 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Predicate } from "effect"
 import { gunzipSync } from "node:zlib"
-import { anyJson } from "../../../test/protocol/parsable.ts"
+import { anyJson } from "../../../test/support/protocol/parsable.ts"
 import * as Edn from "../../data/Edn.ts"
 
 const recorded = Effect.fnUntraced(function* (file: string) {

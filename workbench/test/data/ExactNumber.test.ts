@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { anyJson } from "../../../test/protocol/parsable.ts"
+import { anyJson } from "../../../test/support/protocol/parsable.ts"
 import { isExactNumber, parse } from "../../data/ExactNumber.ts"
 import * as Integer from "../../data/Integer.ts"
 

@@ -2,11 +2,11 @@ import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Effect, Semaphore } from "effect"
-import { go } from "../cli/Toolchains.ts"
+import { go } from "../support/cli/Toolchains.ts"
 import * as Share from "../gate/Share.ts"
-import * as Markdown from "./Markdown.ts"
-import { isPrinted } from "./Output.ts"
-import { type Ending, root, Workplace } from "./Workplace.ts"
+import * as Markdown from "../support/docs/Markdown.ts"
+import { isPrinted } from "../support/docs/Output.ts"
+import { type Ending, root, Workplace } from "../support/docs/Workplace.ts"
 
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 

@@ -18,8 +18,8 @@ import { defaultLimits as node } from "../../../src/services/shared/NodeLimits.t
 import { succeedWithinSeconds } from "../../verification/swarm/Availability.ts"
 import { arriveWithinSeconds } from "../../verification/swarm/Freshness.ts"
 import { bounds, idleCharacters } from "../../verification/swarm/Work.ts"
-import { root } from "../sourceFiles.ts"
-import * as Markdown from "./Markdown.ts"
+import { root } from "../support/sourceFiles.ts"
+import * as Markdown from "../support/docs/Markdown.ts"
 
 const timeout = Duration.toMillis(DurableTimeout.defaultValue())
 

@@ -5,8 +5,8 @@ import { Option } from "effect"
 import { official } from "../../../src/challenges/Official.ts"
 import { figures, withinLimits } from "../../run/Figures.ts"
 import * as MaelstromResults from "../../stored-runs/MaelstromResults.ts"
-import { root } from "../sourceFiles.ts"
-import * as Markdown from "./Markdown.ts"
+import { root } from "../support/sourceFiles.ts"
+import * as Markdown from "../support/docs/Markdown.ts"
 
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 

@@ -3,8 +3,8 @@ import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { challenges } from "../../../src/challenges/registry.ts"
 import { catalogue } from "../../../src/protocol/RpcError.ts"
-import { root } from "../sourceFiles.ts"
-import * as Markdown from "./Markdown.ts"
+import { root } from "../support/sourceFiles.ts"
+import * as Markdown from "../support/docs/Markdown.ts"
 
 const read = (name: string) => readFileSync(join(root, name), "utf8")
 const files = (pattern: string) => globSync(pattern, { cwd: root, exclude: ["docs/api/**"] }).toSorted()

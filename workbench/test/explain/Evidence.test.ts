@@ -6,8 +6,8 @@ import * as Evidence from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import type { Operation } from "../../record/History.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import { claimOf, noteOf } from "./claims.ts"
-import { script } from "./script.ts"
+import { claimOf, noteOf } from "../support/explain/claims.ts"
+import { script } from "../support/explain/script.ts"
 
 const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
 const news = { type: "news", value: 7 }

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { script } from "./script.ts"
+import { script } from "../support/explain/script.ts"
 
 const cut = ["isolated", { n0: ["n1"], n1: ["n0"] }]
 

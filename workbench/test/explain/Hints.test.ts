@@ -8,9 +8,9 @@ import * as Hints from "../../explain/Hints.ts"
 import { index } from "../../explain/IndexedRun.ts"
 import * as Proof from "../../explain/Proof.ts"
 import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
-import { causes } from "./sampleCauses.ts"
-import { conditionOf, explain, offered, type Settings } from "./mistakes.ts"
-import { script } from "./script.ts"
+import { causes } from "../support/explain/sampleCauses.ts"
+import { conditionOf, explain, offered, type Settings } from "../support/explain/mistakes.ts"
+import { script } from "../support/explain/script.ts"
 
 const cuts: Settings = { nemesis: ["partition"] }
 const crashes: Settings = { nemesis: ["crash"], nodeCount: 1 }

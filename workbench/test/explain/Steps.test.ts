@@ -8,9 +8,9 @@ import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as Watch from "../../world/guests/Watch.ts"
-import { claimOf } from "./claims.ts"
-import { explain } from "./mistakes.ts"
-import { script } from "./script.ts"
+import { claimOf } from "../support/explain/claims.ts"
+import { explain } from "../support/explain/mistakes.ts"
+import { script } from "../support/explain/script.ts"
 
 /** The steps of an anomaly, each with the body of its message, and its facts. */
 const shown = (all: ReadonlyArray<Evidence>, name: string) => {

@@ -4,7 +4,7 @@ import { changeOf } from "../../explain/Values.ts"
 import * as ValuesInMessages from "../../explain/ValuesInMessages.ts"
 import * as Replies from "../../record/Replies.ts"
 import * as Trace from "../../record/Trace.ts"
-import { script } from "./script.ts"
+import { script } from "../support/explain/script.ts"
 
 const sent = (src: string, dest: string, body: object) => ({ message: { src, dest, body }, sent: 0, received: 0 })
 

@@ -5,11 +5,11 @@ import * as Finding from "../../checkers/findings/Finding.ts"
 import type { Evidence } from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
 import * as TestReport from "../../plan/TestReport.ts"
-import { Bundle } from "../cli/Bundle.ts"
-import { temporaryDirectory } from "../cli/Printed.ts"
-import { run } from "../cli/Process.ts"
-import { claimOf, noteOf } from "./claims.ts"
-import { conditionOf } from "./mistakes.ts"
+import { Bundle } from "../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../support/cli/Printed.ts"
+import { run } from "../support/cli/Process.ts"
+import { claimOf, noteOf } from "../support/explain/claims.ts"
+import { conditionOf } from "../support/explain/mistakes.ts"
 
 const fixtures = `${import.meta.dirname}/../fixtures/explain/failures`
 

@@ -5,9 +5,9 @@ import type { Evidence } from "../../explain/Evidence.ts"
 import type { Step } from "../../explain/Explanation.ts"
 import type { Journal, NumberedMessage } from "../../record/Journal.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
-import { sweep } from "../sweep.ts"
-import { claimOf } from "./claims.ts"
-import { conditionOf, explain, type Settings } from "./mistakes.ts"
+import { sweep } from "../support/sweep.ts"
+import { claimOf } from "../support/explain/claims.ts"
+import { conditionOf, explain, type Settings } from "../support/explain/mistakes.ts"
 
 /** Each mistake with the hints that point to it. Any of these nodes also forgets everything in a crash. */
 const mistakes: ReadonlyArray<readonly [string, WorkloadName, ReadonlyArray<string>]> = [

@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Cause from "../../checkers/findings/Cause.ts"
 import * as Evidence from "../../explain/Evidence.ts"
 import * as EvidenceText from "../../explain/EvidenceText.ts"
-import { causes } from "./sampleCauses.ts"
-import { script } from "./script.ts"
+import { causes } from "../support/explain/sampleCauses.ts"
+import { script } from "../support/explain/script.ts"
 
 const lose = (more: number) => {
   const { call, explain, fault, send } = script("broadcast")

@@ -1,4 +1,4 @@
-import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, type Row, type SequentialObject } from "./exampleContext.ts"
+import { Broadcast, Counter, CustomWorkload, Durability, Duration, Echo, Effect, Flush, GroupCommit, Layer, LinKv, LinTso, Node, NodeId, NodeLimits, NodeProgram, NodeRuntime, NodeStdio, OneWay, Option, Ping, Policy, Raft, Ref, Replicated, Replication, Rpc, Rpcs, Schedule, Schema, Seeds, SeqKv, Simulation, Storage, StorageError, TestNode, TestTransport, Timers, Topology, Transport, VirtualTime, assert, gossip, inNodes, insertAll, it, layer, learn, makeLimits, own, row, type Row, type SequentialObject } from "../support/exports/exampleContext.ts"
 
 it.live("src/protocol/OneWay.ts", () =>
   inNodes((node) => Effect.gen(function* () {

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "@effect/vitest"
-import { root, sourceFiles } from "../sourceFiles.ts"
-import * as context from "./exampleContext.ts"
+import { root, sourceFiles } from "../support/sourceFiles.ts"
+import * as context from "../support/exports/exampleContext.ts"
 
 /** The examples in the comments of a file, each under a name of its own. */
 const examplesIn = (file: string) => {
@@ -51,7 +51,7 @@ describe("the examples in comments", () => {
       names.filter((name) => has(name, tests)).toSorted()
     )
     const names = [...values!, ...types!.map((name) => `type ${name}`)].join(", ")
-    return expect(`import { ${names} } from "./exampleContext.ts"\n\n${tests}\n`).toMatchFileSnapshot(
+    return expect(`import { ${names} } from "../support/exports/exampleContext.ts"\n\n${tests}\n`).toMatchFileSnapshot(
       "docExamples.generated.test.ts"
     )
   })

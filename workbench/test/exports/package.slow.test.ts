@@ -8,10 +8,10 @@ import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import { delimiter, dirname } from "node:path"
 import manifest from "../../../package.json" with { type: "json" }
 import { officialChallenges } from "../../plan/Challenges.ts"
-import { once } from "../once.ts"
-import { ending, run, runWith } from "../Sources.ts"
-import * as Packed from "./Packed.ts"
-import { copyExamples, install, newProject, versioned } from "./Projects.ts"
+import { once } from "../support/once.ts"
+import { ending, run, runWith } from "../support/Sources.ts"
+import * as Packed from "../support/exports/Packed.ts"
+import { copyExamples, install, newProject, versioned } from "../support/exports/Projects.ts"
 
 /** The oldest versions that the package admits. The newest shared part of the platform needs a newer Effect. */
 const oldestPeers = Object.entries({

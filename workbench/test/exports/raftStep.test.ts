@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
-import { pass, withTime } from "../../../test/services/settle.ts"
-import * as TestCluster from "../../../test/services/TestCluster.ts"
+import { pass, withTime } from "../../../test/support/services/settle.ts"
+import * as TestCluster from "../../../test/support/services/TestCluster.ts"
 import { Raft } from "../../exports/raft.ts"
 import { observing, snapshotsWithoutSessions, staleReads } from "./released/raftStep.ts"
 

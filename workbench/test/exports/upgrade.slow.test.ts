@@ -2,8 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer, Path } from "effect"
 import manifest from "../../../package.json" with { type: "json" }
-import { run } from "../Sources.ts"
-import * as Packed from "./Packed.ts"
+import { run } from "../support/Sources.ts"
+import * as Packed from "../support/exports/Packed.ts"
 
 const managers = [
   { name: "npm", install: ["install", "--no-audit", "--no-fund"] },

@@ -1,6 +1,6 @@
 /** The slow test files and the checks in scripts, which the short gate runs in turn, and the sources that each tests. */
 import { existsSync, globSync } from "node:fs"
-import { basename, dirname, join } from "node:path"
+import { dirname, join } from "node:path"
 import * as Share from "./Share.ts"
 
 const root = join(import.meta.dirname, "../../..")
@@ -41,8 +41,10 @@ const sources: { readonly [check: string]: ReadonlyArray<string> } = {
 const sourcesOf = (check: string): ReadonlyArray<string> => [
   ...Object.entries(sources).flatMap(([beginning, paths]) => (check.startsWith(beginning) ? paths : [])),
   ...mirroredBy(/^(?:workbench\/)?test\/(.*)\/[^/]*$/.exec(check)?.[1] ?? "."),
-  // The helpers beside a test file.
-  ...globSync(`${dirname(check)}/*.ts`, { cwd: root }).filter((file) => !basename(file).endsWith(".test.ts"))
+  // The support files of the test's folder.
+  ...globSync([`${dirname(check)}/*.ts`, `${dirname(check).replace("test", "test/support")}/*.ts`], {
+    cwd: root
+  }).filter((file) => !file.endsWith(".test.ts"))
 ]
 
 /** The source folder that a folder of tests mirrors, or else the nearest folder above it. */

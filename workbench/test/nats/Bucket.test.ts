@@ -3,7 +3,7 @@ import { JetStreamApiError } from "@nats-io/jetstream"
 import { Duration, Effect, Option, Schedule, Schema } from "effect"
 import * as Bucket from "../../nats/Bucket.ts"
 import { fromClient, Nats } from "../../nats/Nats.ts"
-import * as NatsServer from "./NatsServer.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("Bucket", () => {
   it.live("sets a key only if it is at the expected revision", () =>

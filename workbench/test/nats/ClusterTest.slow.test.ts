@@ -11,7 +11,7 @@ import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
 import { kafka } from "../nodes/broken/kafka.ts"
-import * as NatsServer from "./NatsServer.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 

@@ -17,8 +17,8 @@ import {
 import * as Bucket from "../../nats/Bucket.ts"
 import { ConnectTimeout, fromClient, Heartbeat, Nats } from "../../nats/Nats.ts"
 import * as Settings from "../../nats/Settings.ts"
-import * as NatsServer from "./NatsServer.ts"
-import * as Operator from "./Operator.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
+import * as Operator from "../support/nats/Operator.ts"
 
 const text = (data: Uint8Array) => new TextDecoder().decode(data)
 
@@ -219,7 +219,7 @@ describe.skipIf(!NatsServer.isInstalled)("Nats", () => {
 })
 
 /** Certificates for 127.0.0.1 that expire in a hundred years, for these tests only. */
-const certificate = (file: string) => join(import.meta.dirname, "certificates", file)
+const certificate = (file: string) => join(import.meta.dirname, "../support/nats/certificates", file)
 
 /** Waits for an absent server by default, so the tests also show that a refusal ends the waiting. */
 const connectTo = (url: string, settings: Omit<Settings.Settings, "address"> = {}, options = { waits: true }) =>

@@ -7,8 +7,8 @@ import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { echo } from "../../../test/services/testChallenges.ts"
-import * as NatsServer from "./NatsServer.ts"
+import { echo } from "../../../test/support/services/testChallenges.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const candidate = { challenge: "1", strategy: "echo", build: "1", size: 3, replicas: 3 }

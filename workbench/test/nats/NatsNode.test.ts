@@ -10,12 +10,12 @@ import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
 import { Echo, Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { echo } from "../../../test/services/testChallenges.ts"
+import { echo } from "../../../test/support/services/testChallenges.ts"
 import { LinKv } from "../../../src/services/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
-import * as LogRecorder from "../../../test/services/LogRecorder.ts"
-import * as NatsServer from "./NatsServer.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const [n0, n1, n2] = ["n0", "n1", "n2"].map((name) => NodeId.make(name)) as [NodeId, NodeId, NodeId]

@@ -10,7 +10,7 @@ import { Json } from "../../../src/protocol/Json.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Timestamp } from "../../../src/protocol/Services.ts"
 import { fromStore } from "../../../src/services/Kv.ts"
-import * as NatsServer from "./NatsServer.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 

@@ -9,14 +9,14 @@ import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../../src/services/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
-import * as LogRecorder from "../../../test/services/LogRecorder.ts"
+import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as Bucket from "../../nats/Bucket.ts"
 import { isTaken, LeaseTime } from "../../nats/Lease.ts"
 import { Nats } from "../../nats/Nats.ts"
 import { bucket, ClusterName } from "../../nats/NatsCluster.ts"
 import * as NatsNode from "../../nats/NatsNode.ts"
 import * as NatsStores from "../../nats/NatsStores.ts"
-import * as NatsServer from "./NatsServer.ts"
+import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")
 const n0 = NodeId.make("n0")

@@ -4,8 +4,8 @@ import { Effect, FileSystem } from "effect"
 import { ChildProcess } from "effect/process"
 import { join } from "node:path"
 import { inject } from "vitest"
-import { browserPath, open } from "./Browser.ts"
-import { Site, siteInBrowser } from "./Site.ts"
+import { browserPath, open } from "../support/pages/Browser.ts"
+import { Site, siteInBrowser } from "../support/pages/Site.ts"
 
 /** The violations that axe finds in the page of an address, for readers of light and of dark pages, and on a phone. */
 const violations = Effect.fnUntraced(function* (url: string, ready: string, pressed?: string) {

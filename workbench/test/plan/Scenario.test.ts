@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Scenario from "../../plan/Scenario.ts"
 import { quoted } from "../../plan/Text.ts"
-import { fromLink } from "./fromLink.ts"
-import { playgroundLinks } from "../pages/apps/workshop/playgroundLinks.ts"
+import { fromLink } from "../support/plan/fromLink.ts"
+import { playgroundLinks } from "../support/pages/apps/workshop/playgroundLinks.ts"
 
 describe("a scenario", () => {
   it.each([

@@ -5,7 +5,7 @@ import type { ProgramNodes, TestPlan } from "../../plan/TestPlan.ts"
 import { testFlags } from "../../plan/test-flags/TestFlags.ts"
 import { fromArguments, toArguments } from "../../plan/Scenario.ts"
 import { plansOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
-import { flagNames } from "../cli/command-flags/flagNames.ts"
+import { flagNames } from "../support/cli/command-flags/flagNames.ts"
 
 const words = (text: string) => text.split(" ")
 

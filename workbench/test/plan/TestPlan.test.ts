@@ -6,7 +6,7 @@ import * as TestReport from "../../plan/TestReport.ts"
 import { TestPlan } from "../../plan/TestPlan.ts"
 import { plans } from "../../plan/TestRequest.ts"
 import * as TestRun from "../../cli/testing/TestRun.ts"
-import { parseFlags } from "./parseFlags.ts"
+import { parseFlags } from "../support/plan/parseFlags.ts"
 
 const request = {
   challenge: undefined,

@@ -4,7 +4,7 @@ import { planOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
 import { withSeed } from "../../plan/TestPlan.ts"
 import { plans } from "../../plan/TestRequest.ts"
 import * as Variants from "../../plan/Variants.ts"
-import { parseFlags } from "./parseFlags.ts"
+import { parseFlags } from "../support/plan/parseFlags.ts"
 
 const program = { kind: "guest", bin: "node.mjs", args: [], digest: "" } as const
 

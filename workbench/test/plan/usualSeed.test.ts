@@ -8,8 +8,8 @@ import { seedOf } from "../../plan/TestPlan.ts"
 import { plans } from "../../plan/TestRequest.ts"
 import { linksOf, periods } from "../../record/FaultsInForce.ts"
 import { nodesOf } from "../../run/TestOptions.ts"
-import { isSeparated } from "../world/faults/isSeparated.ts"
-import { parseFlags } from "./parseFlags.ts"
+import { isSeparated } from "../support/world/faults/isSeparated.ts"
+import { parseFlags } from "../support/plan/parseFlags.ts"
 
 /** The plan of a run that lasts for two intervals of 10 ms, so that its first partition ends by itself. */
 const plan = Effect.fnUntraced(function* (challenge: string, flags: ReadonlyArray<string>, seed?: number) {

@@ -4,7 +4,7 @@ import * as FaultsInForce from "../../record/FaultsInForce.ts"
 import { drawPartition, partitionKinds, type PartitionKind } from "../../world/faults/Targets.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
-import { seconds } from "../run/testRuns.ts"
+import { seconds } from "../support/run/testRuns.ts"
 
 /** The entries of an action of the nemesis, which takes a second. */
 const action = (f: string, begin: number, asked: unknown, done: unknown): ReadonlyArray<Operation> =>

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { calls, clientOperations, completions, nodeName, pairs } from "../../record/History.ts"
-import { tinyHistory } from "./tinyHistory.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
 
 const history = tinyHistory(
   [0, "invoke", "echo", "a"],

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const finalRead = (process: number, error: string): ReadonlyArray<TinyEntry> => [
   [process, "invoke", "read", [0, null], { final: true }],

@@ -6,7 +6,7 @@ import * as Edn from "../../data/Edn.ts"
 import { canonical } from "../../data/JsonValue.ts"
 import { figures, resultsOf } from "../../run/Figures.ts"
 import { WorkloadName } from "../../workloads/Workloads.ts"
-import { loadRun, recordedRuns } from "../stored-runs/recordedRuns.ts"
+import { loadRun, recordedRuns } from "../support/stored-runs/recordedRuns.ts"
 
 const folder = `${import.meta.dirname}/../recorded`
 

@@ -6,8 +6,8 @@ import { Node } from "../../../src/services/Node.ts"
 import { type ClientOperation, clientOperations, type History, pairs } from "../../record/History.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import { loadRun } from "../stored-runs/recordedRuns.ts"
-import { run, seconds } from "./testRuns.ts"
+import { loadRun } from "../support/stored-runs/recordedRuns.ts"
+import { run, seconds } from "../support/run/testRuns.ts"
 
 const { broadcast, echo } = workloads
 

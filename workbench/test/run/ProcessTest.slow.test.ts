@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import { judged, single } from "./judgedFixture.ts"
+import { judged, single } from "../support/run/judgedFixture.ts"
 
 describe("ProcessTest", () => {
   it.live("restarts a node while its old process is still exiting", () =>

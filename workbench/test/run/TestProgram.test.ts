@@ -16,7 +16,7 @@ import { notStarted, type Progress } from "../../run/TestProgram.ts"
 import { judge } from "../../run/TestResult.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import * as broadcastNode from "../nodes/reference/broadcast.ts"
-import { run, seconds } from "./testRuns.ts"
+import { run, seconds } from "../support/run/testRuns.ts"
 
 const { broadcast, echo } = workloads
 

@@ -3,7 +3,7 @@ import type { Body } from "../../../src/protocol/Message.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import type { JournalEntry } from "../../record/Journal.ts"
 import * as Unanswered from "../../run/TestResult.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const originNanos = 100
 

@@ -6,7 +6,7 @@ import type { JournalEntry } from "../../record/Journal.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { judge } from "../../run/TestResult.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
 
 const sent = (seconds: number, src: string, dest: string, body: object): JournalEntry => ({
   timeNanos: seconds * 1e9,

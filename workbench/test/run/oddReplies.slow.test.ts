@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { judged, single } from "./judgedFixture.ts"
+import { judged, single } from "../support/run/judgedFixture.ts"
 
 describe("ProcessTest", () => {
   it.live("is valid for a log whose offsets exceed the precision of a double", () =>

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as TestOptions from "../../run/TestOptions.ts"
 import { bugs } from "./numberedBroadcast.ts"
-import { lost } from "./runs.ts"
+import { lost } from "../support/search/runs.ts"
 
 describe("a thousand random seeds", () => {
   it.effect.each(bugs)("miss that a node $bug, which exploration finds", ({ layer }) =>

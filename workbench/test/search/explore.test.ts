@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { challenge3b } from "../../../src/challenges/3-broadcast/challenge.ts"
 import { bugs } from "./numberedBroadcast.ts"
 import { layer as racyBroadcast } from "./racyBroadcast.ts"
-import { explore, lost, values } from "./runs.ts"
+import { explore, lost, values } from "../support/search/runs.ts"
 
 const { flood, replicated } = challenge3b.strategies
 

@@ -6,7 +6,7 @@ import { deposedLeader } from "../../search/shrink/deposedLeader.ts"
 import { lastFaults } from "../../search/shrink/lastFaults.ts"
 import { workloads } from "../../workloads/Workloads.ts"
 import { parseOrThrow, printAll } from "../../world/faults/Intervention.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const ok = (f: string, value: unknown): ReadonlyArray<TinyEntry> => [
   [0, "invoke", f, value],

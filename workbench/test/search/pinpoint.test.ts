@@ -15,9 +15,9 @@ import * as TestOptions from "../../run/TestOptions.ts"
 import * as Draw from "../../world/time/Draw.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import { workloads } from "../../workloads/Workloads.ts"
-import { sweep } from "../sweep.ts"
+import { sweep } from "../support/sweep.ts"
 import { bugs, causesOf } from "./pinpoint/bugs.ts"
-import { firstFailure } from "./pinpoint/firstFailure.ts"
+import { firstFailure } from "../support/search/pinpoint/firstFailure.ts"
 
 const times = Array.from({ length: 3000 }, (_, index) => index * 1e7)
 

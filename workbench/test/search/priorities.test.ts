@@ -9,9 +9,9 @@ import { challenge2 } from "../../../src/challenges/2-unique-ids/challenge.ts"
 import { challenge5b } from "../../../src/challenges/5-log/challenge.ts"
 import { challenge6c } from "../../../src/challenges/6-transactions/challenge.ts"
 import { layer as lists } from "../nodes/reference/lists.ts"
-import { seconds } from "../run/testRuns.ts"
+import { seconds } from "../support/run/testRuns.ts"
 import { bugs } from "./numberedBroadcast.ts"
-import { lost } from "./runs.ts"
+import { lost } from "../support/search/runs.ts"
 
 describe("random priorities", () => {
   // A thousand seeds with latencies do not show these bugs, see explore.slow.test.ts.

@@ -3,7 +3,7 @@ import { Effect, Layer, Schema } from "effect"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import { LwwKv } from "../../../src/services/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
-import { increment } from "../../../test/services/counters.ts"
+import { increment } from "../../../test/support/services/counters.ts"
 import * as Simulation from "../../run/Simulation.ts"
 
 const Creations = Rpc.make("creations", { reply: { values: Schema.Array(Schema.Int) } })

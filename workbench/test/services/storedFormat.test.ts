@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
-import { sourceFiles } from "../sourceFiles.ts"
+import { sourceFiles } from "../support/sourceFiles.ts"
 
 describe("stored data", () => {
   it("has its formats in the manual, with their versions and releases", () => {

@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, FileSystem } from "effect"
 import { statSync } from "node:fs"
 import * as Zlib from "node:zlib"
-import { anyJson } from "../../../test/protocol/parsable.ts"
+import { anyJson } from "../../../test/support/protocol/parsable.ts"
 import { GrowingList, prefixOf, withPrefix } from "../../data/GrowingList.ts"
 import * as HistoryFile from "../../stored-runs/HistoryFile.ts"
 import { parse } from "../../data/ExactNumber.ts"
-import { jepsenLine } from "./jepsenLine.ts"
-import { recordedHistory } from "./recordedRuns.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
+import { jepsenLine } from "../support/stored-runs/jepsenLine.ts"
+import { recordedHistory } from "../support/stored-runs/recordedRuns.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
 
 const temporaryFile = Effect.fnUntraced(function* (name: string) {
   const fileSystem = yield* FileSystem.FileSystem

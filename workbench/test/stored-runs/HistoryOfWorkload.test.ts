@@ -3,7 +3,7 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import * as HistoryOfWorkload from "../../stored-runs/HistoryOfWorkload.ts"
 import type { WorkloadName } from "../../workloads/Workloads.ts"
-import { jepsenLine } from "./jepsenLine.ts"
+import { jepsenLine } from "../support/stored-runs/jepsenLine.ts"
 
 const entry = (type: string, f: string, value?: unknown) => JSON.stringify({ type, process: 0, f, value })
 const call = (f: string, request: unknown, reply = request) => [entry("invoke", f, request), entry("ok", f, reply)]

@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib"
 import * as MaelstromJournal from "../../stored-runs/MaelstromJournal.ts"
 import { MessageId } from "../../../src/protocol/Message.ts"
 import type { History } from "../../record/History.ts"
-import { temporaryDirectory } from "../cli/Printed.ts"
+import { temporaryDirectory } from "../support/cli/Printed.ts"
 
 /**
  * The folder of a run with messages that were written by Clojure's library for Fressian, in the way in which Maelstrom

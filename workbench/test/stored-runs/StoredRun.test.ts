@@ -9,7 +9,7 @@ import { planOf, scenarioOf } from "../../plan/ScenarioPlan.ts"
 import * as TestReport from "../../plan/TestReport.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import * as TextFile from "../../stored-runs/TextFile.ts"
-import { temporaryDirectory } from "../cli/Printed.ts"
+import { temporaryDirectory } from "../support/cli/Printed.ts"
 
 const released = `${import.meta.dirname}/../fixtures/released/runs/e12a08c5/broadcast`
 

@@ -5,7 +5,7 @@ import { Crash } from "../../../src/protocol/RpcError.ts"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
 import { broadcast } from "../../workloads/Broadcast.ts"
 import { check } from "../../workloads/Workloads.ts"
-import { answering, invokeAll, options, run, take, testNode } from "./testRun.ts"
+import { answering, invokeAll, options, run, take, testNode } from "../support/workloads/testRun.ts"
 
 const broadcastNode = () => {
   const values: Array<Schema.Json> = []

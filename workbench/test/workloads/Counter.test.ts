@@ -7,9 +7,9 @@ import { parse } from "../../data/ExactNumber.ts"
 import { gCounter, pnCounter } from "../../workloads/Counter.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { check as checkRun } from "../../workloads/Workloads.ts"
-import { loadRun } from "../stored-runs/recordedRuns.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
-import { answering, invokeAll, run, take, testNode } from "./testRun.ts"
+import { loadRun } from "../support/stored-runs/recordedRuns.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { answering, invokeAll, run, take, testNode } from "../support/workloads/testRun.ts"
 
 const counterNode = () => {
   let sum = 0

@@ -4,8 +4,8 @@ import { Timeout } from "../../../src/protocol/RpcError.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import { workload } from "../../workloads/Echo.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
-import { answering, invokeAll, take, testNode } from "./testRun.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { answering, invokeAll, take, testNode } from "../support/workloads/testRun.ts"
 
 describe("Echo", () => {
   it("asks to echo any of 128 numbers", () => {

@@ -7,7 +7,7 @@ import { finalRead, uniqueWrites, type UniqueWritesOptions } from "../../workloa
 import * as LinKv from "../../workloads/LinKv.ts"
 import * as TxnRwRegister from "../../workloads/TxnRwRegister.ts"
 import type { Generator, WorkloadOptions } from "../../workloads/Workload.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
 
 const Small = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 12 }))
 

@@ -6,9 +6,9 @@ import { check } from "../../workloads/Workloads.ts"
 import type { Operation } from "../../record/History.ts"
 import * as Seeds from "../../world/time/Seeds.ts"
 import { calls, finalPolls, poll, send, workload } from "../../workloads/Kafka.ts"
-import { loadRun } from "../stored-runs/recordedRuns.ts"
-import { testLogs } from "../checkers/kafka/testLogs.ts"
-import { answering, invokeAll, run, testNode } from "./testRun.ts"
+import { loadRun } from "../support/stored-runs/recordedRuns.ts"
+import { testLogs } from "../support/checkers/kafka/testLogs.ts"
+import { answering, invokeAll, run, testNode } from "../support/workloads/testRun.ts"
 
 const assign = (...keys: ReadonlyArray<string>) => ({ f: "assign", value: keys })
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import type { AnomalyName, ConsistencyModelName } from "../../checkers/elle/ConsistencyModel.ts"
 import type { History } from "../../record/History.ts"
 import { check } from "../../workloads/TxnListAppend.ts"
-import { concurrent, indices, registerHistory, serial } from "../checkers/elle/registerHistory.ts"
+import { concurrent, indices, registerHistory, serial } from "../support/checkers/elle/registerHistory.ts"
 
 /** Converts a history to lists: a read of 12 becomes [1, 2]. */
 const ofLists = (history: History): History =>

@@ -7,11 +7,11 @@ import type { AnomalyName, ConsistencyModelName } from "../../checkers/elle/Cons
 import type { ClientBinding, History } from "../../record/History.ts"
 import { check, workload } from "../../workloads/TxnRwRegister.ts"
 import { check as checkRun } from "../../workloads/Workloads.ts"
-import { clientRuns, Steps } from "../checkers/elle/clientRuns.ts"
-import { concurrent, indices, registerHistory, serial } from "../checkers/elle/registerHistory.ts"
-import { loadRun } from "../stored-runs/recordedRuns.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
-import { answering, invokeAll, run, take, testNode } from "./testRun.ts"
+import { clientRuns, Steps } from "../support/checkers/elle/clientRuns.ts"
+import { concurrent, indices, registerHistory, serial } from "../support/checkers/elle/registerHistory.ts"
+import { loadRun } from "../support/stored-runs/recordedRuns.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
+import { answering, invokeAll, run, take, testNode } from "../support/workloads/testRun.ts"
 
 const registerNode = () => {
   const registers = new Map<unknown, (typeof CompletedMicroOperation.Type)[2]>()

@@ -5,8 +5,8 @@ import { UniqueIds } from "../../../src/protocol/WorkloadCalls.ts"
 import { defaultOptions } from "../../checkers/Verdict.ts"
 import { parse } from "../../data/ExactNumber.ts"
 import { workload } from "../../workloads/UniqueIds.ts"
-import { type TinyEntry, tinyHistory } from "../record/tinyHistory.ts"
-import { answering, invokeAll, take, testNode } from "./testRun.ts"
+import { type TinyEntry, tinyHistory } from "../support/record/tinyHistory.ts"
+import { answering, invokeAll, take, testNode } from "../support/workloads/testRun.ts"
 
 describe("UniqueIds", () => {
   it.effect("requests ids, and completes with ids of any type", () =>

@@ -11,11 +11,11 @@ import {
 } from "../../../src/protocol/WorkloadCalls.ts"
 import type { Connection } from "../../world/clients/Client.ts"
 import { type WorkloadName, workloads } from "../../workloads/Workloads.ts"
-import { loadRun } from "../stored-runs/recordedRuns.ts"
-import { tinyHistory } from "../record/tinyHistory.ts"
-import { testLogs } from "../checkers/kafka/testLogs.ts"
-import { testStore } from "./testStore.ts"
-import { answering, run, shape, testNode } from "./testRun.ts"
+import { loadRun } from "../support/stored-runs/recordedRuns.ts"
+import { tinyHistory } from "../support/record/tinyHistory.ts"
+import { testLogs } from "../support/checkers/kafka/testLogs.ts"
+import { testStore } from "../support/workloads/testStore.ts"
+import { answering, run, shape, testNode } from "../support/workloads/testRun.ts"
 
 const counter = () =>
   testNode(

@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../../src/challenges/2-unique-ids/published/sequential.ts"
-import * as TestNode from "../../../services/TestNode.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import { settle, withTime } from "../../../services/settle.ts"
+import { settle, withTime } from "../../../support/services/settle.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 const nodeIds = ["n1", "n2", "n3"]
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
 import { layer } from "../../../../src/challenges/2-unique-ids/published/uuid.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as TestNode from "../../../services/TestNode.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
 
 const generate = (seed: string) =>
   TestNode.start(layer).pipe(

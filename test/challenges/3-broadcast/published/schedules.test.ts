@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect, Random } from "effect"
 import { challenge3b } from "../../../../src/challenges/3-broadcast/challenge.ts"
 import { Broadcast } from "../../../../src/protocol/index.ts"
-import { pass } from "../../../services/settle.ts"
-import type { TestCluster } from "../../../services/TestCluster.ts"
-import { read, startInLine } from "../line.ts"
+import { pass } from "../../../support/services/settle.ts"
+import type { TestCluster } from "../../../support/services/TestCluster.ts"
+import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"
 
 /** Three nodes in a line, of which n0 has received the value 7. */
 const start = Effect.fnUntraced(function* (name: string, lost: (src: string, dest: string) => boolean = () => false) {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/3-broadcast/published/vectorGossip.ts"
-import * as TestNode from "../../../services/TestNode.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
 
 describe("gossip by vector clocks", () => {
   it.effect("answers a heartbeat with the values that its sender lacks", () =>

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/3-broadcast/published/workerPool.ts"
 import { Broadcast } from "../../../../src/protocol/WorkloadCalls.ts"
-import { pass } from "../../../services/settle.ts"
-import { read, startInLine } from "../line.ts"
+import { pass } from "../../../support/services/settle.ts"
+import { read, startInLine } from "../../../support/challenges/3-broadcast/line.ts"
 
 describe("the worker pool", () => {
   it.effect("repeats a message after its timeout and a jittered delay, until it is acknowledged", () =>

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/4-counter/further/broadcastCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 describe("a counter with a copy for each node in the store", () => {
   it.effect.each(["synced", "replicated"] as const)("does not decrease after a restart, with %s", (durability) =>

@@ -3,8 +3,8 @@ import { Effect } from "effect"
 import * as cas from "../../../../src/challenges/4-counter/published/cas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 
 describe("a counter in one key, by compare-and-set", () => {
   it.effect("needs no new name for each attempt that the store refuses, and counts the addition once", () =>

@@ -2,11 +2,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as sharedCas from "../../../../src/challenges/4-counter/published/sharedCas.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import { isError } from "../../../services/replies.ts"
-import { pass, withTime } from "../../../services/settle.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
-import * as TestNode from "../../../services/TestNode.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import { isError } from "../../../support/services/replies.ts"
+import { pass, withTime } from "../../../support/services/settle.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 
 describe("a counter in one shared key", () => {
   it.effect("fails indefinitely if the store refuses an addition that the nodes have counted", () =>

@@ -3,9 +3,9 @@ import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/4-counter/published/sharedTotals.ts"
 import { Counter } from "../../../../src/protocol/index.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import { pass } from "../../../services/settle.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import { pass } from "../../../support/services/settle.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 
 describe("a counter with shared totals", () => {
   it.effect("reads an addition from the store while the nodes are cut off", () =>

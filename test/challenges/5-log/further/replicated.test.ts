@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/further/replicated.ts"
 import type { TestBody } from "../../../../src/services/transport/Transport.ts"
-import { askWithTime } from "../../../services/askWithTime.ts"
-import { isError } from "../../../services/replies.ts"
-import { pass } from "../../../services/settle.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
-import * as TestNode from "../../../services/TestNode.ts"
-import { keyOf } from "../keyOf.ts"
+import { askWithTime } from "../../../support/services/askWithTime.ts"
+import { isError } from "../../../support/services/replies.ts"
+import { pass } from "../../../support/services/settle.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
+import { keyOf } from "../../../support/challenges/5-log/keyOf.ts"
 
 const nodeIds = ["n0", "n1"]
 const key = keyOf("n0", nodeIds)

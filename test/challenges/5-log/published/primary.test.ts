@@ -4,8 +4,8 @@ import * as primary from "../../../../src/challenges/5-log/published/primary.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
 import { LinKv } from "../../../../src/services/Kv.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 
 describe("the primary", () => {
   it.effect("starts a log again if the store returns from a backup without it", () =>

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/published/readReplicas.ts"
 import { Kafka } from "../../../../src/protocol/index.ts"
-import { pass } from "../../../services/settle.ts"
-import * as TestCluster from "../../../services/TestCluster.ts"
+import { pass } from "../../../support/services/settle.ts"
+import * as TestCluster from "../../../support/services/TestCluster.ts"
 
 /** A leader with two records and a commit, and a replica that has received them. */
 const start = Effect.gen(function* () {

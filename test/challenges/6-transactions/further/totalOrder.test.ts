@@ -3,9 +3,9 @@ import { Array, Effect, Layer } from "effect"
 import { layer } from "../../../../src/challenges/6-transactions/further/totalOrder.ts"
 import { Reconnections } from "../../../../src/services/Kv.ts"
 import type { TestPeer } from "../../../../src/services/transport/Transport.ts"
-import { withTime } from "../../../services/settle.ts"
-import * as TestNode from "../../../services/TestNode.ts"
-import * as TestStore from "../../../services/TestStore.ts"
+import { withTime } from "../../../support/services/settle.ts"
+import * as TestNode from "../../../support/services/TestNode.ts"
+import * as TestStore from "../../../support/services/TestStore.ts"
 
 const start = Effect.fnUntraced(function* (peer: TestPeer, connection = () => 0) {
   const settings = Layer.succeed(Reconnections, connection)

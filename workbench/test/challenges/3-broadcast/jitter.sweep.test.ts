@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { findStrategy } from "../../../../src/challenges/Challenge.ts"
 import { challenge3e } from "../../../../src/challenges/3-broadcast/challenge.ts"
-import { sweep } from "../../sweep.ts"
+import { sweep } from "../../support/sweep.ts"
 import { figures } from "../../../run/Figures.ts"
 import type { Results } from "../../../checkers/SetChecker.ts"
-import { run } from "../runs.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 /** The official load and latency, for a shorter time. */
 const options = {

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { challenge4, pnCounter } from "../../../../src/challenges/4-counter/challenge.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
-import { sweep } from "../../sweep.ts"
-import { run } from "../runs.ts"
+import { sweep } from "../../support/sweep.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 const seeds = sweep(40)
 

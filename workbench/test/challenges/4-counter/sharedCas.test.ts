@@ -4,7 +4,7 @@ import { layer } from "../../../../src/challenges/4-counter/published/sharedCas.
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
 import { calls } from "../../../record/History.ts"
-import { run } from "../runs.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 const finalReads = (settings: Settings) =>
   Effect.map(run(layer("grow-only"), "g-counter", settings), ({ history }) =>

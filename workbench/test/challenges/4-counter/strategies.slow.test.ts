@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { challenge4, pnCounter } from "../../../../src/challenges/4-counter/challenge.ts"
 import { calls } from "../../../record/History.ts"
 import { gCounter } from "../../../workloads/Counter.ts"
-import { run } from "../runs.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 const seeds = ["1", "2", "3"]
 

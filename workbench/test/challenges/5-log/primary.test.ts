@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/published/primary.ts"
 import { LinKv, SeqKv } from "../../../../src/services/Kv.ts"
 import type { Settings } from "../../../run/TestOptions.ts"
-import { crashes, run } from "../runs.ts"
+import { crashes, run } from "../../support/challenges/runs.ts"
 
 const test = (commitStore: typeof LinKv | typeof SeqKv, settings: Settings) =>
   Effect.map(

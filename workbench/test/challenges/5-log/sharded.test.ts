@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Clock, Duration, Effect } from "effect"
 import { layer } from "../../../../src/challenges/5-log/sharded.ts"
 import { Kafka } from "../../../../src/protocol/WorkloadCalls.ts"
-import { keyOf } from "../../../../test/challenges/5-log/keyOf.ts"
+import { keyOf } from "../../../../test/support/challenges/5-log/keyOf.ts"
 import type { Connection } from "../../../world/clients/Client.ts"
 import * as Simulation from "../../../run/Simulation.ts"
 

@@ -8,8 +8,8 @@ import { Durability, type DurabilityLevel } from "../../../../src/services/stora
 import { calls, type History } from "../../../record/History.ts"
 import { kafka as scenario } from "../../nodes/broken/kafka.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { sweep } from "../../sweep.ts"
-import { crashes, run, unreliable } from "../runs.ts"
+import { sweep } from "../../support/sweep.ts"
+import { crashes, run, unreliable } from "../../support/challenges/runs.ts"
 
 const seeds = sweep(2)
 

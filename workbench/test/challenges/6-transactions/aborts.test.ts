@@ -5,7 +5,7 @@ import { Database, handlers } from "../../../../src/challenges/6-transactions/Da
 import * as Registers from "../../../../src/challenges/6-transactions/Registers.ts"
 import * as AbortRate from "../../../../src/challenges/shared/AbortRate.ts"
 import type { NodeLayer } from "../../../../src/services/index.ts"
-import { official, run } from "../runs.ts"
+import { official, run } from "../../support/challenges/runs.ts"
 
 /** The planted bug: this database keeps the writes of a transaction before it looks at its ending. */
 const leaking = Layer.effect(

@@ -6,8 +6,8 @@ import { Txn } from "../../../../src/protocol/WorkloadCalls.ts"
 import { calls } from "../../../record/History.ts"
 import type { TestOptions } from "../../../run/TestOptions.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { run, unreliable } from "../runs.ts"
-import { sweep } from "../../sweep.ts"
+import { run, unreliable } from "../../support/challenges/runs.ts"
+import { sweep } from "../../support/sweep.ts"
 
 const seeds = sweep(3)
 

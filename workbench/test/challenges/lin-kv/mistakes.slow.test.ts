@@ -5,8 +5,8 @@ import { StepOfServer } from "../../../../src/services/raft/Raft.ts"
 import { Durability } from "../../../../src/services/storage/Storage.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
-import { mistakes } from "../../../../test/services/raft/mistakes.ts"
-import { run } from "../runs.ts"
+import { mistakes } from "../../../../test/support/services/raft/mistakes.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 /** Cuts that follow each other so quickly that leaders seldom stay for long. */
 const options = {

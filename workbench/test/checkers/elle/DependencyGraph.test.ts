@@ -3,7 +3,7 @@ import { dependencyGraph, Relation } from "../../../checkers/elle/DependencyGrap
 import { versionOrder, writersOf } from "../../../checkers/elle/Versions.ts"
 import * as Digraph from "../../../checkers/elle/Digraph.ts"
 import { externalAccesses, type Transaction, transactionHistory } from "../../../checkers/elle/Transaction.ts"
-import { clientRuns, Steps } from "./clientRuns.ts"
+import { clientRuns, Steps } from "../../support/checkers/elle/clientRuns.ts"
 
 type Register = readonly [f: "r" | "w", key: string, value: number | null]
 

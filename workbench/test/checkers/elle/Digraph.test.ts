@@ -4,7 +4,7 @@ import { findCycle, type Shape } from "../../../checkers/elle/Cycles.ts"
 import { Relation } from "../../../checkers/elle/DependencyGraph.ts"
 import * as Digraph from "../../../checkers/elle/Digraph.ts"
 import { realtimeOrder, transactionHistory } from "../../../checkers/elle/Transaction.ts"
-import { clientRuns, Steps } from "./clientRuns.ts"
+import { clientRuns, Steps } from "../../support/checkers/elle/clientRuns.ts"
 
 const size = 6
 const Vertex = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: size - 1 }))

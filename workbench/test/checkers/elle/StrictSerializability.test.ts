@@ -6,13 +6,13 @@ import { type Objects, transactionHistory } from "../../../checkers/elle/Transac
 import type { History } from "../../../record/History.ts"
 import * as TxnListAppend from "../../../workloads/TxnListAppend.ts"
 import { check } from "../../../workloads/TxnRwRegister.ts"
-import { sweep } from "../../sweep.ts"
-import { loadRun, recordedRuns } from "../../stored-runs/recordedRuns.ts"
-import { models } from "./byModel.ts"
-import { causalRuns, CausalSteps } from "./causalRuns.ts"
-import { clientRuns, Steps } from "./clientRuns.ts"
-import { concurrent, registerHistory, serial } from "./registerHistory.ts"
-import { storeRuns } from "./storeRuns.ts"
+import { sweep } from "../../support/sweep.ts"
+import { loadRun, recordedRuns } from "../../support/stored-runs/recordedRuns.ts"
+import { models } from "../../support/checkers/elle/byModel.ts"
+import { causalRuns, CausalSteps } from "../../support/checkers/elle/causalRuns.ts"
+import { clientRuns, Steps } from "../../support/checkers/elle/clientRuns.ts"
+import { concurrent, registerHistory, serial } from "../../support/checkers/elle/registerHistory.ts"
+import { storeRuns } from "../../support/checkers/elle/storeRuns.ts"
 
 const isProved = (history: History, over?: Objects): boolean =>
   isProvedStrictlySerializable(transactionHistory(history, over))

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { found, models } from "./byModel.ts"
-import { causalRuns, longRun } from "./causalRuns.ts"
+import { found, models } from "../../support/checkers/elle/byModel.ts"
+import { causalRuns, longRun } from "../../support/checkers/elle/causalRuns.ts"
 
 describe("visibility in long histories", () => {
   const seeds = ["0", "1", "2", "3", "4"]

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { AnomalyName, ConsistencyModelName } from "../../../checkers/elle/ConsistencyModel.ts"
 import type { History } from "../../../record/History.ts"
-import { atomic, found, judged, models, session } from "./byModel.ts"
-import { causalRuns, CausalSteps } from "./causalRuns.ts"
-import { clientRuns, Steps } from "./clientRuns.ts"
-import { concurrent, indices, registerHistory, serial } from "./registerHistory.ts"
+import { atomic, found, judged, models, session } from "../../support/checkers/elle/byModel.ts"
+import { causalRuns, CausalSteps } from "../../support/checkers/elle/causalRuns.ts"
+import { clientRuns, Steps } from "../../support/checkers/elle/clientRuns.ts"
+import { concurrent, indices, registerHistory, serial } from "../../support/checkers/elle/registerHistory.ts"
 
 const missingOwnWrite = registerHistory("0 runs w x 1", "0 runs r x _")
 const goingBack = registerHistory("1 runs w x 1", "0 runs r x 1", "0 runs r x _")

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { defaultOptions } from "../../../checkers/Verdict.ts"
 import * as Kafka from "../../../checkers/kafka/Checker.ts"
-import { type TinyEntry, tinyHistory } from "../../record/tinyHistory.ts"
-import { modelHistory, Step } from "./kafkaModel.ts"
+import { type TinyEntry, tinyHistory } from "../../support/record/tinyHistory.ts"
+import { modelHistory, Step } from "../../support/checkers/kafka/kafkaModel.ts"
 
 type Pairs = ReadonlyArray<readonly [offset: unknown, value: unknown]>
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { compare, oracles } from "./oracles.ts"
+import { compare, oracles } from "../../support/checkers/oracles/oracles.ts"
 
 describe("checkers of many tiny histories", () => {
   it.each(oracles)("agree with the definition of $name", (oracle) => {

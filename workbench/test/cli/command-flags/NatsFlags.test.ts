@@ -5,7 +5,7 @@ import { Command } from "effect/cli"
 import * as NatsFlags from "../../../cli/command-flags/NatsFlags.ts"
 import { Nats } from "../../../nats/Nats.ts"
 import * as Settings from "../../../nats/Settings.ts"
-import * as NatsServer from "../../nats/NatsServer.ts"
+import * as NatsServer from "../../support/nats/NatsServer.ts"
 
 /** Connects as a command with these arguments and this environment would. */
 const connect = (args: ReadonlyArray<string>, env: Record<string, string> = {}) => {

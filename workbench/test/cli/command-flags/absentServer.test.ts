@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as NatsServer from "../../nats/NatsServer.ts"
-import { Bundle } from "../Bundle.ts"
-import { run, start } from "../Process.ts"
+import * as NatsServer from "../../support/nats/NatsServer.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { run, start } from "../../support/cli/Process.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("a command whose NATS server is down at its start", () => {
   it.live("waits for the server and says so, if the command runs until it is stopped", () =>

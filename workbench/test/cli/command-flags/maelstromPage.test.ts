@@ -5,7 +5,7 @@ import { flagGroups } from "../../../cli/commands/test/command.ts"
 import { parameters } from "../../../cli/command-flags/testParameters.ts"
 import { names as services } from "../../../world/stores/Services.ts"
 import { workloadNames } from "../../../workloads/Workloads.ts"
-import { flagNames } from "./flagNames.ts"
+import { flagNames } from "../../support/cli/command-flags/flagNames.ts"
 
 const read = (name: string) => readFileSync(`${import.meta.dirname}/../../../../${name}`, "utf8")
 

@@ -6,7 +6,7 @@ import { nodeNames } from "../../../cli/command-flags/nodeNames.ts"
 import * as NodeFlags from "../../../plan/test-flags/NodeFlags.ts"
 import { checkFlags } from "../../../plan/test-flags/TestFlags.ts"
 import { testOptions } from "../../../plan/test-flags/TestFlags.ts"
-import { parseFlags } from "../../plan/parseFlags.ts"
+import { parseFlags } from "../../support/plan/parseFlags.ts"
 
 const parameters = { nodeCount: checkFlags.nodeCount, ...NodeFlags.nodeFlags }
 

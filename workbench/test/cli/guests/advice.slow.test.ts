@@ -2,9 +2,9 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
-import { ending, runWith } from "../../Sources.ts"
-import { Bundle } from "../Bundle.ts"
-import { go } from "../Toolchains.ts"
+import { ending, runWith } from "../../support/Sources.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { go } from "../../support/cli/Toolchains.ts"
 
 /** Runs `glomers test` on a program in a new folder. */
 const test = Effect.fnUntraced(function* (file: string, source: string, ...args: ReadonlyArray<string>) {

@@ -7,11 +7,11 @@ import { join } from "node:path"
 import { build, type Plugin } from "rolldown"
 import { bodyLength, inFlight } from "../../../pages/data/PageData.ts"
 import type { Answer } from "../../../pages/apps/workshop/Answer.ts"
-import * as Markdown from "../../docs/Markdown.ts"
-import { browserPath, open } from "../../pages/Browser.ts"
-import { Bundle } from "../Bundle.ts"
-import { temporaryDirectory } from "../Printed.ts"
-import { buildGo, buildRust, go, rust } from "../Toolchains.ts"
+import * as Markdown from "../../support/docs/Markdown.ts"
+import { browserPath, open } from "../../support/pages/Browser.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
+import { buildGo, buildRust, go, rust } from "../../support/cli/Toolchains.ts"
 
 const root = join(import.meta.dirname, "../../../..")
 

@@ -8,7 +8,7 @@ import * as NodeProgram from "../../../../src/services/node/NodeProgram.ts"
 import { TestTransport } from "../../../../src/services/transport/Transport.ts"
 import { Transport } from "../../../../src/services/transport/Transport.ts"
 import { payloadOf } from "../../../data/Bodies.ts"
-import { echo, slow } from "../../../../test/services/testChallenges.ts"
+import { echo, slow } from "../../../../test/support/services/testChallenges.ts"
 
 const n0 = NodeId.make("n0")
 

@@ -1,6 +1,6 @@
 import { assert, describe, inject, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
-import * as Fields from "./Fields.ts"
+import * as Fields from "../../support/cli/json/Fields.ts"
 
 const read = (file: string) => readFileSync(`${import.meta.dirname}/${file}`, "utf8")
 

@@ -6,8 +6,8 @@ import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { json } from "node:stream/consumers"
 import * as Otlp from "../../../cli/output/Otlp.ts"
-import { Bundle } from "../Bundle.ts"
-import { run } from "../Process.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { run } from "../../support/cli/Process.ts"
 
 const Span = Schema.Struct({
   traceId: Schema.String.check(Schema.isPattern(/^[\da-f]{32}$/)),

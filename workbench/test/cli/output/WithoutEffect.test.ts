@@ -5,9 +5,9 @@ import { defaults, nodeIds } from "../../../run/TestOptions.ts"
 import type { AnyWorkload } from "../../../workloads/Workload.ts"
 import { workloadNames, workloads } from "../../../workloads/Workloads.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { invoke } from "../Invocation.ts"
-import { temporaryDirectory } from "../Printed.ts"
-import { withoutThreads } from "../withoutThreads.ts"
+import { invoke } from "../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
+import { withoutThreads } from "../../support/cli/withoutThreads.ts"
 
 const program = `${import.meta.dirname}/../../fixtures/verdicts/reportsRace.mjs`
 

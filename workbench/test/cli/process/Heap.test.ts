@@ -2,9 +2,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { ranOut } from "../../../cli/process/Heap.ts"
-import { Bundle } from "../Bundle.ts"
-import { temporaryDirectory } from "../Printed.ts"
-import { run, start } from "../Process.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
+import { run, start } from "../../support/cli/Process.ts"
 
 const smallHeap = { NODE_OPTIONS: "--max-old-space-size=48" }
 

@@ -2,8 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { spawnSync } from "node:child_process"
-import { Bundle } from "../Bundle.ts"
-import { temporaryDirectory } from "../Printed.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
 
 /** Lets Node pass for an older one. */
 const older = (version: string) =>

@@ -2,9 +2,9 @@ import { execFile } from "node:child_process"
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Layer } from "effect"
-import { Bundle } from "../Bundle.ts"
-import { parsed, temporaryDirectory } from "../Printed.ts"
-import { start } from "../Process.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
+import { start } from "../../support/cli/Process.ts"
 
 /** Runs a line of bash in which `glomers` is the program. Returns the last line of stdout, and stderr. */
 const bash = Effect.fnUntraced(function* (line: string) {

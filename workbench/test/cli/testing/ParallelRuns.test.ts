@@ -4,10 +4,10 @@ import { Deferred, Effect, FileSystem, Layer } from "effect"
 import { official } from "../../../../src/challenges/Official.ts"
 import * as TestRun from "../../../cli/testing/TestRun.ts"
 import * as ThreadPool from "../../../cli/threads/ThreadPool.ts"
-import { Bundle } from "../Bundle.ts"
-import { invoke } from "../Invocation.ts"
-import { parsed, temporaryDirectory } from "../Printed.ts"
-import { run, start } from "../Process.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { invoke } from "../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../support/cli/Printed.ts"
+import { run, start } from "../../support/cli/Process.ts"
 
 const ids = Object.keys(official).toSorted()
 

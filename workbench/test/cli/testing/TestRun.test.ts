@@ -6,7 +6,7 @@ import * as TestRun from "../../../cli/testing/TestRun.ts"
 import { notStarted } from "../../../run/TestProgram.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
 import { CpuTime } from "../../../world/time/CpuTime.ts"
-import { temporaryDirectory } from "../Printed.ts"
+import { temporaryDirectory } from "../../support/cli/Printed.ts"
 
 const plan: TestPlan = {
   challenge: "3b",

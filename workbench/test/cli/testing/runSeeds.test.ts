@@ -6,7 +6,7 @@ import { execute, reportOf } from "../../../plan/execute.ts"
 import { seedOf, type TestPlan } from "../../../plan/TestPlan.ts"
 import { RunFailed, type TestReport } from "../../../plan/TestReport.ts"
 import * as Tally from "../../../search/Tally.ts"
-import { invoke } from "../Invocation.ts"
+import { invoke } from "../../support/cli/Invocation.ts"
 
 /** Runs seeds from 1 to `last` on two threads, whose outcomes `run` supplies. */
 const withOutcomes = (last: number, run: (plan: TestPlan) => Effect.Effect<TestReport, RunFailed>) =>

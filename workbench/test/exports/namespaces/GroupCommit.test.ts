@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { settle } from "../../../../test/services/settle.ts"
-import { makeSlow } from "../../../../test/services/shared/makeSlow.ts"
+import { settle } from "../../../../test/support/services/settle.ts"
+import { makeSlow } from "../../../../test/support/services/shared/makeSlow.ts"
 import * as GroupCommit from "../../../exports/namespaces/GroupCommit.ts"
 
 const fork = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.forkChild(effect, { startImmediately: true })

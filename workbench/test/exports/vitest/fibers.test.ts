@@ -25,8 +25,8 @@ import * as VirtualTime from "../../../world/time/VirtualTime.ts"
 import * as cluster from "../../../exports/vitest/cluster.ts"
 import * as FailedTest from "../../../exports/vitest/FailedTest.ts"
 import { run } from "../../../exports/vitest/simulated.ts"
-import { promised, unpromised } from "./idioms.ts"
-import { correct, racy } from "./races.ts"
+import { promised, unpromised } from "../../support/exports/vitest/idioms.ts"
+import { correct, racy } from "../../support/exports/vitest/races.ts"
 
 const context = { task: { name: "never overdraws", file: { filepath: `${process.cwd()}/examples/wallet.test.ts` } } }
 const seeds = Array.from({ length: 1000 }, (_, index) => String(index + 1))

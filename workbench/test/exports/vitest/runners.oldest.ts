@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { stuckWorkflow } from "../../../../examples/effect.ts"
-import { firstFailure, onlySmallest } from "./runnerFailures.ts"
+import { firstFailure, onlySmallest } from "../../support/exports/vitest/runnerFailures.ts"
 
 describe("it.runners", () => {
   it.live("finds the workflow that Effect 4.1.0 never ends after a partition", () =>

@@ -3,7 +3,7 @@ import { Clock, Effect, Number } from "effect"
 import { Account, forgetful, repeating } from "../../../../examples/account.ts"
 import { lostMessage, twoSingletons } from "../../../../examples/effect.ts"
 import type * as Application from "../../../exports/effect-cluster/Application.ts"
-import { endless, failureOf, firstFailure, onlySmallest } from "./runnerFailures.ts"
+import { endless, failureOf, firstFailure, onlySmallest } from "../../support/exports/vitest/runnerFailures.ts"
 
 /** Makes deposits while runners crash, and returns all balances together. */
 const total = ({ chaos, inputs }: Application.DataCentre<2>) =>

@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, FileSystem, Layer } from "effect"
-import { root } from "../../sourceFiles.ts"
-import { ending } from "../../Sources.ts"
-import { promised } from "./idioms.ts"
-import { correct, racy } from "./races.ts"
+import { root } from "../../support/sourceFiles.ts"
+import { ending } from "../../support/Sources.ts"
+import { promised } from "../../support/exports/vitest/idioms.ts"
+import { correct, racy } from "../../support/exports/vitest/races.ts"
 
 /** A user's tests. Each appends its name to the file `runs` whenever Vitest runs its hooks. */
 const tests = `
@@ -13,8 +13,8 @@ import { Effect, Fiber, Ref, Schedule } from "effect"
 import { TestClock } from "effect/testing"
 import { appendFileSync } from "node:fs"
 import { withdraw, withdrawAtomically } from "${root}/examples/wallet.ts"
-import { promised } from "${import.meta.dirname}/idioms.ts"
-import { correct, racy } from "${import.meta.dirname}/races.ts"
+import { promised } from "${import.meta.dirname}/../../support/exports/vitest/idioms.ts"
+import { correct, racy } from "${import.meta.dirname}/../../support/exports/vitest/races.ts"
 
 beforeEach(({ task }) => appendFileSync("runs", task.name + "\\n"))
 

@@ -7,8 +7,8 @@ import { fromCommand } from "../../../plan/Scenario.ts"
 import * as Conclusion from "../../../pages/data/Conclusion.ts"
 import * as KeyFigures from "../../../pages/data/KeyFigures.ts"
 import * as Series from "../../../pages/data/Series.ts"
-import { fixture, nodeOf, programOf, source } from "../programs.ts"
-import { lineOf, linesOf } from "./lines.ts"
+import { fixture, nodeOf, programOf, source } from "../../support/pages/programs.ts"
+import { lineOf, linesOf } from "../../support/pages/data/lines.ts"
 
 const stepsIn = ({ strip }: PageData) => (strip?.rows ?? []).map((row) => ({ isBad: row.isWrong, text: lineOf(row) }))
 

@@ -9,8 +9,8 @@ import { make, type Row, type Strip } from "../../../pages/data/Strip.ts"
 import { execute, reportOf } from "../../../plan/execute.ts"
 import { type Flags, fromCommand } from "../../../plan/Scenario.ts"
 import { planOf } from "../../../plan/ScenarioPlan.ts"
-import { fixture, nodeOf, programOf, source } from "../programs.ts"
-import { lineOf, linesOf } from "./lines.ts"
+import { fixture, nodeOf, programOf, source } from "../../support/pages/programs.ts"
+import { lineOf, linesOf } from "../../support/pages/data/lines.ts"
 
 /** The smallest run in which a program fails, as the workshop shows it. */
 const smallest = Effect.fnUntraced(function* (challenge: string, code: string, flags: Flags) {

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import * as NodeRun from "../../../pages/apps/workshop/NodeRun.ts"
 import * as Wiring from "../../../pages/data/Wiring.ts"
 import type { Flags } from "../../../plan/Scenario.ts"
-import { nodeOf, programOf } from "../programs.ts"
+import { nodeOf, programOf } from "../../support/pages/programs.ts"
 
 const wiringOf = (challenge: string, flags: Flags) =>
   Effect.map(NodeRun.run({ challenge, flags: { "time-limit": "2", ...flags } }), ({ data }) => Wiring.used(data))

@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Path } from "effect"
-import { Bundle } from "../../cli/Bundle.ts"
-import { run } from "../../cli/Process.ts"
+import { Bundle } from "../../support/cli/Bundle.ts"
+import { run } from "../../support/cli/Process.ts"
 
 /** Runs a test, and reads a drawing of it; undefined where there is none. */
 const drawing = Effect.fnUntraced(function* (out: string, name: string) {

@@ -10,7 +10,7 @@ import { parameters as play } from "../../../cli/commands/play/command.ts"
 import { parameters as replay } from "../../../cli/commands/replay/command.ts"
 import { parameters as sweep } from "../../../cli/commands/sweep/command.ts"
 import { parameters as test } from "../../../cli/command-flags/testParameters.ts"
-import { declaredFlags } from "../../cli/command-flags/flagNames.ts"
+import { declaredFlags } from "../../support/cli/command-flags/flagNames.ts"
 
 const words = (text: string) => text.split(" ")
 

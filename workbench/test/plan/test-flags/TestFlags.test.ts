@@ -3,7 +3,7 @@ import { Duration, Effect, Record, Schema } from "effect"
 import { official } from "../../../../src/challenges/Official.ts"
 import { bounds, problemOf, testOptions } from "../../../plan/test-flags/TestFlags.ts"
 import * as TestOptions from "../../../run/TestOptions.ts"
-import { parseFlags } from "../parseFlags.ts"
+import { parseFlags } from "../../support/plan/parseFlags.ts"
 
 /** The error about a flag that is refused. */
 const problem = Effect.fnUntraced(function* (flag: string, value: string) {

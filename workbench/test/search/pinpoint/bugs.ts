@@ -12,7 +12,7 @@ import type { Settings } from "../../../run/TestOptions.ts"
 import type { TestRecord } from "../../../run/TestProgram.ts"
 import { epochMillis } from "../../../world/time/VirtualTime.ts"
 import type { WorkloadName } from "../../../workloads/Workloads.ts"
-import * as Toolchains from "../../cli/Toolchains.ts"
+import * as Toolchains from "../../support/cli/Toolchains.ts"
 import * as wrong from "./wrong.ts"
 
 export interface Bug {

@@ -5,7 +5,7 @@ import * as InProcessTest from "../../../run/InProcessTest.ts"
 import * as ChosenOrder from "../../../search/shrink/FixedChoices.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { bugs } from "../numberedBroadcast.ts"
-import { explore, lost, values } from "../runs.ts"
+import { explore, lost, values } from "../../support/search/runs.ts"
 
 const { flood } = challenge3b.strategies
 

@@ -1,6 +1,6 @@
 import { describe, it } from "@effect/vitest"
-import { assertRecovers, runWithFaults } from "../../../../test/services/raft/randomFaults.ts"
-import { seeds } from "../../sweep.ts"
+import { assertRecovers, runWithFaults } from "../../../../test/support/services/raft/randomFaults.ts"
+import { seeds } from "../../support/sweep.ts"
 
 describe("step", () => {
   for (const hasLeases of [false, true]) {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
-import { sweep } from "../../sweep.ts"
-import * as Cluster from "./Cluster.ts"
+import { sweep } from "../../support/sweep.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 

@@ -1,6 +1,6 @@
 import { describe, it } from "@effect/vitest"
-import { deliversEverything, dropsEverything, Fate } from "../../../../test/services/replication/fates.ts"
-import { sweep } from "../../sweep.ts"
+import { deliversEverything, dropsEverything, Fate } from "../../../../test/support/services/replication/fates.ts"
+import { sweep } from "../../support/sweep.ts"
 
 describe("step, in many more sequences of events than `test` has time for", () => {
   it.prop(

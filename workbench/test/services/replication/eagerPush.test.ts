@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
-import * as Cluster from "./Cluster.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 // Leaves send at multiples of 400 ms, the hub, n0, 65 ms later; a message takes 20 ms.
 const star = { size: 3, topology: Topology.star, flush: Flush.onGrid("400 millis", "50 millis") }

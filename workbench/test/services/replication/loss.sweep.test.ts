@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { sweep } from "../../sweep.ts"
-import * as Cluster from "./Cluster.ts"
-import { topologies } from "./everyReplication.ts"
+import { sweep } from "../../support/sweep.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
+import { topologies } from "../../support/services/replication/everyReplication.ts"
 
 describe("Replication", () => {
   for (const [name, items, quiet] of [

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
-import * as Cluster from "./Cluster.ts"
-import { flushes, topologies } from "./everyReplication.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
+import { flushes, topologies } from "../../support/services/replication/everyReplication.ts"
 
 describe("Replication", () => {
   for (const [topology, most] of [

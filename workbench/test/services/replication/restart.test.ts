@@ -4,7 +4,7 @@ import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as RepairPolicy from "../../../../src/services/replication/RepairPolicy.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import * as Network from "../../../world/network/Network.ts"
-import * as Cluster from "./Cluster.ts"
+import * as Cluster from "../../support/services/replication/Cluster.ts"
 
 const star = { size: 5, topology: Topology.star, flush: Flush.onGrid("200 millis", "50 millis") }
 

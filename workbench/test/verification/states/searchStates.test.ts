@@ -6,7 +6,7 @@ import * as Server from "../../../../src/services/raft/Server.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import type { Machine } from "../../../verification/states/Machine.ts"
 import { type Bounds, searchStates } from "../../../verification/states/searchStates.ts"
-import { mistakes } from "../../../../test/services/raft/mistakes.ts"
+import { mistakes } from "../../../../test/support/services/raft/mistakes.ts"
 
 const atMost = 200_000
 const replicas = { size: 2, operations: 2, topology: Topology.direct, hasSnapshots: true }

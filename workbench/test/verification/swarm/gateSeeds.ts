@@ -1,6 +1,6 @@
 /** The seeds of the gate, by strategy. A change to what is dealt or drawn gives them other conditions. */
 import { Array } from "effect"
-import { seeds, sweep } from "../../sweep.ts"
+import { seeds, sweep } from "../../support/sweep.ts"
 import { roundLength } from "../../../verification/swarm/Hands.ts"
 import type { Subject } from "../../../verification/swarm/Subjects.ts"
 

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import { SimulatedFile } from "../../../world/disk/SimulatedDisk.ts"
-import { seeds } from "../../sweep.ts"
-import { fork, run } from "./machine.ts"
+import { seeds } from "../../support/sweep.ts"
+import { fork, run } from "../../support/world/disk/machine.ts"
 
 describe("SimulatedDisk", () => {
   it.effect("takes on average a millisecond per sync, and a tenth of that per write", () =>

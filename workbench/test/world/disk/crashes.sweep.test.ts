@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import * as Draw from "../../../world/time/Draw.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { seeds, sweep } from "../../sweep.ts"
-import { fork, run } from "./machine.ts"
+import { seeds, sweep } from "../../support/sweep.ts"
+import { fork, run } from "../../support/world/disk/machine.ts"
 
 /**
  * The records that a node recovers after each of several crashes during appends, syncs, failures and checkpoints, with

@@ -10,7 +10,7 @@ import {
   separates
 } from "../../../world/faults/Targets.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { isSeparated } from "./isSeparated.ts"
+import { isSeparated } from "../../support/world/faults/isSeparated.ts"
 
 const Count = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 12 }))
 const Cluster = [Schema.String, Count] as const

@@ -8,7 +8,7 @@ import type * as TestOptions from "../../../run/TestOptions.ts"
 import * as Roles from "../../../world/faults/Roles.ts"
 import * as Network from "../../../world/network/Network.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { run } from "../../challenges/runs.ts"
+import { run } from "../../support/challenges/runs.ts"
 
 const cluster = () => {
   const events: Array<() => void> = []

@@ -4,7 +4,7 @@ import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { nodeOf } from "./programs.ts"
+import { nodeOf } from "../../support/world/guests/programs.ts"
 
 const answer = (files: Readonly<Record<string, string>>) =>
   Simulation.run(BrowserScript.program(files), { size: 1 }, ({ nodes: [node] }) =>

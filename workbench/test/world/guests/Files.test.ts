@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { onNode, simulated } from "./wasiCalls.ts"
-import { programs, run } from "./wasiPrograms.ts"
+import { onNode, simulated } from "../../support/world/guests/wasiCalls.ts"
+import { programs, run } from "../../support/world/guests/wasiPrograms.ts"
 
 /** If a file was not opened for a call, `node:wasi` returns ENOTCAPABLE. A node gets the native error instead. */
 const posix: Readonly<Record<string, string>> = {

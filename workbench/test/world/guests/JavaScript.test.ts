@@ -6,8 +6,8 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { fixture } from "../hosts/processCluster.ts"
-import { nodeOf, removeAll, write } from "./programs.ts"
+import { fixture } from "../../support/world/hosts/processCluster.ts"
+import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
 
 afterAll(removeAll)
 

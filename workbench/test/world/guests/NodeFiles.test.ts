@@ -4,8 +4,8 @@ import { Echo } from "../../../../src/protocol/WorkloadCalls.ts"
 import * as Intervention from "../../../world/faults/Intervention.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { fixture } from "../hosts/processCluster.ts"
-import { nodeOf, removeAll, write } from "./programs.ts"
+import { fixture } from "../../support/world/hosts/processCluster.ts"
+import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
 
 afterAll(removeAll)
 

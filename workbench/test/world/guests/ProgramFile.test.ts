@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import * as ProgramFile from "../../../world/guests/ProgramFile.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { hasLockStep } from "./lockstep/probes.ts"
+import { hasLockStep } from "../../support/world/guests/lockstep/probes.ts"
 
 const folder = mkdtempSync(join(tmpdir(), "glomers-"))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -8,7 +8,7 @@ import * as Watch from "../../../world/guests/Watch.ts"
 import * as SimulatedTest from "../../../run/SimulatedTest.ts"
 import { workloads } from "../../../workloads/Workloads.ts"
 import { planOf } from "../../../plan/ScenarioPlan.ts"
-import { removeAll, write } from "./programs.ts"
+import { removeAll, write } from "../../support/world/guests/programs.ts"
 
 afterAll(removeAll)
 

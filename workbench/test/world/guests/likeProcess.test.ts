@@ -8,8 +8,8 @@ import { ticking } from "../../../world/guests/Guest.ts"
 import * as BrowserScript from "../../../world/guests/BrowserScript.ts"
 import * as JudgedTest from "../../../run/JudgedTest.ts"
 import * as Simulation from "../../../run/Simulation.ts"
-import { nodeOf, removeAll, write } from "./programs.ts"
-import { simulated } from "./wasiCalls.ts"
+import { nodeOf, removeAll, write } from "../../support/world/guests/programs.ts"
+import { simulated } from "../../support/world/guests/wasiCalls.ts"
 
 afterAll(removeAll)
 

@@ -6,7 +6,7 @@ import { reorderMillis } from "../../../world/network/Fate.ts"
 import * as Network from "../../../world/network/Network.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
-import { simulate } from "../time/simulate.ts"
+import { simulate } from "../../support/world/time/simulate.ts"
 
 const n0 = NodeId.make("n0")
 const n1 = NodeId.make("n1")

@@ -4,7 +4,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import * as Network from "../../../world/network/Network.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
-import { simulate } from "../time/simulate.ts"
+import { simulate } from "../../support/world/time/simulate.ts"
 
 interface Sent {
   readonly src: NodeId

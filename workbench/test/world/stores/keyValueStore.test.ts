@@ -3,7 +3,7 @@ import { Schema } from "effect"
 import { same } from "../../../data/JsonValue.ts"
 import type { Body } from "../../../../src/protocol/Message.ts"
 import { keyValueStore as machine } from "../../../world/stores/Services.ts"
-import { outcome } from "./outcome.ts"
+import { outcome } from "../../support/world/stores/outcome.ts"
 
 const run = (...requests: ReadonlyArray<Body>) => {
   let store = machine.initial

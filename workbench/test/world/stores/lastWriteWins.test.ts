@@ -4,7 +4,7 @@ import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import type { Body } from "../../../../src/protocol/Message.ts"
 import { lastWriteWins, type Service } from "../../../world/stores/Services.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { outcome } from "./outcome.ts"
+import { outcome } from "../../support/world/stores/outcome.ts"
 
 const client = NodeId.make("n0")
 

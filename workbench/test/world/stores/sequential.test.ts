@@ -3,7 +3,7 @@ import { type Random, Schema } from "effect"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
 import { keyValueStore, sequential, type Service, stalest, type StateMachine } from "../../../world/stores/Services.ts"
 import * as Seeds from "../../../world/time/Seeds.ts"
-import { outcome } from "./outcome.ts"
+import { outcome } from "../../support/world/stores/outcome.ts"
 
 /** Counts its changes, so a reply shows which state a request saw or made. */
 const versions: StateMachine<number> = {

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { nowNanos, sleepUntil, toNanos } from "../../../world/time/Timeline.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
-import { simulate } from "./simulate.ts"
+import { simulate } from "../../support/world/time/simulate.ts"
 
 describe("MonotonicTime", () => {
   it.effect("sleeps until a given time, and not at all if that time has passed", () =>

@@ -3,7 +3,7 @@ import { Cause, Clock, Deferred, Duration, Effect, Exit, Fiber, Queue, Random } 
 import * as Seeds from "../../../world/time/Seeds.ts"
 import { MachineClock } from "../../../world/time/VirtualTime.ts"
 import * as VirtualTime from "../../../world/time/VirtualTime.ts"
-import { simulate } from "./simulate.ts"
+import { simulate } from "../../support/world/time/simulate.ts"
 
 /** Runs a program that takes notes of events, and returns its notes. */
 const notes = (program: (time: VirtualTime.VirtualTime, note: (text: string) => void) => Effect.Effect<unknown>) =>

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { challenge3b } from "../../../../../src/challenges/3-broadcast/challenge.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import { calls } from "../../../../record/History.ts"
-import { run } from "../../runs.ts"
+import { run } from "../../../support/challenges/runs.ts"
 
 /** The values that two nodes show in the end if the first receives a value, and one of them crashes and restarts. */
 const shown = (strategy: string, crashed: "n0" | "n1", seconds: number) =>

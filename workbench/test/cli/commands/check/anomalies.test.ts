@@ -3,8 +3,8 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 const root = join(import.meta.dirname, "../../../../..")
 const folder = "workbench/docs/course/anomalies"

@@ -2,10 +2,10 @@ import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem, Layer } from "effect"
 import * as HistoryFile from "../../../../stored-runs/HistoryFile.ts"
-import { jepsenLine } from "../../../stored-runs/jepsenLine.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { run } from "../../Process.ts"
+import { jepsenLine } from "../../../support/stored-runs/jepsenLine.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 const recorded = (name: string) => new URL(`../../../recorded/${name}/history.jsonl.gz`, import.meta.url).pathname
 

@@ -3,9 +3,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import * as HistoryFile from "../../../../stored-runs/HistoryFile.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { withoutThreads } from "../../withoutThreads.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 
 const check = Effect.fnUntraced(function* (name: string, text: string, ...args: ReadonlyArray<string>) {
   const file = `${yield* temporaryDirectory}/${name}`

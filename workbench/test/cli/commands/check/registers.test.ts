@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 /** Checks a history in Knossos's form, whose operations follow each other. */
 const check = Effect.fnUntraced(function* (operations: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) {

@@ -3,10 +3,10 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import * as Zlib from "node:zlib"
 import { readPage } from "../../../../pages/data/PageData.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 /** Runs that earlier commits stored. The first two are of release 0.1.0; 07a3ef0 stored neither flags nor nodes. */
 const released = (commit: string, workload: string) =>

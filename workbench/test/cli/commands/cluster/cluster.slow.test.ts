@@ -3,9 +3,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, FileSystem, Schedule } from "effect"
 import { FetchHttpClient, HttpBody, HttpClient } from "effect/http"
-import * as NatsServer from "../../../nats/NatsServer.ts"
-import { Bundle } from "../../Bundle.ts"
-import { run, start } from "../../Process.ts"
+import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { run, start } from "../../../support/cli/Process.ts"
 
 const program = join(import.meta.dirname, "../../../fixtures/nodes/echo.mjs")
 

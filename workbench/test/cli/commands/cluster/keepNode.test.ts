@@ -7,9 +7,9 @@ import { ClusterName } from "../../../../nats/NatsCluster.ts"
 import { Nats, Refused } from "../../../../nats/Nats.ts"
 import * as NatsNode from "../../../../nats/NatsNode.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
-import * as NatsServer from "../../../nats/NatsServer.ts"
-import { Bundle } from "../../Bundle.ts"
-import { run } from "../../Process.ts"
+import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 /** Keeps n0 running, which is a shell script here. */
 const keep = (program: string) =>

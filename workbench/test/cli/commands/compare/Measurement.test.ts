@@ -8,7 +8,7 @@ import { measure } from "../../../../cli/commands/compare/compareStrategies.ts"
 import * as Measurement from "../../../../cli/commands/compare/Measurement.ts"
 import type { TestReport } from "../../../../plan/TestReport.ts"
 import * as TestRun from "../../../../cli/testing/TestRun.ts"
-import { parseFlags } from "../../../plan/parseFlags.ts"
+import { parseFlags } from "../../../support/plan/parseFlags.ts"
 import { defaultOptions } from "../../../../checkers/Verdict.ts"
 import { checker } from "../../../../checkers/SetChecker.ts"
 

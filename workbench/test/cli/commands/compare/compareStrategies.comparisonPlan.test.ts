@@ -4,7 +4,7 @@ import { withSamples } from "../../../../plan/Challenges.ts"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import { TestConsole } from "effect/testing"
 import * as ComparisonPlan from "../../../../cli/commands/compare/compareStrategies.ts"
-import { parseFlags } from "../../../plan/parseFlags.ts"
+import { parseFlags } from "../../../support/plan/parseFlags.ts"
 
 const plan = (id: string, ...args: ReadonlyArray<string>) =>
   Effect.flatMap(parseFlags(args), (flags) => ComparisonPlan.makePlan({ id, flags, seed: 7 }))

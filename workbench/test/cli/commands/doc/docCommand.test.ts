@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import type { AnyWorkload } from "../../../../workloads/Workload.ts"
 import { workloads } from "../../../../workloads/Workloads.ts"
-import { invoke } from "../../Invocation.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
 
 const callsOf = (workload: keyof typeof workloads) =>
   (workloads[workload] as AnyWorkload).rpcs.calls.flatMap(({ replyType, type }) => [type, replyType])

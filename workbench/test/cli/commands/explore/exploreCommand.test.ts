@@ -2,8 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { CpuTime } from "../../../../world/time/CpuTime.ts"
-import { invoke, invokeSearch } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { invoke, invokeSearch } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 layer(NodeServices.layer, { excludeTestServices: true })("glomers explore", (it) => {
   it.effect("lets operations overtake more and more messages until all orders are covered", () =>

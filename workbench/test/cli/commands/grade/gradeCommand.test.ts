@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 /** A node that answers each echo with the value of `answer`, an expression of JavaScript. */
 const echo = (answer: string) => `

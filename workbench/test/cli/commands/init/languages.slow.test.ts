@@ -3,10 +3,10 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { execFileSync, spawnSync } from "node:child_process"
 import { type Language, languageNames, languages } from "../../../../cli/templates/Language.ts"
-import { hasLockStep } from "../../../world/guests/lockstep/probes.ts"
-import { Bundle } from "../../Bundle.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { buildRust, go, goEnvironment as env, rust } from "../../Toolchains.ts"
+import { hasLockStep } from "../../../support/world/guests/lockstep/probes.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { buildRust, go, goEnvironment as env, rust } from "../../../support/cli/Toolchains.ts"
 
 const sh = (command: string, cwd?: string) => spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" })
 

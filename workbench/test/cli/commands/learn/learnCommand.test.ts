@@ -3,8 +3,8 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { spawnSync } from "node:child_process"
 import { dirname } from "node:path"
-import { Bundle } from "../../Bundle.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true })("glomers learn", (it) => {
   it.effect("builds the site again if an interrupted build left only a part of it", () =>

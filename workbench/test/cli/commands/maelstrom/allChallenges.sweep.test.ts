@@ -2,8 +2,8 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { challenges } from "../../../../../src/challenges/registry.ts"
-import { Bundle } from "../../Bundle.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 const MAELSTROM = `${import.meta.dirname}/../../../maelstrom`
 

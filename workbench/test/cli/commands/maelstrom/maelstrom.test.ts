@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Option, Path } from "effect"
 import * as Executable from "../../../../cli/commands/maelstrom/runMaelstrom.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { commandLine, fakes, maelstrom } from "./standIn.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { commandLine, fakes, maelstrom } from "../../../support/cli/commands/maelstrom/standIn.ts"
 
 /** The Maelstrom that is installed here, if any is. */
 const real = await Effect.runPromise(

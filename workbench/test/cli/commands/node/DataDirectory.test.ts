@@ -6,7 +6,7 @@ import { constants } from "node:os"
 import * as DataDirectory from "../../../../cli/commands/node/DataDirectory.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import { Storage, StorageOfNode } from "../../../../../src/services/storage/Storage.ts"
-import * as LogRecorder from "../../../../../test/services/LogRecorder.ts"
+import * as LogRecorder from "../../../../../test/support/services/LogRecorder.ts"
 
 layer(NodeServices.layer)("--data-dir", (it) => {
   it.effect("syncs the parent of a new folder, so the folder survives a power failure", () =>

@@ -5,9 +5,9 @@ import { ClusterName, subject } from "../../../../nats/NatsCluster.ts"
 import { Nats } from "../../../../nats/Nats.ts"
 import { NodeId } from "../../../../../src/protocol/NodeId.ts"
 import * as LogFormat from "../../../../../src/services/storage/LogFormat.ts"
-import * as NatsServer from "../../../nats/NatsServer.ts"
-import { Bundle } from "../../Bundle.ts"
-import { start } from "../../Process.ts"
+import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { start } from "../../../support/cli/Process.ts"
 
 const cluster = ClusterName.make("test")
 const [client, n0] = [NodeId.make("c1"), NodeId.make("n0")]

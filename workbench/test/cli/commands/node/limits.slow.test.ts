@@ -1,7 +1,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { line, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { line, start } from "../../../support/cli/Process.ts"
 
 const init = line({ type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] })
 

@@ -1,7 +1,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Array, Effect } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { echoes, init, line, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { echoes, init, line, start } from "../../../support/cli/Process.ts"
 
 layer(Bundle.layer, { excludeTestServices: true })("a node as a process", (it) => {
   it.effect("echoes a line of 10 MB", () =>

@@ -2,8 +2,8 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Array, Effect, Fiber, FileSystem, Schedule } from "effect"
 import { systemNode } from "../../systemNode.ts"
-import { Bundle } from "../../Bundle.ts"
-import { echoes, init, line, run, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { echoes, init, line, run, start } from "../../../support/cli/Process.ts"
 
 const transaction = (msg_id: number, f: string, value: number | null) =>
   line({ type: "txn", msg_id, txn: [[f, 1, value]] })

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process"
 import { assert, describe, it } from "@effect/vitest"
-import { fixture } from "../../../world/hosts/processCluster.ts"
-import { init } from "../../Process.ts"
+import { fixture } from "../../../support/world/hosts/processCluster.ts"
+import { init } from "../../../support/cli/Process.ts"
 
 describe("a node as a process", () => {
   it("prints to stderr, since stdout belongs to the messages", () => {

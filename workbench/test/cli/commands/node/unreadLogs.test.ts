@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process"
 import { assert, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { init } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { init } from "../../../support/cli/Process.ts"
 
 /** A node whose stderr is never read, and its exit. */
 const start = Effect.fnUntraced(function* () {

@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { run, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run, start } from "../../../support/cli/Process.ts"
 
 const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
 

@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { run, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { run, start } from "../../../support/cli/Process.ts"
 
 /** Our own node, which forwards each value to its peers. */
 const program = Effect.map(Bundle, ({ executable }) => ["--bin", executable, "--", "node", "3b"])

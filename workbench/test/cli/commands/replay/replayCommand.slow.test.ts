@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import manifest from "../../../../../package.json" with { type: "json" }
-import { Bundle } from "../../Bundle.ts"
-import { invoke, invokeSearch } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke, invokeSearch } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 const fixture = new URL("../../../fixtures/nodes/echo.mjs", import.meta.url).pathname
 

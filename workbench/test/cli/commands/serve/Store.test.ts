@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Path } from "effect"
 import { Store } from "../../../../cli/commands/serve/Store.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 /** A store with a run, beside a file that it must not serve. */
 const withStore = <A, E>(use: Effect.Effect<A, E, Store | FileSystem.FileSystem | Path.Path>) =>

@@ -3,9 +3,9 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import * as Zlib from "node:zlib"
 import { readPage } from "../../../../pages/data/PageData.ts"
-import { Bundle } from "../../Bundle.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { run, start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run, start } from "../../../support/cli/Process.ts"
 
 /** A run as Maelstrom leaves it behind, with the command line that it logs for our own nodes. */
 const makeRun = Effect.gen(function* () {

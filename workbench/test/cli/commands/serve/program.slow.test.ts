@@ -4,9 +4,9 @@ import { Effect, FileSystem, Layer, Option, Schema, Stream } from "effect"
 import * as Sse from "effect/encoding/Sse"
 import { FetchHttpClient, HttpClient, HttpClientRequest, HttpClientResponse } from "effect/http"
 import type { LiveTest } from "../../../../pages/data/ServerApi.ts"
-import { Bundle } from "../../Bundle.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import * as Process from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import * as Process from "../../../support/cli/Process.ts"
 
 const services = Layer.mergeAll(Bundle.layer, NodeServices.layer, FetchHttpClient.layer)
 

@@ -4,11 +4,11 @@ import { Effect, FileSystem, Layer, Path } from "effect"
 import * as Http from "node:http"
 import * as Zlib from "node:zlib"
 import type { FrameLocator, Page } from "playwright-core"
-import { browserPath, open } from "../../../pages/Browser.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import * as Process from "../../Process.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import * as Process from "../../../support/cli/Process.ts"
 
 const services = Layer.merge(Bundle.layer, NodeServices.layer)
 

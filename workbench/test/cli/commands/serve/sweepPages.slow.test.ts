@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { browserPath, open } from "../../../pages/Browser.ts"
-import { Bundle } from "../../Bundle.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import * as Process from "../../Process.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import * as Process from "../../../support/cli/Process.ts"
 
 const act = <A>(action: () => Promise<A>) => Effect.promise(action)
 

@@ -3,10 +3,10 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { gunzipSync } from "node:zlib"
 import { packedIn, readPage } from "../../../../pages/data/PageData.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke, invokeSearch } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke, invokeSearch } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
 

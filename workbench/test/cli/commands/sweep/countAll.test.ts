@@ -7,7 +7,7 @@ import type { Seeds } from "../../../../plan/SeedSet.ts"
 import * as SweepRecord from "../../../../stored-runs/SweepRecord.ts"
 import * as Tally from "../../../../search/Tally.ts"
 import * as TestOptions from "../../../../run/TestOptions.ts"
-import { temporaryDirectory } from "../../Printed.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 const record: SweepRecord.SweepRecord = {
   id: "a",

@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem, Layer, Schedule } from "effect"
 import * as SweepRecord from "../../../../stored-runs/SweepRecord.ts"
-import * as NatsServer from "../../../nats/NatsServer.ts"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { run, start } from "../../Process.ts"
-import { bothWays, counted, flood } from "./sweeping.ts"
+import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run, start } from "../../../support/cli/Process.ts"
+import { bothWays, counted, flood } from "../../../support/cli/commands/sweep/sweeping.ts"
 
 /** Waits until a sweep has counted something. */
 const begun = Effect.fnUntraced(

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import * as NatsServer from "../../../nats/NatsServer.ts"
-import { Bundle } from "../../Bundle.ts"
-import { parsed } from "../../Printed.ts"
-import { bothWays, counted } from "./sweeping.ts"
+import * as NatsServer from "../../../support/nats/NatsServer.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { parsed } from "../../../support/cli/Printed.ts"
+import { bothWays, counted } from "../../../support/cli/commands/sweep/sweeping.ts"
 
 describe.skipIf(!NatsServer.isInstalled)("a sweep of 2,000 seeds over two workers", () => {
   it.live(

@@ -1,7 +1,7 @@
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import { testOf } from "./badNodes.ts"
+import { testOf } from "../../../support/cli/commands/test/badNodes.ts"
 
 /** The warning on stdout for each node that leaves requests unanswered. */
 const warnings = {

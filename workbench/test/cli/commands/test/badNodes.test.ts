@@ -1,8 +1,8 @@
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect } from "effect"
-import { awaitGone } from "../../../world/hosts/processCluster.ts"
-import { testOf } from "./badNodes.ts"
+import { awaitGone } from "../../../support/world/hosts/processCluster.ts"
+import { testOf } from "../../../support/cli/commands/test/badNodes.ts"
 
 /** The error on stderr for each node that prevents a verdict. */
 const problems = {

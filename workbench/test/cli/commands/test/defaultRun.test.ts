@@ -4,10 +4,10 @@ import { Effect, FileSystem } from "effect"
 import { challenges } from "../../../../../src/challenges/registry.ts"
 import { linksOf, periods } from "../../../../record/FaultsInForce.ts"
 import { nodeIds } from "../../../../run/TestOptions.ts"
-import { isSeparated } from "../../../world/faults/isSeparated.ts"
-import { invoke } from "../../Invocation.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { withoutThreads } from "../../withoutThreads.ts"
+import { isSeparated } from "../../../support/world/faults/isSeparated.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 
 const tellsOnce = `${import.meta.dirname}/../../../fixtures/nodes/tells-once.mjs`
 

@@ -2,9 +2,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { split } from "../../../../plan/Scenario.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { withoutThreads } from "../../withoutThreads.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 
 const fixture = (name: string) => `${import.meta.dirname}/../../../fixtures/verdicts/${name}.mjs`
 

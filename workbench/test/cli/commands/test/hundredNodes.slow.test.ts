@@ -1,9 +1,9 @@
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Layer } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers test",

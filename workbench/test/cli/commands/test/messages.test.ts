@@ -1,10 +1,10 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { start } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { start } from "../../../support/cli/Process.ts"
 
 const pingPong = `${import.meta.dirname}/../../../fixtures/nodes/ping-pong.mjs`
 

@@ -2,9 +2,9 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { parsable } from "../../../../plan/test-flags/Arguments.ts"
-import { Bundle } from "../../Bundle.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { run } from "../../Process.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run } from "../../../support/cli/Process.ts"
 
 const echo = `${import.meta.dirname}/../../../fixtures/guests/echo.wasm`
 const logsItsError = `${import.meta.dirname}/../../../fixtures/differences/logs-its-error.mjs`

@@ -1,11 +1,11 @@
 import { assert, layer } from "@effect/vitest"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem, Layer, Schedule } from "effect"
-import { Bundle } from "../../Bundle.ts"
-import { invoke } from "../../Invocation.ts"
-import { parsed, temporaryDirectory } from "../../Printed.ts"
-import { run, start } from "../../Process.ts"
-import { failing, program } from "./echoProgram.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { parsed, temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run, start } from "../../../support/cli/Process.ts"
+import { failing, program } from "../../../support/cli/commands/test/echoProgram.ts"
 
 layer(Layer.merge(Bundle.layer, NodeServices.layer), { excludeTestServices: true, timeout: "60 seconds" })(
   "glomers test --seeds",

@@ -3,9 +3,9 @@ import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Stream, SubscriptionRef } from "effect"
 import type { Explanation } from "../../../../explain/Explanation.ts"
 import { notStarted, type Progress } from "../../../../run/TestProgram.ts"
-import { invoke } from "../../Invocation.ts"
-import { temporaryDirectory } from "../../Printed.ts"
-import { withoutThreads } from "../../withoutThreads.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { withoutThreads } from "../../../support/cli/withoutThreads.ts"
 
 const bin = `${import.meta.dirname}/../../../fixtures/explain/misleading.mjs`
 

@@ -2,8 +2,8 @@ import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { browserPath, open } from "../../Browser.ts"
-import { Site, siteInBrowser } from "../../Site.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Site, siteInBrowser } from "../../../support/pages/Site.ts"
 
 describe.skipIf(browserPath === undefined)("the site", () => {
   layer(siteInBrowser, { excludeTestServices: true, timeout: "5 minutes" })((it) => {

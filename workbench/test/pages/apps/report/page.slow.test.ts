@@ -5,7 +5,7 @@ import { ChildProcess } from "effect/process"
 import { join } from "node:path"
 import type { Page } from "playwright-core"
 import { inject } from "vitest"
-import { browserPath, open } from "../../Browser.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
 
 /** Runs a test with the built program, and opens its page from the disk. */
 const openReport = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {

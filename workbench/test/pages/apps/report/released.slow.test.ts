@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer } from "effect"
 import { readFileSync } from "node:fs"
-import { Bundle } from "../../../cli/Bundle.ts"
-import { temporaryDirectory } from "../../../cli/Printed.ts"
-import { run, start } from "../../../cli/Process.ts"
-import { browserPath, open } from "../../Browser.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
+import { run, start } from "../../../support/cli/Process.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
 
 /** A failed run of `counter-max.mjs` without its pages. Its cause is of a kind that is no longer found. */
 const released = `${import.meta.dirname}/../../../fixtures/released/runs/e12a08c5/g-counter`

@@ -3,8 +3,8 @@ import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import * as Scenario from "../../../../plan/Scenario.ts"
-import { fromLink } from "../../../plan/fromLink.ts"
-import { playgroundLinks } from "./playgroundLinks.ts"
+import { fromLink } from "../../../support/plan/fromLink.ts"
+import { playgroundLinks } from "../../../support/pages/apps/workshop/playgroundLinks.ts"
 
 const scenarioOf = (hash: string) => fromLink(hash.replace(/step=\d+&/, ""))!
 

@@ -5,9 +5,9 @@ import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import type { Page } from "playwright-core"
 import { tasks } from "../../../../pages/apps/workshop/tasks.ts"
-import { browserPath, open } from "../../Browser.ts"
-import { Site, siteInBrowser } from "../../Site.ts"
-import { counted } from "./counted.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Site, siteInBrowser } from "../../../support/pages/Site.ts"
+import { counted } from "../../../support/pages/apps/workshop/counted.ts"
 
 /** The page's verdict on the starting program of each challenge. */
 const findings: { readonly [challenge: string]: string } = {

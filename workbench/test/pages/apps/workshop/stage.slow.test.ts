@@ -6,11 +6,11 @@ import type { Page } from "playwright-core"
 import { inject } from "vitest"
 import * as NodeRun from "../../../../pages/apps/workshop/NodeRun.ts"
 import { fromCommand } from "../../../../plan/Scenario.ts"
-import { fromLink } from "../../../plan/fromLink.ts"
-import { browserPath, open } from "../../Browser.ts"
-import { Site, siteInBrowser } from "../../Site.ts"
-import { counted } from "./counted.ts"
-import { playgroundLinks } from "./playgroundLinks.ts"
+import { fromLink } from "../../../support/plan/fromLink.ts"
+import { browserPath, open } from "../../../support/pages/Browser.ts"
+import { Site, siteInBrowser } from "../../../support/pages/Site.ts"
+import { counted } from "../../../support/pages/apps/workshop/counted.ts"
+import { playgroundLinks } from "../../../support/pages/apps/workshop/playgroundLinks.ts"
 
 /** Opens a page of the site from the disk, for a reader who wants no motion. */
 const openSite = Effect.fnUntraced(function* (address: string) {

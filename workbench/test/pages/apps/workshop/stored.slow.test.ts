@@ -4,8 +4,8 @@ import { Effect, FileSystem, Schema } from "effect"
 import { ofStored } from "../../../../pages/apps/workshop/NodeRun.ts"
 import { planOf } from "../../../../plan/ScenarioPlan.ts"
 import * as TestOptions from "../../../../run/TestOptions.ts"
-import { invoke } from "../../../cli/Invocation.ts"
-import { temporaryDirectory } from "../../../cli/Printed.ts"
+import { invoke } from "../../../support/cli/Invocation.ts"
+import { temporaryDirectory } from "../../../support/cli/Printed.ts"
 
 const bin = `${import.meta.dirname}/../../../fixtures/nodes/counts-alone.mjs`
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { problemOf } from "../../../../world/guests/lockstep/Executable.ts"
-import { fixture, hasLockStep, makeFolder } from "./probes.ts"
+import { fixture, hasLockStep, makeFolder } from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder, write } = makeFolder()
 

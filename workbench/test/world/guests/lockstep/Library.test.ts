@@ -13,7 +13,7 @@ import { dirname, join } from "node:path"
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
 import { Result } from "effect"
 import * as Library from "../../../../world/guests/lockstep/Library.ts"
-import { hasLockStep, makeFolder } from "./probes.ts"
+import { hasLockStep, makeFolder } from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder } = makeFolder()
 

@@ -3,7 +3,17 @@ import { globSync, mkdirSync } from "node:fs"
 import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { fixture, has, hasLockStep, makeFolder, processesWith, python, repeats, test, until } from "./probes.ts"
+import {
+  fixture,
+  has,
+  hasLockStep,
+  makeFolder,
+  processesWith,
+  python,
+  repeats,
+  test,
+  until
+} from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder, write } = makeFolder()
 

@@ -1,6 +1,15 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { fixture, hasLockStep, makeFolder, processesWith, python, repeats, test, until } from "./probes.ts"
+import {
+  fixture,
+  hasLockStep,
+  makeFolder,
+  processesWith,
+  python,
+  repeats,
+  test,
+  until
+} from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder, write } = makeFolder()
 

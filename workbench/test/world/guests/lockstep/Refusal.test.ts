@@ -3,7 +3,7 @@ import { appendFileSync, cpSync, mkdtempSync } from "node:fs"
 import { join } from "node:path"
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { hasLockStep, makeFolder, test } from "./probes.ts"
+import { hasLockStep, makeFolder, test } from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder, write } = makeFolder()
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { fixture, hasLockStep, makeFolder, test } from "./probes.ts"
+import { fixture, hasLockStep, makeFolder, test } from "../../../support/world/guests/lockstep/probes.ts"
 
 const program = join(makeFolder().folder, "calls")
 

@@ -3,10 +3,18 @@ import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "no
 import { delimiter, dirname, join } from "node:path"
 import { assert, describe, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import { Bundle } from "../../../cli/Bundle.ts"
-import { parsed } from "../../../cli/Printed.ts"
-import * as Process from "../../../cli/Process.ts"
-import { fixture, has, hasLockStep, interpreter, makeFolder, processesWith, until } from "./probes.ts"
+import { Bundle } from "../../../support/cli/Bundle.ts"
+import { parsed } from "../../../support/cli/Printed.ts"
+import * as Process from "../../../support/cli/Process.ts"
+import {
+  fixture,
+  has,
+  hasLockStep,
+  interpreter,
+  makeFolder,
+  processesWith,
+  until
+} from "../../../support/world/guests/lockstep/probes.ts"
 
 const { folder, write } = makeFolder()
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Exit, Fiber, FileSystem, Logger, Option, Schedule, Scope } from "effect"
 import { Echo } from "../../../../../src/protocol/WorkloadCalls.ts"
 import * as Network from "../../../../world/network/Network.ts"
-import { awaitGone, Count, fixture, logged, make, n0, n1 } from "../processCluster.ts"
+import { awaitGone, Count, fixture, logged, make, n0, n1 } from "../../../support/world/hosts/processCluster.ts"
 
 describe("Process", () => {
   it.live("runs nodes that clients can call", () =>

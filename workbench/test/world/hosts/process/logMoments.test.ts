@@ -7,7 +7,7 @@ import * as Watch from "../../../../world/guests/Watch.ts"
 import * as ProcessTest from "../../../../run/ProcessTest.ts"
 import * as TestOptions from "../../../../run/TestOptions.ts"
 import { workloads } from "../../../../workloads/Workloads.ts"
-import { fixture } from "../processCluster.ts"
+import { fixture } from "../../../support/world/hosts/processCluster.ts"
 
 const entry = (millis: number, event: "send" | "recv", src: string, dest: string): JournalEntry => ({
   timeNanos: millis * 1e6,

@@ -3,7 +3,7 @@ import { Deferred, Effect, Exit } from "effect"
 import { Echo } from "../../../../../src/protocol/WorkloadCalls.ts"
 import type { Message } from "../../../../../src/protocol/Message.ts"
 import * as Network from "../../../../world/network/Network.ts"
-import { make, n0, n1 } from "../processCluster.ts"
+import { make, n0, n1 } from "../../../support/world/hosts/processCluster.ts"
 
 describe("Process", () => {
   it.live("carries lines of five million characters", () =>

@@ -2,7 +2,7 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, layer } from "@effect/vitest"
 import { Effect, FileSystem } from "effect"
 import { Broadcast } from "../../../../../src/protocol/WorkloadCalls.ts"
-import * as Cluster from "../processCluster.ts"
+import * as Cluster from "../../../support/world/hosts/processCluster.ts"
 
 layer(NodeFileSystem.layer, { excludeTestServices: true })("a process that stores its values", (it) => {
   it.effect("keeps all acknowledged values if it is killed during further writes", () =>

@@ -1,0 +1,29 @@
+/** The test node of the package, with `strict` and with Maelstrom's stores, which `peers` play. */
+import { Context, Deferred, Effect, Layer, type Scope } from "effect"
+import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
+import type { Services } from "../../../src/services/node/NodeProgram.ts"
+import * as Public from "../../../src/services/node/TestNode.ts"
+
+export type TestNode<E = never> = Public.TestNode<E>
+
+const stores = NodeProgram.layerMaelstrom
+
+/** Runs a node, which waits for its `init`. */
+export const run = <E>(layer: NodeProgram.NodeLayer<E>, options?: Public.Options) =>
+  Public.run(layer, { stores, strict: true, ...options })
+
+/** Runs a node, and initialises it. */
+export const start = <E>(layer: NodeProgram.NodeLayer<E>, options?: Public.Options) =>
+  Public.start(layer, { stores, strict: true, ...options })
+
+/** Runs a node without handlers, and returns the services that its layer receives. */
+export const services = Effect.fnUntraced(function* (
+  options?: Public.Options
+): Effect.fn.Return<{ readonly node: TestNode; readonly context: Context.Context<Services> }, never, Scope.Scope> {
+  const handedOut = yield* Deferred.make<Context.Context<Services>>()
+  const node = yield* start(
+    Layer.effectDiscard(Effect.flatMap(Effect.context<Services>(), (context) => Deferred.succeed(handedOut, context))),
+    options
+  )
+  return { node, context: yield* Deferred.await(handedOut) }
+})

@@ -1,0 +1,34 @@
+/**
+ * Writes `released.txt`: every field that a release printed with `--json`, and the releases that printed it. It builds
+ * each release from its commit. Run it after adding a release here, or a command line to `Fields.ts`:
+ *
+ *     npx node workbench/test/support/cli/json/record.ts
+ */
+import { execSync } from "node:child_process"
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import * as Fields from "./Fields.ts"
+
+const releases = ["638ccb9", "c7578160", "2b49091a", "e12a08c5", "adcdf1da", "76f6f855", "5944d091"]
+
+const root = join(import.meta.dirname, "../../../../..")
+
+const fieldsOf = (commit: string): ReadonlySet<string> => {
+  const folder = mkdtempSync(join(tmpdir(), "glomers-release-"))
+  try {
+    execSync(`git archive ${commit} | tar x -C "${folder}"`, { cwd: root })
+    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"))
+    execSync("npm run build", { cwd: folder })
+    return Fields.of(join(folder, "dist/glomers.mjs"))
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+const printed = releases.flatMap((commit) => Array.from(fieldsOf(commit), (field) => ({ commit, field })))
+const lines = Array.from(
+  Map.groupBy(printed, ({ field }) => field),
+  ([field, all]) => `${field}\t${all.map(({ commit }) => commit).join(" ")}\n`
+)
+writeFileSync(join(root, "workbench/test/cli/json/released.txt"), lines.toSorted().join(""))

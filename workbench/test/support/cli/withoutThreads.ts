@@ -1,0 +1,29 @@
+/** Lets commands that use threads run in this process, where a run takes milliseconds to start. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { Effect, type SubscriptionRef } from "effect"
+import * as TestRun from "../../../cli/testing/TestRun.ts"
+import { silenceOf } from "../../../search/silenceOf.ts"
+import * as ThreadPool from "../../../cli/threads/ThreadPool.ts"
+import type { Progress } from "../../../run/TestProgram.ts"
+
+const unsupported = () => Effect.die("only single runs are made without threads")
+
+/**
+ * `directory` replaces the folder `store`, which is relative to the working directory. `watched` receives the progress
+ * that a command does not show.
+ */
+export const withoutThreads = (directory: string, watched?: SubscriptionRef.SubscriptionRef<Progress>) =>
+  Effect.provideService(ThreadPool.Factory, () =>
+    Effect.succeed<ThreadPool.ThreadPool>({
+      size: 1,
+      run: (plan, output, progress = watched) =>
+        TestRun.run(plan, output.directory === "store" ? { ...output, directory } : output, progress).pipe(
+          Effect.provide(NodeServices.layer)
+        ),
+      count: unsupported,
+      explore: unsupported,
+      future: unsupported,
+      silence: (plan) => Effect.provide(silenceOf(plan), NodeServices.layer),
+      page: unsupported
+    })
+  )

@@ -1,0 +1,39 @@
+import { Effect } from "effect"
+import * as Finding from "../../../checkers/findings/Finding.ts"
+import * as Cause from "../../../checkers/findings/Cause.ts"
+import * as Evidence from "../../../explain/Evidence.ts"
+import * as Hints from "../../../explain/Hints.ts"
+import * as InProcessTest from "../../../run/InProcessTest.ts"
+import * as TestOptions from "../../../run/TestOptions.ts"
+import { judge } from "../../../run/TestResult.ts"
+import { type WorkloadName, workloads } from "../../../workloads/Workloads.ts"
+import * as Watch from "../../../world/guests/Watch.ts"
+
+const program = `${import.meta.dirname}/../../fixtures/explain/failures/mistakes.mjs`
+
+export type Settings = Parameters<typeof TestOptions.make>[0] & { readonly isWatched?: boolean }
+
+/** Runs a node with one of the mistakes of `mistakes.mjs` without shrinking, and explains all its problems. */
+export const explain = Effect.fnUntraced(function* (mistake: string, name: WorkloadName, settings: Settings = {}) {
+  const { isWatched = false, ...own } = settings
+  const usual = { nodeCount: 3, concurrency: 6, rate: 50, timeLimit: "1 second", recovery: "1 second" } as const
+  const options = TestOptions.make({ ...usual, nemesisInterval: "400 millis", finalReads: true, seed: "1", ...own })
+  const [workload, watching] = [workloads[name], isWatched ? { watch: Watch.make() } : {}]
+  const record = yield* InProcessTest.run({ program, args: [mistake] }, workload as never, options, watching)
+  const { anomalies, warnings } = judge(name, options, record)
+  const all = Evidence.select([...anomalies, ...warnings], { ...record, ...options, ...watching, workload })
+  return { all, record }
+})
+
+/** The hints that an anomaly can have, by their condition. */
+export const offered = (evidence: Evidence.Evidence): Record<string, ReadonlyArray<string>> => ({
+  ...Hints.general,
+  ...Finding.description(evidence).questions,
+  ...(evidence.cause && { [evidence.cause.kind]: Cause.questions(evidence.cause) })
+})
+
+/** The condition or the cause for which the hints of an anomaly were given. */
+export const conditionOf = (evidence: Evidence.Evidence): string | undefined => {
+  const [hint] = Finding.questions(evidence)
+  return hint && (Object.entries(offered(evidence)).find(([, hints]) => hints[0] === hint)?.[0] ?? hint)
+}

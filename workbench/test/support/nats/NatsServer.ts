@@ -1,0 +1,195 @@
+/**
+ * A real `nats-server` for tests, on a free port of the loopback interface. It keeps its data when it is killed and
+ * restarted.
+ *
+ * ```ts
+ * describe.skipIf(!NatsServer.isInstalled)("…", () => {
+ *   it.live("…", () => program.pipe(Effect.provide(NatsServer.layerConnected)))
+ * })
+ * ```
+ */
+import { type ChildProcess, execFileSync, spawn } from "node:child_process"
+import { type AddressInfo, createServer, type Server } from "node:net"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import {
+  Array,
+  Context,
+  Duration,
+  Effect,
+  FileSystem,
+  Layer,
+  Option,
+  References,
+  Result,
+  Schedule,
+  Schema
+} from "effect"
+import { Nats, ReconnectWait } from "../../../nats/Nats.ts"
+import * as Settings from "../../../nats/Settings.ts"
+
+/** Debian installs it in a folder that is only in root's `PATH`. */
+export const env = { ...process.env, PATH: `${process.env["PATH"]}:/usr/sbin` }
+
+/** Whether `nats-server` is installed. Tests that need it are skipped otherwise, and log the reason. */
+export const isInstalled = Result.isSuccess(
+  Result.try(() => execFileSync("nats-server", ["--version"], { env, stdio: "ignore" }))
+)
+
+if (!isInstalled) {
+  console.warn("What needs a NATS server is not tested: there is no nats-server (apt-get install nats-server)")
+}
+
+/** A server that a test controls. */
+export class NatsServer extends Context.Service<
+  NatsServer,
+  {
+    readonly url: string
+    /** The ids of its first processes. */
+    readonly pids: ReadonlyArray<number>
+    /** Kills its process, like a power failure. */
+    readonly kill: Effect.Effect<void>
+    /** Stops all its traffic until it is killed, like a cut cable. */
+    readonly freeze: Effect.Effect<void>
+    /** Restarts it on the same port, with its data. */
+    readonly start: Effect.Effect<void>
+    /** Kills it and copies its data. Returns the effect that brings this state back, which needs the server killed. */
+    readonly backUp: Effect.Effect<Effect.Effect<void>>
+  }
+>()("workbench/test/nats/NatsServer") {}
+
+/** Starts a server, with optional further arguments, and kills it when the scope closes. */
+export const layer = (args: ReadonlyArray<string> = []): Layer.Layer<NatsServer> =>
+  Layer.effect(
+    NatsServer,
+    Effect.gen(function* () {
+      const fileSystem = yield* FileSystem.FileSystem
+      const folder = yield* fileSystem.makeTempDirectoryScoped({ prefix: "glomers-nats-" })
+      let running: Running | undefined
+      const kill = Effect.suspend(() => (running === undefined ? Effect.void : ended(running)))
+      yield* Effect.addFinalizer(() => kill)
+      const { child, port } = (running = yield* start(folder, -1, args))
+      return NatsServer.of({
+        url: `nats://127.0.0.1:${port}`,
+        pids: [child.pid!],
+        kill,
+        freeze: Effect.sync(() => void running?.child.kill("SIGSTOP")),
+        backUp: Effect.gen(function* () {
+          yield* kill
+          const backup = `${folder}.backup`
+          yield* fileSystem.copy(folder, backup)
+          return Effect.orDie(
+            Effect.andThen(fileSystem.remove(folder, { recursive: true }), fileSystem.rename(backup, folder))
+          )
+        }).pipe(Effect.orDie),
+        start: start(folder, port, args).pipe(
+          Effect.provideService(FileSystem.FileSystem, fileSystem),
+          Effect.map((started) => void (running = started))
+        )
+      })
+    })
+  ).pipe(Layer.provide(NodeServices.layer), Layer.orDie)
+
+/**
+ * A cluster of three servers. `kill` kills the next of them each time, and `start` restarts it. JetStream stores data
+ * on all of them only if asked to.
+ */
+const layerThree: Layer.Layer<NatsServer> = Layer.effect(
+  NatsServer,
+  Effect.gen(function* () {
+    const routes = (yield* freePorts(3)).map((port) => `nats://127.0.0.1:${port}`)
+    const servers = yield* Effect.forEach(
+      routes,
+      (route, index) => {
+        const name = ["-n", `s${index}`, "--cluster_name", "three", "--cluster", route, "--routes", routes.join(",")]
+        return Effect.map(Layer.build(layer(name)), Context.get(NatsServer))
+      },
+      { concurrency: "unbounded" }
+    )
+    let next = 0
+    const current = (act: (server: NatsServer["Service"]) => Effect.Effect<void>) =>
+      Effect.suspend(() => act(servers[next % servers.length]!))
+    return NatsServer.of({
+      url: servers.map(({ url }) => url).join(","),
+      pids: servers.flatMap(({ pids }) => pids),
+      kill: current(({ kill }) => kill),
+      freeze: current(({ freeze }) => freeze),
+      start: Effect.andThen(
+        current(({ start }) => start),
+        Effect.sync(() => void next++)
+      ),
+      backUp: Effect.die("each server of a cluster has a folder of its own")
+    })
+  })
+)
+
+/** Free ports of the loopback interface. */
+const freePorts = Effect.fnUntraced(function* (count: number) {
+  const ports = Effect.forEach(Array.range(1, count), () =>
+    Effect.map(
+      Effect.acquireRelease(
+        Effect.callback<Server>((resume) => {
+          const server: Server = createServer().listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
+        }),
+        (server) => Effect.callback<void>((resume) => void server.close(() => resume(Effect.void)))
+      ),
+      (server) => (server.address() as AddressInfo).port
+    )
+  )
+  return yield* Effect.scoped(ports)
+})
+
+/** A connection to the test's server. */
+const layerConnection = Layer.unwrap(
+  Effect.map(NatsServer, ({ url }) => Nats.layer({ address: Option.getOrThrow(Settings.parse(url)) }))
+).pipe(Layer.provide([NodeServices.layer, Layer.succeed(ReconnectWait, Duration.millis(20))]), Layer.orDie)
+
+/** A server, and a connection to it. Lost connections are not logged, since tests cause them on purpose. */
+export const layerConnected = connected(layer())
+
+/** Like {@link layerConnected}, with a store that is full after 1 MB. */
+export const layerSmall = connected(layer(["-c", `${import.meta.dirname}/small.conf`]))
+
+/** Like {@link layerConnected}, with three servers. */
+export const layerThreeConnected = connected(layerThree)
+
+function connected(server: Layer.Layer<NatsServer>) {
+  return Layer.provideMerge(layerConnection, Layer.merge(server, Layer.succeed(References.MinimumLogLevel, "Error")))
+}
+
+interface Running {
+  readonly child: ChildProcess
+  readonly port: number
+}
+
+const start = Effect.fnUntraced(function* (folder: string, port: number, args: ReadonlyArray<string>) {
+  const fileSystem = yield* FileSystem.FileSystem
+  const child = spawn(
+    "nats-server",
+    ["-a", "127.0.0.1", "-p", String(port), "-js", "-sd", folder, "--ports_file_dir", folder, ...args],
+    { env, stdio: "ignore" }
+  )
+  // The server writes its port to this file when it accepts connections.
+  const ports = yield* fileSystem
+    .readFileString(`${folder}/nats-server_${child.pid}.ports`)
+    .pipe(
+      Effect.flatMap(decodePorts),
+      Effect.retry(Schedule.spaced("20 millis")),
+      Effect.timeout("20 seconds"),
+      Effect.orDie
+    )
+  return { child, port: Number(new URL(ports.nats[0]!).port) }
+})
+
+const ended = ({ child }: Running): Effect.Effect<void> =>
+  Effect.callback((resume) => {
+    if (child.exitCode !== null || child.signalCode !== null) {
+      resume(Effect.void)
+    } else {
+      child.once("exit", () => resume(Effect.void))
+      child.kill("SIGKILL")
+    }
+  })
+
+const decodePorts = Schema.decodeUnknownEffect(
+  Schema.fromJsonString(Schema.Struct({ nats: Schema.NonEmptyArray(Schema.String) }))
+)
