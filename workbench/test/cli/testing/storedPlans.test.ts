@@ -1,12 +1,12 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Option, Schema } from "effect"
-import { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as TestReport from "../../plan/TestReport.ts"
-import { TestPlan } from "../../plan/TestPlan.ts"
-import { plans } from "../../plan/TestRequest.ts"
-import * as TestRun from "../../cli/testing/TestRun.ts"
-import { parseFlags } from "../support/plan/parseFlags.ts"
+import { NodeId } from "../../../../src/protocol/NodeId.ts"
+import * as TestReport from "../../../plan/TestReport.ts"
+import { TestPlan } from "../../../plan/TestPlan.ts"
+import { plans } from "../../../plan/TestRequest.ts"
+import * as TestRun from "../../../cli/testing/TestRun.ts"
+import { parseFlags } from "../../support/plan/parseFlags.ts"
 
 const request = {
   challenge: undefined,
