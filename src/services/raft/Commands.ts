@@ -5,7 +5,7 @@
  */
 import type { Schema } from "effect"
 import { above } from "../shared/Incarnation.ts"
-import { invariant } from "../shared/Halt.ts"
+import { invariant } from "../shared/invariant.ts"
 import * as Proposals from "./Proposals.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type { Proposal } from "./RaftMessage.ts"

@@ -1,7 +1,7 @@
 /** The log of a Raft server, in memory. It is part of the server's state, and is changed in place like the rest. */
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
-import { invariant } from "../shared/Halt.ts"
+import { invariant } from "../shared/invariant.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import { RequestId } from "./Sessions.ts"
 

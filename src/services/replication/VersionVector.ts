@@ -1,6 +1,6 @@
 /**
  * A version vector: how many items a node has of each node's log, counted from its beginning. `Replication` reports one
- * to the application. Its own messages count each incarnation of a node separately, see `ReplicaLogs`.
+ * to the application. Its own messages count each incarnation of a node separately, see `replica/Logs.ts`.
  *
  * After Parker et al., "Detection of Mutual Inconsistency in Distributed Systems" (1983).
  */

@@ -2,18 +2,10 @@
 import { Cause, Context, Effect } from "effect"
 import { Supervisor } from "../Supervisor.ts"
 
-/** Throws unless a condition holds, which stops the node during a step. `statement` says what should have been true. */
-export const invariant: (condition: boolean, statement: string) => asserts condition = (condition, statement) => {
-  if (!condition) {
-    throw new Error(`Broken invariant: ${statement}`)
-  }
-}
-
 /** The function that stops the node after a fatal defect. `NodeProgram` provides it; the default does nothing. */
-export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>(
-  "glomers/services/Machine/Halt",
-  { defaultValue: () => () => Effect.void }
-)
+export const Halt = Context.Reference<(cause: Cause.Cause<never>) => Effect.Effect<void>>("glomers/services/Halt", {
+  defaultValue: () => () => Effect.void
+})
 
 /** Stops the node if the effect dies. */
 export const haltOnDefect = <A, R>(effect: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>

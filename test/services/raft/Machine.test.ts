@@ -6,7 +6,7 @@ import { Timers } from "../../../src/services/Timers.ts"
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
 import { pass, settle, withTime } from "../../support/services/settle.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
-import { invariant } from "../../../src/services/shared/Halt.ts"
+import { invariant } from "../../../src/services/shared/invariant.ts"
 
 /** Every event has two actions, which take a second each. The first action of "question" results in "answer". */
 const start = Effect.fnUntraced(function* (capacity = 10) {

@@ -6,9 +6,10 @@
 import { readdirSync, readFileSync } from "node:fs"
 import { assert, expect, it } from "@effect/vitest"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import type { Gossip, LogName } from "../../../src/services/replication/Gossip.ts"
-import * as Replica from "../../../src/services/replication/Replica.ts"
-import { step } from "../../../src/services/replication/Step.ts"
+import type { Gossip, LogName } from "../../../src/services/replication/replica/Gossip.ts"
+import { ownLog } from "../../../src/services/replication/replica/Common.ts"
+import * as Replica from "../../../src/services/replication/replica/Replica.ts"
+import type * as ReplicaEvent from "../../../src/services/replication/replica/ReplicaEvent.ts"
 import { direct } from "../../../src/services/replication/Topology.ts"
 import * as RepairPolicy from "../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
@@ -53,8 +54,8 @@ const makeReplicas = () => {
     )
   const replicas = nodeIds.map((_, index) => begin(index, 1))
 
-  const run = (index: number, event: Replica.Event) => {
-    for (const action of step(replicas[index]!, event, now)) {
+  const run = (index: number, event: ReplicaEvent.Event) => {
+    for (const action of Replica.step(replicas[index]!, event, now)) {
       if (action._tag === "Send") {
         underWay.push({ from: index, to: nodeIds.indexOf(action.to), message: action.message })
         lines.push(`${nodeIds[index]} → ${action.to}  ${written(action.message)}`)
@@ -66,11 +67,18 @@ const makeReplicas = () => {
 
   const commands: ReadonlyArray<readonly [RegExp, (...words: ReadonlyArray<string>) => void]> = [
     [/^n(\d) appends (\w+)$/, (node, item) => run(Number(node), { _tag: "Appended", item: item! })],
-    [/^n(\d) fires (.+)$/, (node, timer) => run(Number(node), { _tag: "TimerFired", timer: timer as Replica.Timer })],
+    [
+      /^n(\d) fires (.+)$/,
+      (node, name) => {
+        const timer = replicas[Number(node)]!.timers.get(name as ReplicaEvent.TimerName)
+        assert.isDefined(timer, "the timer is running")
+        run(Number(node), { _tag: "TimerFired", timer: timer! })
+      }
+    ],
     [
       /^n(\d) restarts$/,
       (node) => {
-        const { incarnation } = Replica.ownLog(replicas[Number(node)]!)
+        const { incarnation } = ownLog(replicas[Number(node)]!)
         replicas[Number(node)] = begin(Number(node), incarnation + 1)
         run(Number(node), { _tag: "Started", includes: [], runs: [] })
       }

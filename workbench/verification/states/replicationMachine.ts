@@ -5,11 +5,12 @@
  * New items are pushed at once. Nodes lose everything when they crash.
  */
 import { NodeId } from "../../../src/protocol/NodeId.ts"
-import * as ReplicaLogs from "../../../src/services/replication/ReplicaLogs.ts"
-import type { LogName } from "../../../src/services/replication/Gossip.ts"
+import * as Logs from "../../../src/services/replication/replica/Logs.ts"
+import type { LogName } from "../../../src/services/replication/replica/Gossip.ts"
 import { murmurMix } from "../../../src/services/shared/hash.ts"
-import * as Replica from "../../../src/services/replication/Replica.ts"
-import { step as rightStep } from "../../../src/services/replication/Step.ts"
+import { ownLog } from "../../../src/services/replication/replica/Common.ts"
+import * as Replica from "../../../src/services/replication/replica/Replica.ts"
+import * as ReplicaEvent from "../../../src/services/replication/replica/ReplicaEvent.ts"
 import type { Topology } from "../../../src/services/replication/Topology.ts"
 import { type Machine, Wrong } from "./Machine.ts"
 import { tellEvent } from "./tellEvent.ts"
@@ -28,13 +29,13 @@ interface Node {
 
 type WithoutSender<E> = E extends { readonly src: NodeId } ? Omit<E, "src"> : never
 /** A peer's event, or its request for a snapshot. */
-type Message = WithoutSender<Replica.Event> | { readonly _tag: "FetchSnapshot" }
+type Message = WithoutSender<ReplicaEvent.Event> | { readonly _tag: "FetchSnapshot" }
 type Event =
   | "start"
   | "time passes"
   | "crash"
   | "operation"
-  | Replica.Event
+  | ReplicaEvent.Event
   | { readonly _tag: "FetchSnapshot"; readonly src: NodeId }
 
 /**
@@ -55,7 +56,7 @@ export interface Setting {
   readonly topology: Topology
   /** Whether items are truncated that all nodes have, and nodes that restart get snapshots. */
   readonly hasSnapshots: boolean
-  readonly step?: typeof rightStep
+  readonly step?: typeof Replica.step
 }
 
 /** Milliseconds: longer than all delays of the machine. */
@@ -65,7 +66,7 @@ export const make = ({
   hasSnapshots,
   operations,
   size,
-  step = rightStep,
+  step = Replica.step,
   topology
 }: Setting): Machine<Node, Event, Message, Fact, History> => {
   const nodeIds = Array.from({ length: size }, (_, index) => NodeId.make(`n${index}`))
@@ -94,11 +95,14 @@ export const make = ({
 
     make: (index) => ({ replica: begin(index, 0, 0), now: 0, life: 0, begun: 0, state: new Map() }),
 
-    own: ({ begun, replica: { armed, settings } }) => [
+    own: ({ begun, replica: { settings, timers } }) => [
       ...(begun < operationsAt[nodeIds.indexOf(settings.self)]!
         ? [{ what: "operation" as const, event: "operation" as const }]
         : []),
-      ...Array.from(armed, (timer) => ({ what: "timer" as const, event: { _tag: "TimerFired" as const, timer } })),
+      ...Array.from(timers.values(), (timer) => ({
+        what: "timer" as const,
+        event: { _tag: "TimerFired" as const, timer }
+      })),
       { what: "crash", event: "crash" }
     ],
 
@@ -110,10 +114,10 @@ export const make = ({
 
       const send = (to: NodeId, message: Message) => void sent.push({ to: nodeIds.indexOf(to), message })
       const textOf = ([node, incarnation]: LogName) => `${nodeIds[node]} ${incarnation}`
-      const ownLog = () => textOf(ReplicaLogs.nameOf(Replica.ownLog(node.replica)))
-      const run = (event: Replica.Event) => step(node.replica, event, node.now).forEach(carryOut)
+      const ownName = () => textOf(Logs.nameOf(ownLog(node.replica)))
+      const run = (event: ReplicaEvent.Event) => step(node.replica, event, node.now).forEach(carryOut)
 
-      const carryOut = (action: Replica.Action): void => {
+      const carryOut = (action: ReplicaEvent.Action): void => {
         switch (action._tag) {
           case "Send": {
             const { stable, ...rest } = action.message
@@ -139,10 +143,10 @@ export const make = ({
             }
             return
           case "Confirmed":
-            facts.push({ log: ownLog(), confirmed: action.count })
+            facts.push({ log: ownName(), confirmed: action.count })
             return
           case "Flush":
-            return run({ _tag: "TimerFired", timer: "flush" })
+            return run({ _tag: "TimerFired", timer: { _tag: "flush" } })
           default:
             return
         }
@@ -161,12 +165,12 @@ export const make = ({
         node.now += passing
       } else if (event === "operation") {
         node.begun += 1
-        const item = state.get(ownLog()) ?? 0
-        state.set(ownLog(), item + 1)
+        const item = state.get(ownName()) ?? 0
+        state.set(ownName(), item + 1)
         run({ _tag: "Appended", item })
       } else if (event._tag === "FetchSnapshot") {
-        const from = Replica.ownLog(node.replica).incarnation
-        send(event.src, { _tag: "Fetched", from, includes: Replica.includes(node.replica), elements: [...state] })
+        const from = ownLog(node.replica).incarnation
+        send(event.src, { _tag: "Fetched", from, includes: Logs.included(node.replica.logs), elements: [...state] })
       } else {
         node.now += event._tag === "TimerFired" ? passing : 0
         run(event)
@@ -184,24 +188,28 @@ export const make = ({
         actions: undefined,
         now: undefined,
         flushedView: undefined,
-        confirmer: undefined,
+        confirmation: { ...replica.confirmation, confirmer: undefined },
         logs: [replica.logs.all.map((log) => ({ ...log, earlyCharacters: undefined })), replica.logs.reported],
         random: undefined,
         settings: undefined,
-        armed: [...replica.armed].toSorted(),
+        timers: [...replica.timers.keys()].toSorted(),
         peers: Array.from(replica.peers.values(), (peer) => ({
           ...peer,
           sentStableAt: hasSnapshots && isRecent(peer.sentStableAt)
         })),
-        quietSince: isRecent(replica.quietSince),
-        reportedAt: isRecent(replica.reportedAt),
-        truncatedAt: hasSnapshots && isRecent(replica.truncatedAt)
+        repair: { ...replica.repair, quietSince: isRecent(replica.repair.quietSince) },
+        reports: { ...replica.reports, collectedAt: isRecent(replica.reports.collectedAt) },
+        truncation: { ...replica.truncation, truncatedAt: hasSnapshots && isRecent(replica.truncation.truncatedAt) }
       }
     },
 
     tell: (index, event) => {
-      const told = typeof event === "object" && "src" in event ? { ...event, from: event.src, message: event } : event
-      return tellEvent(nodeIds[index]!, told as Parameters<typeof tellEvent>[1])
+      const node = nodeIds[index]!
+      if (typeof event === "object" && event._tag === "TimerFired") {
+        return tellEvent(node, { ...event, timer: ReplicaEvent.nameOf(event.timer) })
+      }
+      const isMessage = typeof event === "object" && "src" in event
+      return tellEvent(node, isMessage ? { ...event, from: event.src, message: event } : event)
     },
 
     history: {},

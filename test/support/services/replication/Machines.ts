@@ -6,10 +6,11 @@
  */
 import { assert } from "@effect/vitest"
 import { NodeId } from "../../../../src/protocol/NodeId.ts"
-import type { LogName } from "../../../../src/services/replication/Gossip.ts"
-import * as ReplicaLogs from "../../../../src/services/replication/ReplicaLogs.ts"
-import * as Replica from "../../../../src/services/replication/Replica.ts"
-import { step } from "../../../../src/services/replication/Step.ts"
+import type { LogName } from "../../../../src/services/replication/replica/Gossip.ts"
+import * as Logs from "../../../../src/services/replication/replica/Logs.ts"
+import { ownLog } from "../../../../src/services/replication/replica/Common.ts"
+import * as Replica from "../../../../src/services/replication/replica/Replica.ts"
+import type * as ReplicaEvent from "../../../../src/services/replication/replica/ReplicaEvent.ts"
 import { neighbourhood, neighbours, type Topology } from "../../../../src/services/replication/Topology.ts"
 import * as RepairPolicy from "../../../../src/services/replication/RepairPolicy.ts"
 import { defaultLimits } from "../../../../src/services/shared/NodeLimits.ts"
@@ -34,14 +35,14 @@ export interface Machine {
 /** The state that a journal returns after a restart. */
 interface Stored {
   readonly state: State
-  readonly started: Omit<Extract<Replica.Event, { _tag: "Started" }>, "_tag">
+  readonly started: Omit<Extract<ReplicaEvent.Event, { _tag: "Started" }>, "_tag">
 }
 
 interface Envelope {
   readonly by: Machine
   readonly from: number
   readonly to: number
-  readonly event: Replica.Event | "fetch"
+  readonly event: ReplicaEvent.Event | "fetch"
 }
 
 export interface Setting {
@@ -120,7 +121,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
     }
   }
 
-  const carryOut = (index: number, action: Replica.Action) => {
+  const carryOut = (index: number, action: ReplicaEvent.Action) => {
     const machine = machines[index]!
     const send = (to: NodeId, event: Envelope["event"], by = machine) =>
       void network.push({ by, from: index, to: nodeIds.indexOf(to), event })
@@ -173,8 +174,8 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
     }
   }
 
-  const run = (index: number, event: Replica.Event): void => {
-    for (const action of step(machines[index]!.replica, event, now)) {
+  const run = (index: number, event: ReplicaEvent.Event): void => {
+    for (const action of Replica.step(machines[index]!.replica, event, now)) {
       carryOut(index, action)
     }
   }
@@ -193,7 +194,7 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
 
     append: (index: number) => {
       const { appended, replica, state } = machines[index]!
-      const log = textOf(ReplicaLogs.nameOf(Replica.ownLog(replica)))
+      const log = textOf(Logs.nameOf(ownLog(replica)))
       const item: Item = [log, listOf(written, log).length]
       listOf(written, log).push(item)
       listOf(state, log).push(item)
@@ -213,9 +214,9 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       const { by, event, from, to } = envelope
       if (event === "fetch") {
         const { replica, state } = machines[to]!
-        const { incarnation } = Replica.ownLog(replica)
+        const { incarnation } = ownLog(replica)
         const elements = JSON.parse(JSON.stringify([...state]))
-        const fetched = { src: nodeIds[to]!, from: incarnation, includes: Replica.includes(replica), elements }
+        const fetched = { src: nodeIds[to]!, from: incarnation, includes: Logs.included(replica.logs), elements }
         network.push({ by: machines[to]!, from: to, to: from, event: { _tag: "Fetched", ...fetched } })
       } else {
         sender = by
@@ -228,7 +229,9 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       network.splice(which, 1)
     },
 
-    fire: (index: number, timer: Replica.Timer | undefined) => {
+    /** Fires the timer with this name, if it is running. */
+    fire: (index: number, name: ReplicaEvent.TimerName | undefined) => {
+      const timer = name && machines[index]!.replica.timers.get(name)
       if (timer !== undefined) {
         run(index, { _tag: "TimerFired", timer })
       }
@@ -253,18 +256,14 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       return {
         state: new Map(
           replica.logs.all.flatMap((log) => {
-            const name = textOf(ReplicaLogs.nameOf(log))
+            const name = textOf(Logs.nameOf(log))
             const items = state.get(name)?.slice(0, log.start) ?? []
             return items.length > 0 ? [[name, items] as const] : []
           })
         ),
         started: {
-          includes: replica.logs.all.map((log) => [ReplicaLogs.nameOf(log), log.start]),
-          runs: replica.logs.all.map((log) => [
-            ReplicaLogs.nameOf(log),
-            log.start,
-            log.items.slice(0, log.count - log.start)
-          ])
+          includes: replica.logs.all.map((log) => [Logs.nameOf(log), log.start]),
+          runs: replica.logs.all.map((log) => [Logs.nameOf(log), log.start, log.items.slice(0, log.count - log.start)])
         }
       }
     },
@@ -274,8 +273,8 @@ export const make = ({ hasSnapshots = true, maxItems = 3, size, topology }: Sett
       for (let round = 0; round < rounds; round++) {
         now += 1_000
         for (const [index, { replica }] of machines.entries()) {
-          // Fires the timers that are armed now, but not the timers that they start.
-          for (const timer of Array.from(replica.armed)) {
+          // Fires the timers that are running now, but not the timers that they start.
+          for (const timer of Array.from(replica.timers.values())) {
             run(index, { _tag: "TimerFired", timer })
           }
         }
@@ -300,12 +299,12 @@ export type Machines = ReturnType<typeof make>
 /** Invariants: a node appends to its current log, has the items that it counts, and they are a prefix of each log. */
 export const isConsistent = ({ machines, written }: Machines): void => {
   for (const [index, { replica, state }] of machines.entries()) {
-    assert.isFalse(ReplicaLogs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)
+    assert.isFalse(Logs.isClosed(replica.logs, replica.own.at(-1)!), `n${index} appends to a closed log`)
     for (const [log, items] of state) {
       assert.deepStrictEqual(items, written.get(log)!.slice(0, items.length))
     }
     for (const log of replica.logs.all) {
-      const name = textOf(ReplicaLogs.nameOf(log))
+      const name = textOf(Logs.nameOf(log))
       assert.strictEqual(state.get(name)?.length ?? 0, log.count, `${name} at n${index}`)
     }
   }

@@ -40,7 +40,7 @@ const play = (cluster: Machines.Machines, { events, size }: typeof Fate.Type) =>
   for (const { node, what, which } of events) {
     const index = node % size
     const message = which % Math.max(1, network.length)
-    const timers = [...machines[index]!.replica.armed]
+    const timers = [...machines[index]!.replica.timers.keys()]
     if (what === "append") {
       cluster.append(index)
     } else if (what === "fire") {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as raftMachine from "../../../verification/states/raftMachine.ts"
 import * as replicationMachine from "../../../verification/states/replicationMachine.ts"
-import { step } from "../../../../src/services/replication/Step.ts"
+import { step } from "../../../../src/services/replication/replica/Replica.ts"
 import * as Server from "../../../../src/services/raft/Server.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import type { Machine } from "../../../verification/states/Machine.ts"

@@ -1,0 +1,229 @@
+/**
+ * A message as the mechanisms see it: a report of its sender's counts, runs of items, and tagged parts. A message
+ * without parts is a push, or a mere report.
+ *
+ * On the wire (`Gossip`), a message refers to a log by the index of its count in `have`, which depends on the sender
+ * and its view. This file translates those indexes, so the mechanisms refer to a log by its `Position` at this replica.
+ */
+import * as MessageBudget from "../../shared/MessageBudget.ts"
+import { budgetOf, type Common, learn, type Peer, reportedCount } from "./Common.ts"
+import type { Gossip } from "./Gossip.ts"
+import * as Logs from "./Logs.ts"
+import type { Counts, Position, Range, Run, View } from "./Logs.ts"
+import * as PackedCauses from "./PackedCauses.ts"
+
+export interface Message {
+  readonly report: Report
+  readonly runs: ReadonlyArray<Run>
+  readonly parts: ReadonlyArray<Part>
+}
+
+/** What a message says about its sender. `Gossip` explains the fields. */
+export interface Report {
+  readonly view: View
+  readonly have: Counts
+  readonly stable: Counts | undefined
+  readonly isSettled: boolean
+  /** How the message was sent: to this node alone, as a short push, or to many nodes, of which one forwards it. */
+  readonly route: "direct" | "brief" | "to forward" | "forwarded"
+}
+
+export type Part =
+  /**
+   * Marks the first message of a reply to `Ask` or `Accept`. If the receiver lacks items that the sender no longer
+   * keeps, `dropped` counts the dropped items of each log, and the receiver has to fetch a snapshot.
+   */
+  | { readonly _tag: "Answer"; readonly dropped?: Counts }
+  /**
+   * Requests a reply: `always`, or only if there is a `difference`, so that one of the two nodes lacks items.
+   * `isAnnounced` says that the same message announces the sender's further items, by an offer or a snapshot.
+   */
+  | { readonly _tag: "Ask"; readonly when: "always" | "difference"; readonly isAnnounced?: boolean }
+  /** Accepts an offer, and names the items that the sender lacked when that offer arrived. */
+  | { readonly _tag: "Accept"; readonly number: number; readonly missing: ReadonlyArray<Range> }
+  /** Says that the sender has more items than it sends unasked. See `Offers`. */
+  | { readonly _tag: "Offer"; readonly number: number }
+
+/** The parts of one kind. */
+export type Of<Tag extends Part["_tag"]> = Extract<Part, { readonly _tag: Tag }>
+
+export const askAlways: Of<"Ask"> = { _tag: "Ask", when: "always" }
+export const askIfDifferent: Of<"Ask"> = { _tag: "Ask", when: "difference" }
+
+// Decoding
+
+/** Decodes a peer's message, or returns the reason to ignore it. Either way, it adds the logs that are named. */
+export const decode = (
+  replica: Common,
+  peer: Peer,
+  gossip: Gossip
+): Message | "unknown view" | "earlier incarnation" | "wrong number of counts" | "too many items" => {
+  const { logs, own } = replica
+  const { brief, forward, from, runs, settled = false } = gossip
+  const named = typeof gossip.logs === "number" ? undefined : gossip.logs.map((name) => learn(replica, name))
+  const view = named === undefined ? findView(logs, peer, gossip) : Logs.viewOf(logs, named, gossip.have)
+  if (named !== undefined && !brief) {
+    peer.receivedView = view
+  }
+  if (view === undefined) {
+    return "unknown view"
+  }
+  if (!view.current.includes(logs.newest[peer.index]!)) {
+    return "earlier incarnation"
+  }
+  const positions = named ?? view.current
+  if (positions.length !== gossip.have.length) {
+    return "wrong number of counts"
+  }
+  const have = align(logs, positions, gossip.have, brief ? peer.have.entries() : view.closed)
+  if (own.some((position) => have[position]! > logs.all[position]!.count)) {
+    return "too many items"
+  }
+  const stable = gossip.stable && align(logs, positions, gossip.stable)
+  const route = brief ? "brief" : from !== undefined ? "forwarded" : forward !== undefined ? "to forward" : "direct"
+  const reported = runs.some(([, , , causes]) => causes) ? reportedLogs(replica, positions, gossip.have) : undefined
+  return {
+    report: { view, have, stable, isSettled: settled, route },
+    runs: runs.map((run) => [positions[run[0]]!, run[1], reported ? PackedCauses.unpack(run, reported) : run[2]]),
+    parts: decodeParts(logs, positions, gossip)
+  }
+}
+
+/** The parts of a message, in the order in which they are to be handled. */
+const decodeParts = (logs: Logs.Logs, positions: ReadonlyArray<Position>, gossip: Gossip): ReadonlyArray<Part> => {
+  const { accept, answer, ask, dropped = gossip.have, missing, offer } = gossip
+  const parts: Array<Part> = []
+  if (answer !== undefined) {
+    parts.push({ _tag: "Answer", ...(answer === "snapshot" && { dropped: align(logs, positions, dropped) }) })
+  }
+  if (ask !== undefined) {
+    parts.push({ _tag: "Ask", when: ask, isAnnounced: offer !== undefined || answer === "snapshot" })
+  } else if (accept !== undefined) {
+    const ranges = (missing ?? []).map(([index, first, end]): Range => [positions[index]!, first, end])
+    parts.push({ _tag: "Accept", number: accept, missing: ranges })
+  }
+  return offer === undefined ? parts : [...parts, { _tag: "Offer", number: offer }]
+}
+
+/** Looks up the view that a message names by id, among the views that this node or the peer has recently reported. */
+const findView = (logs: Logs.Logs, peer: Peer, { logs: id }: Gossip): View | undefined =>
+  [Logs.currentView(logs), peer.receivedView, ...logs.reported].find((view) => view?.id === id)
+
+/** Reorders a message's counts, and the counts of `others`, into the order of this replica's logs. */
+const align = (
+  { all }: Logs.Logs,
+  positions: ReadonlyArray<Position>,
+  counts: ReadonlyArray<number>,
+  others: Iterable<readonly [position: number, count: number]> = []
+): Counts => {
+  const aligned = all.map(() => 0)
+  for (const [position, count] of others) {
+    aligned[position] = count
+  }
+  positions.forEach((position, index) => (aligned[position] = counts[index] ?? 0))
+  return aligned
+}
+
+// Encoding
+
+/** Encodes runs and parts, with a report of this replica's counts. `report` selects the report's optional fields. */
+export const encode = (
+  replica: Common,
+  runs: ReadonlyArray<Run>,
+  parts: ReadonlyArray<Part>,
+  report: { readonly isInFull: boolean; readonly hasStable: boolean; readonly isSettled: boolean }
+): Gossip => {
+  const { logs } = replica
+  const { id, current } = Logs.reportView(logs, replica.settings.limits)
+  // A message with only a view's id can refer only to current logs, so items of a closed log need the full view.
+  const isClosed = ([position]: Range | Run) => Logs.isClosed(logs, position)
+  const isInFull =
+    report.isInFull ||
+    runs.some(isClosed) ||
+    parts.some((part) => part._tag === "Accept" && part.missing.some(isClosed))
+  const positions = isInFull ? Logs.allPositions(logs) : current
+  const have = positions.map((position) => reportedCount(replica, position))
+  const indexed: Gossip["runs"] = isInFull
+    ? runs
+    : runs.map(([position, ...run]) => [current.indexOf(position), ...run])
+  const reported = abbreviates(replica) && hasCauses(runs) ? reportedLogs(replica, positions, have) : undefined
+  const gossip: Gossip = {
+    logs: isInFull ? logs.all.map(Logs.nameOf) : id,
+    have,
+    runs: reported === undefined ? indexed : indexed.map((run) => PackedCauses.pack(run, reported)),
+    ...(report.hasStable && { stable: positions.map((position) => logs.all[position]!.stable) }),
+    ...(report.isSettled && { settled: true })
+  }
+  return parts.reduce((fields, part) => Object.assign(fields, encodePart(part, positions)), gossip)
+}
+
+const encodePart = (part: Part, positions: ReadonlyArray<Position>): Partial<Gossip> => {
+  switch (part._tag) {
+    case "Answer":
+      return part.dropped === undefined
+        ? { answer: "items" }
+        : { answer: "snapshot", dropped: positions.map((position) => part.dropped![position]!) }
+    case "Ask":
+      return { ask: part.when }
+    case "Accept":
+      return { accept: part.number, missing: part.missing.map(([log, ...range]) => [positions.indexOf(log), ...range]) }
+    case "Offer":
+      return { offer: part.number }
+  }
+}
+
+/** Encodes a push with only the count of this node's own log. Undefined if the items refer to other logs. */
+export const encodeBrief = (own: Logs.Log, runs: ReadonlyArray<Run>): Gossip | undefined =>
+  runs.some(([position]) => position !== own.position) || hasCauses(runs)
+    ? undefined
+    : { logs: [Logs.nameOf(own)], have: [own.pushed], runs: runs.map(([, ...run]) => [0, ...run]), brief: true }
+
+/** Whether pushes are abbreviated, because the cluster is so large that counts and causes would be most of a push. */
+export const abbreviates = ({ peers, settings }: Common): boolean =>
+  settings.limits.isReached("abbreviatedPeers", peers.size)
+
+const hasCauses = (runs: ReadonlyArray<Run>): boolean => runs.some(([, , items]) => items.some(PackedCauses.hasCauses))
+
+const reportedLogs = (
+  { logs, settings }: Common,
+  positions: ReadonlyArray<Position>,
+  have: Counts
+): PackedCauses.Reported =>
+  positions.map((position, index) => {
+    const { incarnation, node } = logs.all[position]!
+    return [settings.nodeIds[node]!, incarnation, have[index]!]
+  })
+
+/** Splits the items in these ranges into batches that each fit into a message. Omits dropped and unpushed items. */
+export const batchesOf = (
+  replica: Common,
+  ranges: ReadonlyArray<Range>,
+  maxBatches?: number
+): ReadonlyArray<ReadonlyArray<Run>> => {
+  const { limits, maxItems } = replica.settings
+  const batches: Array<ReadonlyArray<Run>> = []
+  let runs: Array<Run> = []
+  let budget = budgetOf(replica)
+  for (const [position, from, to] of ranges) {
+    const { items, start } = replica.logs.all[position]!
+    const end = Math.min(to, reportedCount(replica, position))
+    for (let first = Math.max(from, start); first < end;) {
+      const next = items.slice(first - start, Math.min(end, first + maxItems) - start)
+      const [left, run] = MessageBudget.take(budget, next)
+      if (run.length > 0) {
+        runs.push([position, first, run])
+      }
+      first += run.length
+      budget = left
+      if (first < end) {
+        batches.push(runs)
+        if (batches.length === maxBatches || limits.isReached("gossipParts", batches.length)) {
+          return batches
+        }
+        runs = []
+        budget = budgetOf(replica)
+      }
+    }
+  }
+  return runs.length > 0 ? [...batches, runs] : batches
+}

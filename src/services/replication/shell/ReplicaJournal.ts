@@ -1,0 +1,146 @@
+/** Keeps a replica on its node's disk: a checkpoint of the application's state, and the items that followed it. */
+import { Effect, Ref, Schema, type Scope } from "effect"
+import { Json } from "../../../protocol/Json.ts"
+import { NodeId } from "../../../protocol/NodeId.ts"
+import { nowMillis } from "../../Policy.ts"
+import { Incarnation } from "../../shared/Incarnation.ts"
+import * as MessageBudget from "../../shared/MessageBudget.ts"
+import type { Storage } from "../../storage/Storage.ts"
+import * as Journal from "../../storage/Journal.ts"
+import type { StorageError } from "../../storage/StorageError.ts"
+import { type Common, ownLog } from "../replica/Common.ts"
+import { LogName } from "../replica/Gossip.ts"
+import * as Logs from "../replica/Logs.ts"
+import type { Action, Event, Of } from "../replica/ReplicaEvent.ts"
+import { Count, VersionVector } from "../VersionVector.ts"
+import type { Application } from "./Application.ts"
+
+export interface ReplicaJournal {
+  /** The content of the journal when it was opened. Undefined if it was empty. */
+  readonly recovered: Recovered | undefined
+  /** Records the changes of a step, once the application has applied them. The disk is written in the background. */
+  record(event: Event, actions: ReadonlyArray<Action>): void
+  /** Whether the disk keeps up with the writes, so that more records may be added. See `Journal`. */
+  hasRoomUnsafe(): boolean
+  /** Completes once every step recorded so far is on the disk. */
+  readonly sync: Effect.Effect<void, StorageError>
+}
+
+/** What a journal recovers: the fields of the event `Started`, and the elements of the application's state. */
+export interface Recovered extends Omit<Of<"Started">, "_tag"> {
+  readonly elements: Logs.Items
+}
+
+/** The journal of a node without a disk. */
+export const none: ReplicaJournal = {
+  recovered: undefined,
+  record: () => {},
+  hasRoomUnsafe: () => true,
+  sync: Effect.void
+}
+
+/** Opens the journal of the log called `name`, until the scope closes. */
+export const open = Effect.fnUntraced(function* (
+  name: string,
+  replica: Common,
+  application: Pick<Application<unknown>, "observesSettling" | "originOf" | "take">
+): Effect.fn.Return<ReplicaJournal, StorageError, Storage | Scope.Scope> {
+  const { hasSnapshots, limits, millis, nodeIds } = replica.settings
+  /** The earliest time at which a failed checkpoint may be written again. */
+  const renewAt = yield* Ref.make(-Infinity)
+
+  /** Replaces all entries by a checkpoint. If writing it fails, the next `sync` calls `renew`. */
+  const checkpoint = (): void => {
+    if (hasSnapshots) {
+      const includes = Logs.included(replica.logs)
+      const view = { logs: includes.map(([log]) => log) }
+      checkpointUnsafe([{ nodeIds, view, version: includes.map(([, count]) => count) }], application.take())
+    }
+  }
+
+  const renew = Effect.gen(function* () {
+    const now = yield* nowMillis
+    if (yield* Ref.modify(renewAt, (at) => (now < at ? [false, at] : [true, now + millis.retryCheckpointEvery]))) {
+      checkpoint()
+    }
+  })
+
+  const isOurs = (entry: typeof Entry.Type) =>
+    "nodeIds" in entry ? entry.nodeIds.join() === nodeIds.join() : nodeIds.includes(entry.node)
+  const { checkpointUnsafe, elements, journal, recovered } = yield* Journal.open(name, Entry, isOurs, renew)
+  const isNew = recovered.length === 0
+
+  /** Whether an action changes the application's state other than by items, so only a checkpoint can record it. */
+  const needsCheckpoint = ({ _tag }: Action): boolean =>
+    _tag === "Merge" || (_tag === "Settled" && application.observesSettling)
+
+  /** Journals items in records of at most a message's size, as a closing gap delivers many messages' items at once. */
+  const append = (log: LogName, from: number, all: Logs.Items): void => {
+    let first = from
+    for (const items of MessageBudget.partsOf(all, MessageBudget.of(limits))) {
+      journal.appendUnsafe({ ...application.originOf(log), first, items })
+      first += items.length
+    }
+  }
+
+  return {
+    recovered: isNew ? undefined : recover(recovered, elements, nodeIds),
+    record: (event, actions) => {
+      if (event._tag === "Started") {
+        // The items that a node delivers at its start are already in its journal, so they are not recorded again.
+        return isNew ? undefined : checkpoint()
+      }
+      if (event._tag === "Appended") {
+        const own = ownLog(replica)
+        append(Logs.nameOf(own), own.count - 1, [event.item])
+      }
+      for (const action of actions) {
+        if (action._tag === "Deliver") {
+          append(action.log, action.first, action.items)
+        }
+      }
+      if (actions.some(needsCheckpoint) || journal.isCheckpointDue()) {
+        checkpoint()
+      }
+    },
+    hasRoomUnsafe: journal.hasRoomUnsafe,
+    sync: journal.sync
+  }
+})
+
+/** The record of a checkpoint. `version` says how many items of each log in `view.logs` the stored state includes. */
+const Checkpoint = Schema.Struct({
+  nodeIds: Schema.Array(NodeId),
+  view: Schema.Struct({
+    logs: Schema.Array(LogName),
+    /** Further closed logs, with their counts. Only older journals contain this field. */
+    retired: Schema.optionalKey(Schema.Array(Schema.Tuple([Count, Incarnation, Count])))
+  }),
+  version: VersionVector,
+  /** The application's state. Only journals before version 2 of the format contain this field. */
+  elements: Schema.optionalKey(Schema.Array(Json))
+})
+
+/** The record of consecutive items of one log, the first of which has the number `first`. */
+const Items = Schema.Struct({ node: NodeId, incarnation: Incarnation, first: Count, items: Schema.Array(Json) })
+
+const Entry = Schema.Union([Checkpoint, Items])
+
+const recover = (
+  entries: ReadonlyArray<typeof Entry.Type>,
+  elements: Logs.Items,
+  nodeIds: ReadonlyArray<NodeId>
+): Recovered => {
+  const checkpoint = entries.findLast((entry) => "view" in entry)
+  const { logs = [], retired = [] } = checkpoint?.view ?? {}
+  return {
+    includes: [
+      ...logs.map((log, index) => [log, checkpoint!.version[index]!] as const),
+      ...retired.map(([node, incarnation, count]) => [[node, incarnation], count] as const)
+    ],
+    elements: checkpoint?.elements ?? elements,
+    runs: entries.flatMap((entry) =>
+      "items" in entry ? [[[nodeIds.indexOf(entry.node), entry.incarnation], entry.first, entry.items] as const] : []
+    )
+  }
+}

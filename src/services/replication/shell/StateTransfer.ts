@@ -1,0 +1,208 @@
+/**
+ * Transfers the application's state to a node that lacks items which its peers have dropped. The state is sent as a
+ * snapshot, in parts of bounded size. A transfer goes on for as long as parts arrive, however slow the link is.
+ */
+import { Array, Duration, Effect, FiberHandle, Option, Ref, Schedule, Schema, type Scope } from "effect"
+import type { NodeId } from "../../../protocol/NodeId.ts"
+import * as Rpc from "../../../protocol/Rpc.ts"
+import { type RpcError, TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
+import { Incarnation } from "../../shared/Incarnation.ts"
+import * as MessageBudget from "../../shared/MessageBudget.ts"
+import { Node } from "../../Node.ts"
+import * as Policy from "../../Policy.ts"
+import { logged, makeAlarms } from "../../Timers.ts"
+import { budgetOf, type Common, ownLog } from "../replica/Common.ts"
+import { isReadable, LogName, Unchecked } from "../replica/Gossip.ts"
+import * as Logs from "../replica/Logs.ts"
+import type { Of } from "../replica/ReplicaEvent.ts"
+import { Count } from "../VersionVector.ts"
+import type { Application } from "./Application.ts"
+import { type NextDelay, start } from "./ReplicaTimers.ts"
+
+export interface Options {
+  readonly name: string
+  readonly replica: Common
+  readonly application: Pick<Application<unknown>, "refusalOf" | "take">
+  /** Completes once peers may see the current state: with `outputCommit`, only when the state is on the disk. */
+  readonly released: Effect.Effect<void, RpcError>
+  readonly dispatch: (event: Of<"Fetched" | "SnapshotServed">) => Effect.Effect<void>
+}
+
+/** The RPC for one part of the snapshot `number`, or of a recent snapshot by default. A probe gets no elements. */
+const fetchPart = (name: string) =>
+  Rpc.make(`snapshot of ${name}`, {
+    request: { number: Schema.optionalKey(Count), part: Count, isProbe: Schema.optionalKey(Schema.Boolean) },
+    reply: {
+      /** Each incarnation numbers its snapshots from 1, so only `number` and `from` together identify a snapshot. */
+      number: Count,
+      from: Incarnation,
+      /** The number of parts in the whole snapshot. */
+      parts: Count.check(Schema.isLessThan(2 ** 16)),
+      /** How many items of each log the state includes. */
+      includes: Schema.Array(Schema.Tuple([LogName, Count])),
+      elements: Unchecked
+    }
+  })
+
+interface Snapshot {
+  readonly number: number
+  readonly includes: Logs.Included
+  readonly parts: ReadonlyArray<Logs.Items>
+  readonly characters: number
+}
+
+/** Serves snapshots of this node's state until the scope closes. */
+export const serve = Effect.fnUntraced(function* ({ application, dispatch, name, released, replica }: Options) {
+  const node = yield* Node
+  const { limits } = replica.settings
+  const alarms = yield* makeAlarms<string>()
+  /** How many snapshots were taken, and those that can still be fetched, newest first. */
+  const state = yield* Ref.make<{ readonly taken: number; readonly kept: ReadonlyArray<Snapshot> }>({
+    taken: 0,
+    kept: []
+  })
+
+  /** Whether this node still has all items after a snapshot, so that a peer which merges it can catch up fully. */
+  const isContinued = ({ includes }: Snapshot): boolean =>
+    replica.logs.all.every((log) => log.start <= (includes[log.position]?.[1] ?? 0))
+
+  const take = Ref.modify(state, ({ kept, taken }) => {
+    const parts = MessageBudget.partsOf(application.take(), budgetOf(replica))
+    const snapshot: Snapshot = {
+      number: taken + 1,
+      includes: Logs.included(replica.logs),
+      parts: parts.length > 0 ? parts : [[]],
+      characters: MessageBudget.lengthOf(parts)
+    }
+    // Each peer fetches one snapshot at a time, so at most one snapshot per peer is kept.
+    return [snapshot, { taken: snapshot.number, kept: [snapshot, ...kept].slice(0, replica.peers.size) }]
+  })
+
+  /** Keeps a snapshot for a while after a request, and longer if parts remain, since the link may be slow. */
+  const keep = ({ number, parts }: Snapshot, part: number): Effect.Effect<void> => {
+    const drop = Ref.update(state, ({ kept, taken }) => ({ taken, kept: kept.filter((old) => old.number !== number) }))
+    return alarms.set(
+      `drop snapshot ${number}`,
+      Duration.millis(limits.snapshotMillis * (part < parts.length - 1 ? 10 : 1)),
+      Effect.map(drop, () => limits.reached("snapshotMillis"))
+    )
+  }
+
+  /** Finds the kept snapshot with this number. Without a number, it finds or takes one whose later items are kept. */
+  const find = Effect.fnUntraced(function* (number: number | undefined) {
+    const { kept } = yield* Ref.get(state)
+    return number === undefined
+      ? (kept.find(isContinued) ?? (yield* take))
+      : kept.find((snapshot) => snapshot.number === number)
+  })
+
+  yield* node.handle(
+    fetchPart(name),
+    Effect.fnUntraced(function* ({ isProbe = false, number, part }) {
+      const snapshot = yield* find(number)
+      const elements = snapshot?.parts[part]
+      if (snapshot === undefined || elements === undefined) {
+        return yield* new TemporarilyUnavailable({ text: "this snapshot is no longer kept" })
+      }
+      const { characters, includes, parts } = snapshot
+      yield* keep(snapshot, part)
+      yield* dispatch({ _tag: "SnapshotServed", characters })
+      yield* released
+      const from = ownLog(replica).incarnation
+      return {
+        number: snapshot.number,
+        from,
+        parts: parts.length,
+        ...(isProbe ? { includes: [], elements: [] } : { includes, elements })
+      }
+    })
+  )
+})
+
+/** The state of a running fetch of a snapshot. */
+interface Running {
+  readonly peer: NodeId
+  /** When the fetch began, or its last part arrived. */
+  readonly progressAt: number
+  /** How long the fetch may go without progress before a fetch from another peer may replace it. */
+  readonly timeoutMillis: number
+  readonly nextTimeout: NextDelay<unknown>
+}
+
+/**
+ * Fetches a peer's snapshot in the background. A running fetch goes on instead, unless it is from another peer and has
+ * stalled. If a fetch fails, the replica asks again.
+ */
+type Fetch = (peer: NodeId) => Effect.Effect<void>
+
+export const fetcher = Effect.fnUntraced(function* ({
+  application,
+  dispatch,
+  name,
+  replica
+}: Omit<Options, "released">): Effect.fn.Return<Fetch, never, Node | Scope.Scope> {
+  const node = yield* Node
+  // Each fetch that replaces a stalled fetch gets twice the timeout, because this node's own link may be slow.
+  const timeouts = Schedule.exponential(yield* Policy.RpcTimeout)
+  const fiber = yield* FiberHandle.make()
+  const running = yield* Ref.make(Option.none<Running>())
+  const rpc = fetchPart(name)
+
+  const fetchOne = Effect.fnUntraced(function* (peer: NodeId, request: Rpc.Request<typeof rpc>) {
+    const probe = node.call(rpc, peer, { ...request, isProbe: true })
+    const reply = yield* node
+      .call(rpc, peer, request)
+      .pipe(Policy.withProbe(probe, { hasLongReply: true }), Policy.idempotent)
+    const progressAt = yield* Policy.nowMillis
+    yield* Ref.update(
+      running,
+      Option.map((fetch) => ({ ...fetch, progressAt }))
+    )
+    return reply
+  })
+
+  const fetchParts = Effect.fn("StateTransfer.fetchSnapshot")(function* (peer: NodeId) {
+    const first = yield* fetchOne(peer, { part: 0 })
+    const rest = yield* Effect.forEach(
+      Array.range(0, first.parts - 1).slice(1),
+      (part) => fetchOne(peer, { number: first.number, part }),
+      { concurrency: 8 }
+    )
+    if (rest.some(({ from }) => from !== first.from)) {
+      return yield* new TemporarilyUnavailable({ text: "it has restarted between two parts" })
+    }
+    return { ...first, elements: [first, ...rest].flatMap(({ elements }) => elements) }
+  })
+
+  const fetchAndMerge = Effect.fnUntraced(function* (peer: NodeId) {
+    const { elements: all, from, includes } = yield* fetchParts(peer)
+    const elements = all.filter(isReadable)
+    const refusal = application.refusalOf(elements)
+    if (refusal !== undefined) {
+      return yield* Effect.logWarning(`Dropped a snapshot of ${peer}`, refusal)
+    }
+    if (elements.length < all.length) {
+      yield* Effect.logWarning(`Skipped elements of a snapshot of ${peer}`, "this node cannot read them")
+    }
+    yield* dispatch({ _tag: "Fetched", src: peer, from, includes, elements })
+  })
+
+  const fetch = (peer: NodeId): Effect.Effect<void> =>
+    fetchAndMerge(peer).pipe(
+      Effect.provideService(Policy.RpcTimeout, Duration.millis(replica.settings.millis.partTimeout)),
+      Effect.catch(({ text }) => Effect.logWarning(`Could not fetch a snapshot of ${peer}`, text)),
+      logged("a snapshot"),
+      Effect.andThen(Ref.set(running, Option.none()))
+    )
+
+  return Effect.fnUntraced(function* (peer) {
+    const now = yield* Policy.nowMillis
+    const last = Option.getOrUndefined(yield* Ref.get(running))
+    if (last === undefined || (last.peer !== peer && now - last.progressAt >= last.timeoutMillis)) {
+      const nextTimeout = last?.nextTimeout ?? (yield* start(timeouts))
+      const timeoutMillis = Duration.toMillis(yield* nextTimeout(now, undefined))
+      yield* Ref.set(running, Option.some({ peer, progressAt: now, timeoutMillis, nextTimeout }))
+      yield* FiberHandle.run(fiber, fetch(peer))
+    }
+  })
+})
