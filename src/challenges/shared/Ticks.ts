@@ -25,7 +25,7 @@ export type AtNextTick<State, Item> = <A>(
 
 /**
  * Assigns the ticks for the items of a state. The node must have caught up before it asks for one. An incarnation
- * begins at `maxFirst` at the latest, which is for a state whose positions would otherwise become too large.
+ * begins at the tick `maxFirst` at the latest, so that offsets which are computed from ticks stay safe integers.
  */
 export const make = Effect.fnUntraced(function* <State extends { readonly order: LamportOrder }, Item>(
   shared: Replicated.Shared<State, Item>,

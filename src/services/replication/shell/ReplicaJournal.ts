@@ -20,8 +20,8 @@ export interface ReplicaJournal {
   readonly recovered: Recovered | undefined
   /** Records the changes of a step, once the application has applied them. The disk is written in the background. */
   record(event: Event, actions: ReadonlyArray<Action>): void
-  /** Whether the disk keeps up with the writes, so that more records may be added. See `Journal`. */
-  hasRoomUnsafe(): boolean
+  /** Admits further records, unless the disk is too far behind. See `Journal`. */
+  admitUnsafe(): boolean
   /** Completes once every step recorded so far is on the disk. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -35,7 +35,7 @@ export interface Recovered extends Omit<Of<"Started">, "_tag"> {
 export const none: ReplicaJournal = {
   recovered: undefined,
   record: () => {},
-  hasRoomUnsafe: () => true,
+  admitUnsafe: () => true,
   sync: Effect.void
 }
 
@@ -103,7 +103,7 @@ export const open = Effect.fnUntraced(function* (
         checkpoint()
       }
     },
-    hasRoomUnsafe: journal.hasRoomUnsafe,
+    admitUnsafe: journal.admitUnsafe,
     sync: journal.sync
   }
 })

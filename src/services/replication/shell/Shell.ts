@@ -42,8 +42,8 @@ export interface Shell<A> {
   /** How many of this node's items some peer has confirmed. */
   readonly confirmed: TxRef.TxRef<number>
   readonly caughtUp: Deferred.Deferred<void>
-  /** Whether the disk keeps up with the writes (see `Journal`). While it does not, peers' messages are dropped. */
-  hasRoomUnsafe(): boolean
+  /** Admits an item, unless the disk is too far behind (see `Journal`). Peers' messages are then dropped too. */
+  admitUnsafe(): boolean
   /** Completes once every step so far is on the disk, if the node has a journal. */
   readonly sync: Effect.Effect<void, StorageError>
 }
@@ -75,7 +75,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
   const replica = Replica.make(settings, yield* Incarnation.make, yield* Random.nextInt, now())
   const application = Application.make(options, node.nodeIds)
   const journal = durability === "synced" ? yield* ReplicaJournal.open(name, replica, application) : ReplicaJournal.none
-  const { hasRoomUnsafe, recovered, sync } = journal
+  const { admitUnsafe, recovered, sync } = journal
   const steps = AtomicStep.make(options, replica, application, journal, now)
   const annotated = Effect.annotateLogs({ component: "Replication", log: name })
 
@@ -169,11 +169,11 @@ export const make = Effect.fnUntraced(function* <A, S>(
     yield* Deferred.succeed(caughtUp, undefined)
   }
   yield* StateTransfer.serve({ name, replica, application, released, dispatch })
-  const receive = yield* Backlog.make(replica, (event) => (hasRoomUnsafe() ? dispatch(event) : Effect.void))
+  const receive = yield* Backlog.make(replica, (event) => (admitUnsafe() ? dispatch(event) : Effect.void))
   yield* node.receive(gossip, (message, { src }) => receive({ _tag: "Received", src, message }))
   yield* run(() => [undefined, started])
 
-  return { replica, origin: steps.origin, dispatch, appendIf, confirmed, caughtUp, hasRoomUnsafe, sync }
+  return { replica, origin: steps.origin, dispatch, appendIf, confirmed, caughtUp, admitUnsafe, sync }
 })
 
 type Action = AtomicStep.Action

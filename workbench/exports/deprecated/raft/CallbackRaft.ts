@@ -2,7 +2,7 @@
 import { Effect, type Schema, type Scope } from "effect"
 import type { RpcError } from "../../../../src/protocol/RpcError.ts"
 import type { Node } from "../../../../src/services/Node.ts"
-import { type Fold, replicate, type ReplicatedState } from "../../../../src/services/raft/Raft.ts"
+import { type CommandFold, replicate, type ReplicatedState } from "../../../../src/services/raft/Raft.ts"
 import type { Storage } from "../../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../../src/services/storage/StorageError.ts"
 import { withAnyTimers } from "../../../../src/services/Timers.ts"
@@ -10,7 +10,7 @@ import { withAnyTimers } from "../../../../src/services/Timers.ts"
 /**
  * An application that keeps its own state. It must be deterministic: no clock, no randomness, no identity.
  *
- * @deprecated Use `Raft.Fold` with `Raft.replicate`.
+ * @deprecated Use `Raft.CommandFold` with `Raft.replicate`.
  */
 export interface StateMachine<C, A, S> {
   readonly command: Schema.Codec<C, Schema.Json>
@@ -24,9 +24,9 @@ export interface StateMachine<C, A, S> {
   readonly restore: (elements: ReadonlyArray<S>) => void
 }
 
-/** @deprecated Use `Raft.Fold` with `Raft.replicate`. */
+/** @deprecated Use `Raft.CommandFold` with `Raft.replicate`. */
 export interface Options<C, A, S>
-  extends StateMachine<C, A, S>, Pick<Fold<unknown, C, A, S>, "name" | "hasLeases" | "timing"> {}
+  extends StateMachine<C, A, S>, Pick<CommandFold<unknown, C, A, S>, "name" | "hasLeases" | "timing"> {}
 
 /**
  * A replicated {@link StateMachine}. It is available while a majority of the nodes is up and connected.
