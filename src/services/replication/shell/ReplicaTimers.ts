@@ -24,13 +24,13 @@ export const make = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const alarms = yield* makeAlarms<TimerName>()
   const started = yield* Ref.make(HashMap.empty<TimerName, NextDelay<unknown>>())
-  const flushes = { leaf: yield* start(flush.leaf), hub: yield* start(flush.hub) }
+  const flushes = { leaf: yield* run(flush.leaf), hub: yield* run(flush.hub) }
   const flushAt = yield* Ref.make(Number.POSITIVE_INFINITY)
   // The flush yields first: a resumed process runs timers before it reads messages, whose items should join the flush.
   const fireFlush = Effect.all([Effect.yieldNow, Ref.set(flushAt, Number.POSITIVE_INFINITY), fire({ _tag: "flush" })])
 
   const restart = (timer: Scheduled) =>
-    Effect.tap(start(scheduleOf(timer, repair)), (next) => Ref.update(started, HashMap.set(nameOf(timer), next)))
+    Effect.tap(run(scheduleOf(timer, repair)), (next) => Ref.update(started, HashMap.set(nameOf(timer), next)))
 
   return {
     start: Effect.fnUntraced(function* ({ isRestart, timer }) {
@@ -79,9 +79,9 @@ const scheduleOf = (timer: Scheduled, repair: RepairPolicy.RepairPolicy): Schedu
 }
 
 /** Returns the next delay of a running schedule. Once the schedule has ended, the delay is zero. */
-export type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
+type NextDelay<Input> = (now: number, input: Input) => Effect.Effect<Duration.Duration>
 
-export const start = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
+const run = <Input>(schedule: Schedule.Schedule<unknown, Input>): Effect.Effect<NextDelay<Input>> =>
   Effect.map(
     Schedule.toStep(schedule),
     (step) => (now, input) =>

@@ -123,7 +123,8 @@ export const make = Effect.fnUntraced(function* <A, S>(
     settings.wantsConfirmation ? RepairPolicy.promptly(repair) : repair,
     (timer) => dispatch({ _tag: "TimerFired", timer })
   )
-  const fetchSnapshot = yield* StateTransfer.fetcher({ name, replica, application, dispatch })
+  const transfers: StateTransfer.Options = { name, replica, application, released, dispatch }
+  const fetchSnapshot = yield* StateTransfer.fetcher(transfers)
 
   /** Performs all actions except for sending, and returns the messages to send. */
   const performAll = Effect.fnUntraced(function* (actions: ReadonlyArray<Action>): Effect.fn.Return<Array<Send>> {
@@ -168,7 +169,7 @@ export const make = Effect.fnUntraced(function* <A, S>(
   if (hasOutputCommit && recovered !== undefined) {
     yield* Deferred.succeed(caughtUp, undefined)
   }
-  yield* StateTransfer.serve({ name, replica, application, released, dispatch })
+  yield* StateTransfer.serve(transfers)
   const receive = yield* Backlog.make(replica, (event) => (admitUnsafe() ? dispatch(event) : Effect.void))
   yield* node.receive(gossip, (message, { src }) => receive({ _tag: "Received", src, message }))
   yield* run(() => [undefined, started])

@@ -2,7 +2,7 @@
  * Transfers the application's state to a node that lacks items which its peers have dropped. The state is sent as a
  * snapshot, in parts of bounded size. A transfer goes on for as long as parts arrive, however slow the link is.
  */
-import { Array, Duration, Effect, FiberHandle, Option, Ref, Schedule, Schema, type Scope } from "effect"
+import { Array, Duration, Effect, FiberHandle, Ref, Schema } from "effect"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
@@ -17,7 +17,6 @@ import * as Logs from "../replica/Logs.ts"
 import type { Of } from "../replica/ReplicaEvent.ts"
 import { Count } from "../VersionVector.ts"
 import type { Application } from "./Application.ts"
-import { type NextDelay, start } from "./ReplicaTimers.ts"
 
 export interface Options {
   readonly name: string
@@ -57,10 +56,7 @@ export const serve = Effect.fnUntraced(function* ({ application, dispatch, name,
   const { limits } = replica.settings
   const alarms = yield* makeAlarms<string>()
   /** How many snapshots were taken, and those that can still be fetched, newest first. */
-  const state = yield* Ref.make<{ readonly taken: number; readonly kept: ReadonlyArray<Snapshot> }>({
-    taken: 0,
-    kept: []
-  })
+  const state = yield* Ref.make({ taken: 0, kept: Array.empty<Snapshot>() })
 
   /** Whether this node still has all items after a snapshot, so that a peer which merges it can catch up fully. */
   const isContinued = ({ includes }: Snapshot): boolean =>
@@ -108,13 +104,8 @@ export const serve = Effect.fnUntraced(function* ({ application, dispatch, name,
       yield* keep(snapshot, part)
       yield* dispatch({ _tag: "SnapshotServed", characters })
       yield* released
-      const from = ownLog(replica).incarnation
-      return {
-        number: snapshot.number,
-        from,
-        parts: parts.length,
-        ...(isProbe ? { includes: [], elements: [] } : { includes, elements })
-      }
+      const content = isProbe ? { includes: [], elements: [] } : { includes, elements }
+      return { number: snapshot.number, from: ownLog(replica).incarnation, parts: parts.length, ...content }
     })
   )
 })
@@ -126,26 +117,17 @@ interface Running {
   readonly progressAt: number
   /** How long the fetch may go without progress before a fetch from another peer may replace it. */
   readonly timeoutMillis: number
-  readonly nextTimeout: NextDelay<unknown>
 }
 
 /**
- * Fetches a peer's snapshot in the background. A running fetch goes on instead, unless it is from another peer and has
- * stalled. If a fetch fails, the replica asks again.
+ * Returns a function that fetches a peer's snapshot in the background. A running fetch goes on instead, unless it is
+ * from another peer and has stalled. If a fetch fails, the replica asks again.
  */
-type Fetch = (peer: NodeId) => Effect.Effect<void>
-
-export const fetcher = Effect.fnUntraced(function* ({
-  application,
-  dispatch,
-  name,
-  replica
-}: Omit<Options, "released">): Effect.fn.Return<Fetch, never, Node | Scope.Scope> {
+export const fetcher = Effect.fnUntraced(function* ({ application, dispatch, name, replica }: Options) {
   const node = yield* Node
-  // Each fetch that replaces a stalled fetch gets twice the timeout, because this node's own link may be slow.
-  const timeouts = Schedule.exponential(yield* Policy.RpcTimeout)
+  const firstTimeoutMillis = Duration.toMillis(yield* Policy.RpcTimeout)
   const fiber = yield* FiberHandle.make()
-  const running = yield* Ref.make(Option.none<Running>())
+  const running = yield* Ref.make<Running | undefined>(undefined)
   const rpc = fetchPart(name)
 
   const fetchOne = Effect.fnUntraced(function* (peer: NodeId, request: Rpc.Request<typeof rpc>) {
@@ -154,10 +136,7 @@ export const fetcher = Effect.fnUntraced(function* ({
       .call(rpc, peer, request)
       .pipe(Policy.withProbe(probe, { hasLongReply: true }), Policy.idempotent)
     const progressAt = yield* Policy.nowMillis
-    yield* Ref.update(
-      running,
-      Option.map((fetch) => ({ ...fetch, progressAt }))
-    )
+    yield* Ref.update(running, (fetch) => fetch && { ...fetch, progressAt })
     return reply
   })
 
@@ -192,16 +171,16 @@ export const fetcher = Effect.fnUntraced(function* ({
       Effect.provideService(Policy.RpcTimeout, Duration.millis(replica.settings.millis.partTimeout)),
       Effect.catch(({ text }) => Effect.logWarning(`Could not fetch a snapshot of ${peer}`, text)),
       logged("a snapshot"),
-      Effect.andThen(Ref.set(running, Option.none()))
+      Effect.andThen(Ref.set(running, undefined))
     )
 
-  return Effect.fnUntraced(function* (peer) {
+  return Effect.fnUntraced(function* (peer: NodeId) {
     const now = yield* Policy.nowMillis
-    const last = Option.getOrUndefined(yield* Ref.get(running))
+    const last = yield* Ref.get(running)
     if (last === undefined || (last.peer !== peer && now - last.progressAt >= last.timeoutMillis)) {
-      const nextTimeout = last?.nextTimeout ?? (yield* start(timeouts))
-      const timeoutMillis = Duration.toMillis(yield* nextTimeout(now, undefined))
-      yield* Ref.set(running, Option.some({ peer, progressAt: now, timeoutMillis, nextTimeout }))
+      // Each fetch that replaces a stalled fetch gets twice the timeout, because this node's own link may be slow.
+      const timeoutMillis = last === undefined ? firstTimeoutMillis : 2 * last.timeoutMillis
+      yield* Ref.set(running, { peer, progressAt: now, timeoutMillis })
       yield* FiberHandle.run(fiber, fetch(peer))
     }
   })
