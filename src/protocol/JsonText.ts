@@ -86,46 +86,48 @@ const maxStringLength = 1_000
 
 const maxOutlineLength = 100_000
 
+/** Estimates the length of a value's JSON text, quickly. The true length is at most `maxError` times as much. */
+export const estimateLength = (value: unknown): number => measure(value, "estimated", Infinity, 0)
+
 /**
  * Whether the JSON text of a value has more than `limit` characters. Stops at the limit, so it is quick even for a
- * value that refers to one long string a million times. Objects of classes, such as dates, count as empty, and a
- * value that contains itself is longer than any limit.
+ * value that refers to one long string a million times. A value that contains itself is longer than any limit.
  */
 export const isLongerThan = (value: unknown, limit: number): boolean =>
-  roomAfter(value, limit, "at most", 0) < 0 && roomAfter(value, limit, "exactly", 0) < 0
+  // The estimate is tried first: it builds no text, and nearly all values fit anyway.
+  measure(value, "estimated", limit / maxError, 0) > limit / maxError && measure(value, "exact", limit, 0) > limit
 
-/** How a length is measured. An upper bound is tried first: it builds no text, and nearly all values fit anyway. */
-type Precision = "at most" | "exactly"
+/** An estimate ignores escapes, which take up to six characters, and counts every other primitive as eight. */
+type Precision = "estimated" | "exact"
+const maxError = 6
 
-/** Subtracts the length of a value's JSON text from `room`. The result is negative if the value does not fit. */
-const roomAfter = (value: unknown, room: number, precision: Precision, depth: number): number => {
+/** The length of a value's JSON text, or any length above `limit`. An object of a class, such as a date, is empty. */
+const measure = (value: unknown, precision: Precision, limit: number, depth: number): number => {
+  if (typeof value === "string") {
+    return precision === "exact" ? JSON.stringify(value).length : value.length + 2
+  }
   if (typeof value !== "object" || value === null) {
-    return room - lengthOf(value, precision)
+    return precision === "exact" ? String(value).length : 8
   }
   if (depth > endlessDepth) {
-    return -1
+    // Estimates are added to quotas, so they have to stay finite.
+    return limit === Infinity ? 0 : Infinity
   }
   // This counts the opening bracket. Below, each item also counts the comma or the closing bracket after it.
-  let left = room - 1
+  let length = 1
   if (Array.isArray(value)) {
-    for (let at = 0; at < value.length && left >= 0; at++) {
-      left = roomAfter(value[at], left - 1, precision, depth + 1)
+    for (let at = 0; at < value.length && length <= limit; at++) {
+      length += measure(value[at], precision, limit - length, depth + 1) + 1
     }
   } else if (isPlain(value)) {
     // This avoids `for … in`, because V8 then deoptimises the function again and again for keys such as "3".
     for (const key of Object.keys(value)) {
-      left = left < 0 ? left : roomAfter(value[key], left - lengthOf(key, precision) - 2, precision, depth + 1)
+      if (length <= limit) {
+        length += measure(key, precision, limit, depth) + measure(value[key], precision, limit - length, depth + 1) + 2
+      }
     }
   }
-  return left === room - 1 ? left - 1 : left
-}
-
-/** The JSON length of a primitive. The upper bound counts six characters per escaped character, and 25 per number. */
-const lengthOf = (primitive: unknown, precision: Precision): number => {
-  if (typeof primitive === "string") {
-    return precision === "at most" ? 6 * primitive.length + 2 : JSON.stringify(primitive).length
-  }
-  return precision === "at most" ? 25 : String(primitive).length
+  return Math.max(length, 2)
 }
 
 /** The depth at which a value counts as cyclic: deeper than any schema accepts, and still within the call stack. */

@@ -1,6 +1,6 @@
 /** The protocol as solutions use it: the workloads' calls, errors and limits, and the means to declare other calls. */
 export * from "./Json.ts"
-export { isLongerThan } from "./JsonText.ts"
+export { estimateLength, isLongerThan } from "./JsonText.ts"
 export * from "./Limits.ts"
 export * from "./NodeId.ts"
 export * as OneWay from "./OneWay.ts"

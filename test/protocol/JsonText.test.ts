@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Predicate, Record, Schema } from "effect"
-import { emptyOutline, isLongerThan, outline, sizeOf } from "../../src/protocol/JsonText.ts"
+import { emptyOutline, estimateLength, isLongerThan, outline, sizeOf } from "../../src/protocol/JsonText.ts"
 import { anyJson } from "../support/protocol/parsable.ts"
 
 const itemsOf = (value: unknown): ReadonlyArray<unknown> =>
@@ -28,6 +28,17 @@ describe("JsonText", () => {
       assert.deepStrictEqual([isLongerThan(value, length - 1), isLongerThan(value, length)], [true, false])
     })
   )
+
+  it.effect.prop("estimates at least a sixth of the length of a value's text", [anyJson], ([value]) =>
+    Effect.sync(() => assert.isAtLeast(6 * estimateLength(value), JSON.stringify(value).length))
+  )
+
+  it("takes a value that contains itself for longer than any limit, but gives it a finite estimate", () => {
+    const cyclic: Array<unknown> = []
+    cyclic.push(cyclic)
+    assert.isTrue(isLongerThan(cyclic, 1e9))
+    assert.isFinite(estimateLength(cyclic))
+  })
 
   it.effect.prop(
     "outlines a message in the same way wherever its text is split",

@@ -3,12 +3,12 @@
  * is bounded in number and size, and lets no request wait forever.
  */
 import { Chunk, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import type { Message } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
 import { sleep, type Timers } from "../Timers.ts"
-import { lengthOf } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
 
@@ -42,7 +42,7 @@ export const make = Effect.fnUntraced(function* (
   refuse: (request: Message, error: RpcError) => Effect.Effect<void>
 ): Effect.fn.Return<Lifecycle, never, Scope.Scope> {
   const quota = Quota.make(yield* NodeLimits, "requests", "startingRequests", "waitingCharacters")
-  const leave = (request: Message) => Effect.sync(() => quota.remove(1, lengthOf(request.body)))
+  const leave = (request: Message) => Effect.sync(() => quota.remove(1, estimateLength(request.body)))
   const timeout = yield* Policy.DurableTimeout
   const phase = yield* Ref.make<Phase>({ _tag: "Uninitialised" })
   const timeouts = yield* FiberSet.make()
@@ -66,7 +66,7 @@ export const make = Effect.fnUntraced(function* (
         yield* pauseOnce
       }
       if (quota.refusal() === undefined && (yield* Ref.modify(phase, (now) => offer(now, request)))) {
-        quota.add(1, lengthOf(request.body))
+        quota.add(1, estimateLength(request.body))
         yield* FiberSet.run(timeouts, expireLater)
       } else {
         const now = yield* Ref.get(phase)

@@ -1,8 +1,8 @@
 /** The log of a Raft server, in memory. It is part of the server's state, and is changed in place like the rest. */
 import { Schema } from "effect"
 import { Json } from "../../protocol/Json.ts"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import { invariant } from "../shared/invariant.ts"
-import * as MessageBudget from "../shared/MessageBudget.ts"
 import { RequestId } from "./Sessions.ts"
 
 /** The entries of a log, whose indexes start at 1. A snapshot has replaced the entries up to `base`. */
@@ -75,7 +75,7 @@ export const isUpToDate = (one: Position, other: Position): boolean =>
   one.term > other.term || (one.term === other.term && one.index >= other.index)
 
 /** Estimates the size of the entry for a command: its JSON text, with about 100 characters for term and request. */
-export const charactersIn = (command: Schema.Json): number => MessageBudget.lengthOf(command) + 100
+export const charactersIn = (command: Schema.Json): number => estimateLength(command) + 100
 
 /** Estimates the number of characters in these log entries. */
 export const charactersOf = (entries: ReadonlyArray<Pick<Entry, "command">>): number =>

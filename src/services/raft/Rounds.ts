@@ -2,8 +2,8 @@
  * Rounds prove that a leader still leads. Every message of a leader carries the number of its current round, and every
  * response repeats that number. Once a majority has answered a round, no other leader existed when the round began.
  */
+import { estimateLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
-import { lengthOf } from "../shared/MessageBudget.ts"
 import * as Progress from "./Progress.ts"
 import * as RaftLog from "./RaftLog.ts"
 import {
@@ -79,7 +79,7 @@ export const postponeHeartbeat = (server: Server, leader: Leader): void => {
 
 /** Warns a peer before an oversized entry or snapshot element, since it is never split and delays the heartbeats. */
 export const announceIfLong = (server: Server, leader: Leader, peer: NodeId, items: ReadonlyArray<unknown>): void => {
-  if (items.length === 1 && lengthOf(items[0]) > budgetOf(server).characters) {
+  if (items.length === 1 && estimateLength(items[0]) > budgetOf(server).characters) {
     leader.longArrivesBy = longArrivesBy(server)
     send(server, peer, { _tag: "Committed", commit: RaftLog.positionAt(server.log, server.commit), isNextLong: true })
   }

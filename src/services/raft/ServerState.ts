@@ -5,6 +5,7 @@
  * of the shell, and actions hold only immutable parts of it.
  */
 import type { Schema } from "effect"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import type { NodeLimits } from "../shared/NodeLimits.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
@@ -149,7 +150,7 @@ export const make = (settings: Settings, persistent: Persistent, incarnation: In
   commit: persistent.snapshot.lastIncluded.index,
   applied: persistent.snapshot.lastIncluded.index,
   sessions: Sessions.restore(persistent.snapshot.sessions),
-  snapshotCharacters: MessageBudget.lengthOf(persistent.snapshot.elements),
+  snapshotCharacters: estimateLength(persistent.snapshot.elements),
   appliedCharacters: 0,
   incoming: undefined,
   earlyParts: [],

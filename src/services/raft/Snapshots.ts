@@ -1,5 +1,6 @@
 /** Snapshots replace the beginning of the log, and bring a peer up to date that lacks the replaced entries (§ 5). */
 import type { Schema } from "effect"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as Commands from "./Commands.ts"
@@ -49,7 +50,7 @@ export const onSnapshotTaken = (server: Server, elements: ReadonlyArray<Schema.J
 
 const adopt = (server: Server, snapshot: Persistent.Snapshot): void => {
   server.snapshot = snapshot
-  server.snapshotCharacters = MessageBudget.lengthOf(snapshot.elements)
+  server.snapshotCharacters = estimateLength(snapshot.elements)
   server.appliedCharacters = 0
 }
 
@@ -100,7 +101,7 @@ export const sendParts = (server: Server, leader: Leader, peer: NodeId, progress
     Rounds.announceIfLong(server, leader, peer, elements)
     send(server, peer, { _tag: "InstallSnapshot", term, first, size, snapshot: { ...of, elements }, round })
     progress.sentRound = round
-    return { end: first + elements.length, characters: MessageBudget.lengthOf(elements), sentIn: round }
+    return { end: first + elements.length, characters: estimateLength(elements), sentIn: round }
   }
 
   if (isOldestDue) {

@@ -1,6 +1,5 @@
 /** Limits the size of a message that carries a list of items: by their number, and by the length of their JSON. */
-import { isLongerThan } from "../../protocol/JsonText.ts"
-import { maxJsonDepth } from "../../protocol/Limits.ts"
+import { estimateLength, isLongerThan } from "../../protocol/JsonText.ts"
 import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 
 /** The room that is left in a message. */
@@ -38,7 +37,7 @@ export const take = <A>(budget: MessageBudget, items: ReadonlyArray<A>): readonl
   let { characters } = budget
   for (let count = 0; count < max; count++) {
     const isEmpty = characters === capacity
-    characters -= lengthOf(items[count])
+    characters -= estimateLength(items[count])
     if (characters < 0) {
       limits.reached("messageCharacters")
       return [{ items: 0, characters: 0, capacity, limits, itemLimit }, items.slice(0, isEmpty ? 1 : count)]
@@ -69,25 +68,4 @@ export const partsOf = <A>(items: ReadonlyArray<A>, budget: MessageBudget): Read
     parts.push(firstPart(items.slice(from, from + budget.items), budget))
   }
   return parts
-}
-
-/** Estimates the length of a value's JSON text. It ignores levels deeper than any that a schema accepts. */
-export const lengthOf = (value: unknown, depth: number = 0): number => {
-  if (typeof value === "string") {
-    return value.length + 2
-  }
-  if (typeof value !== "object" || value === null || depth > maxJsonDepth) {
-    return 8
-  }
-  let length = 2
-  if (Array.isArray(value)) {
-    for (const item of value) {
-      length += 1 + lengthOf(item, depth + 1)
-    }
-  } else {
-    for (const key of Object.keys(value)) {
-      length += key.length + 4 + lengthOf((value as Record<string, unknown>)[key], depth + 1)
-    }
-  }
-  return length
 }

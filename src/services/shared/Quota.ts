@@ -1,7 +1,7 @@
 /** Counts the items in a queue and their characters, refuses further items, and reports the limit that was reached. */
 import { Effect } from "effect"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import { TemporarilyUnavailable } from "../../protocol/RpcError.ts"
-import { lengthOf } from "./MessageBudget.ts"
 import type { LimitName, NodeLimits } from "./NodeLimits.ts"
 
 /** The size of a queue. It is mutable and synchronous, because queues are also filled in steps and outside fibers. */
@@ -40,7 +40,7 @@ export const make = (limits: NodeLimits, noun: string, itemLimit: LimitName, cha
 
 /** Adds an item and the length of its JSON to a quota, for as long as an effect runs. */
 export const holding = <A, E>(quota: Quota, item: unknown, effect: Effect.Effect<A, E>): Effect.Effect<A, E> => {
-  const length = lengthOf(item)
+  const length = estimateLength(item)
   return Effect.acquireUseRelease(
     Effect.sync(() => quota.add(1, length)),
     () => effect,

@@ -21,10 +21,11 @@ import {
   type Stdio,
   Stream
 } from "effect"
+import { estimateLength } from "../../protocol/JsonText.ts"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
 import * as Policy from "../Policy.ts"
-import { isLong, lengthOf } from "../shared/MessageBudget.ts"
+import { isLong } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
 
@@ -62,7 +63,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
   }
   const encodeAndPass = (reply: Message): Effect.Effect<string> =>
     Effect.flatMap(lineOrError(reply), (line) => {
-      unencoded.remove(1, lengthOf(reply))
+      unencoded.remove(1, estimateLength(reply))
       queued.current += line.length
       return pass(line)
     })
@@ -102,7 +103,7 @@ export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.
     if (isReply(message) && isOverfull()) {
       const refusal = isLong(limits, message.body) ? unencoded.refusal() : undefined
       const reply = refusal === undefined ? message : Line.asUnwritable(message, refusal.text)
-      unencoded.add(1, lengthOf(reply))
+      unencoded.add(1, estimateLength(reply))
       Queue.offerUnsafe(queue, reply)
       return true
     }

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
+import { estimateLength } from "../../../src/protocol/JsonText.ts"
 import * as MessageBudget from "../../../src/services/shared/MessageBudget.ts"
 import { defaultLimits } from "../../../src/services/shared/NodeLimits.ts"
 
@@ -23,7 +24,7 @@ describe("MessageBudget", () => {
 
   it("counts the keys of an object towards its size", () => {
     const item = { ["k".repeat(defaultLimits.messageCharacters / 2)]: "" }
-    assert.closeTo(MessageBudget.lengthOf(item), JSON.stringify(item).length, 1)
+    assert.closeTo(estimateLength(item), JSON.stringify(item).length, 1)
     assert.lengthOf(MessageBudget.partsOf([item, item], budgetOf(5)), 2)
   })
 

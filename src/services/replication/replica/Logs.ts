@@ -10,10 +10,10 @@
  * - If all nodes are in the same view, they have the same items of the closed logs.
  */
 import type { Brand, Schema } from "effect"
+import { estimateLength } from "../../../protocol/JsonText.ts"
 import type { Incarnation } from "../../shared/Incarnation.ts"
 import { murmurMix } from "../../shared/hash.ts"
 import { isReadable, type LogName } from "./Gossip.ts"
-import * as MessageBudget from "../../shared/MessageBudget.ts"
 import type { NodeLimits } from "../../shared/NodeLimits.ts"
 
 /** The index of a log in `Logs.all`. It differs from node to node, so messages refer to logs in another way. */
@@ -136,7 +136,7 @@ export const append = (log: Log, item: Schema.Json): void => {
 }
 
 const countNext = (log: Log): void => {
-  log.characters += MessageBudget.lengthOf(log.items[log.count - log.start])
+  log.characters += estimateLength(log.items[log.count - log.start])
   log.count += 1
 }
 
@@ -174,7 +174,7 @@ export const add = (
     if (limits.isReached("retainedCharacters", log.earlyCharacters)) {
       return [log.count, []]
     }
-    log.earlyCharacters += MessageBudget.lengthOf(items)
+    log.earlyCharacters += estimateLength(items)
   }
   for (const [index, item] of items.entries()) {
     const seq = first + index
@@ -216,7 +216,7 @@ export const skip = (logs: Logs, position: Position, count: number): void => {
 /** Drops the items of a log whose numbers are below `before`. */
 export const drop = (log: Log, before: number): void => {
   for (const item of log.items.splice(0, before - log.start).slice(0, log.count - log.start)) {
-    log.characters -= MessageBudget.lengthOf(item)
+    log.characters -= estimateLength(item)
   }
   log.start = Math.max(log.start, before)
 }
@@ -225,7 +225,7 @@ export const drop = (log: Log, before: number): void => {
 export const shorten = (log: Log, characters: number): void => {
   let before = log.start
   for (let left = log.characters; left > characters; before++) {
-    left -= MessageBudget.lengthOf(log.items[before - log.start])
+    left -= estimateLength(log.items[before - log.start])
   }
   drop(log, before)
 }

@@ -3,6 +3,7 @@
  * snapshot, in parts of bounded size. A transfer goes on for as long as parts arrive, however slow the link is.
  */
 import { Array, Duration, Effect, FiberHandle, Ref, Schema } from "effect"
+import { estimateLength } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/NodeId.ts"
 import * as Rpc from "../../../protocol/Rpc.ts"
 import { type RpcError, TemporarilyUnavailable } from "../../../protocol/RpcError.ts"
@@ -68,7 +69,7 @@ export const serve = Effect.fnUntraced(function* ({ application, dispatch, name,
       number: taken + 1,
       includes: Logs.included(replica.logs),
       parts: parts.length > 0 ? parts : [[]],
-      characters: MessageBudget.lengthOf(parts)
+      characters: estimateLength(parts)
     }
     // Each peer fetches one snapshot at a time, so at most one snapshot per peer is kept.
     return [snapshot, { taken: snapshot.number, kept: [snapshot, ...kept].slice(0, replica.peers.size) }]
