@@ -1,8 +1,8 @@
-import { Effect, Fiber, Schema } from "effect"
+import { Effect, Fiber, Option, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { LinKv, Node, NodeId, Rpc, Rpcs, TestNode } from "glomers"
+import { fromStore, LinKv, Node, NodeId, Rpc, RpcError, Rpcs, TestNode } from "glomers"
 import { assert, it } from "glomers/vitest"
-import { answerPings, append, impatient, ping, Ping, watchPeers } from "./services.ts"
+import { answerPings, append, impatient, ping, Ping, readPatiently, watchPeers } from "./services.ts"
 
 const Probe = Rpcs.make(
   Rpc.make("probe"),
@@ -61,4 +61,15 @@ it.effect("an update creates a list, and then extends it", () =>
     yield* append("k", 1)
     assert.deepStrictEqual(yield* append("k", 2), [1, 2])
   }).pipe(Effect.provide(LinKv.layerMemory))
+)
+
+it.effect("a patient read outlasts the errors of its store", () =>
+  Effect.gen(function* () {
+    let errors = 20
+    const read = () => (errors-- > 0 ? Effect.fail(new RpcError.Crash({ text: "not yet" })) : Effect.succeed(7))
+    const kv = fromStore("failing", { read, write: () => Effect.void, cas: () => Effect.void })
+    const reading = yield* Effect.forkChild(Effect.provideService(readPatiently("k"), LinKv, kv))
+    yield* TestClock.adjust("1 minute")
+    assert.deepStrictEqual(yield* Fiber.join(reading), Option.some(7))
+  })
 )

@@ -19,6 +19,15 @@ export const ping = Effect.fn("ping")(function* (
   return yield* node.call(Ping, peer, {}, { schedule })
 })
 
+/** Reads a key, however long the store is silent or fails. */
+export const readPatiently = Effect.fn("readPatiently")(function* (
+  key: string
+): Effect.fn.Return<Option.Option<number>, RpcError.RpcError, LinKv> {
+  const numbers = (yield* LinKv).collection({ key: Schema.String, value: Schema.Int })
+  const call = numbers.readOption(key, { schedule: Policy.resendUntilAnswered })
+  return yield* Effect.retry(call, Policy.retryUntilSuccess)
+})
+
 /** Appends to a list by compare-and-set, and starts over if another node was faster. */
 export const append = Effect.fn("append")(function* (
   key: string,

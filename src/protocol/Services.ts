@@ -1,7 +1,7 @@
 /**
  * The services that every cluster has on its network: their calls and what they guarantee.
  *
- * From Maelstrom's `doc/services.md`. Our nodes use them through `services/Kv.ts`.
+ * From Maelstrom's `doc/services.md`. Our nodes use them through `services/kv`.
  */
 import { Schema } from "effect"
 import { Json, Value } from "./Json.ts"

@@ -3,7 +3,7 @@ import { Duration, Effect, Layer } from "effect"
 import * as perNode from "../../src/challenges/4-counter/perNode.ts"
 import * as sharded from "../../src/challenges/5-log/sharded.ts"
 import { Counter, Kafka } from "../../src/protocol/WorkloadCalls.ts"
-import * as Policy from "../../src/services/Policy.ts"
+import * as Lifecycle from "../../src/services/node/Lifecycle.ts"
 import { Timers } from "../../src/services/Timers.ts"
 import { withTime } from "../support/services/settle.ts"
 import * as TestCluster from "../support/services/TestCluster.ts"
@@ -52,7 +52,7 @@ describe("a replacement of Timers", () => {
     Effect.gen(function* () {
       const { fired, settings } = yield* watchTimers()
       const node = yield* TestNode.run(Layer.effectDiscard(Effect.never), {
-        settings: Layer.merge(settings, Layer.succeed(Policy.ShutdownGrace, Duration.zero))
+        settings: Layer.merge(settings, Layer.succeed(Lifecycle.ShutdownGrace, Duration.zero))
       })
       yield* Effect.forkScoped(node.init, { startImmediately: true })
       assert.strictEqual((yield* withTime(node.ask({ type: "echo" }))).code, 11)

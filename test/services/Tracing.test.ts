@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Tracer } from "effect"
 import { Counter } from "../../src/protocol/WorkloadCalls.ts"
-import { LinKv } from "../../src/services/Kv.ts"
+import { LinKv } from "../../src/services/kv/Kv.ts"
 import { NodeId } from "../../src/protocol/NodeId.ts"
 import { Node } from "../../src/services/Node.ts"
 import * as TestNode from "../support/services/TestNode.ts"

@@ -5,6 +5,7 @@ import { NodeId } from "../../src/protocol/NodeId.ts"
 import * as Rpc from "../../src/protocol/Rpc.ts"
 import { type CallOptions, Node } from "../../src/services/Node.ts"
 import * as Policy from "../../src/services/Policy.ts"
+import * as Deprecated from "../../src/services/deprecated/InheritedRetries.ts"
 import { settle } from "../support/services/settle.ts"
 import * as TestNode from "../support/services/TestNode.ts"
 
@@ -62,7 +63,7 @@ describe("the schedule of a call", () => {
     { resend: Schedule.duration("1 second"), sent: [0, 1_000] }
   ])("follows Policy.Resend until Policy.RpcTimeout in an idempotent effect: $sent", ({ resend, sent }) =>
     Effect.gen(function* () {
-      const seen = yield* Effect.provideService(Policy.idempotent(call({})), Policy.Resend, resend)
+      const seen = yield* Effect.provideService(Deprecated.idempotent(call({})), Policy.Resend, resend)
       assert.deepStrictEqual(seen, { sent, ended: 4_000, error: "no reply to ping from n0 within 4s" })
     })
   )
@@ -71,7 +72,7 @@ describe("the schedule of a call", () => {
 describe("the default schedule of repetitions", () => {
   it.effect("does not back off for steps that have sent no request", () =>
     Effect.gen(function* () {
-      const step = yield* Schedule.toStep(yield* Policy.idempotent(Policy.callSchedule))
+      const step = yield* Schedule.toStep(yield* Deprecated.idempotent(Deprecated.callSchedule))
       const steps = yield* Effect.forEach([undefined, "waited", "sent", "waited", "sent"], (input) => step(0, input))
       assert.deepStrictEqual(
         steps.map(([, delay]) => Duration.toMillis(delay)),

@@ -1,7 +1,7 @@
 /** A total that is stored under a key which only one node writes, and that stays correct across the node's restarts. */
 import { Clock, Effect, Schema } from "effect"
 import type { RpcError } from "../../protocol/index.ts"
-import { type Collection, Incarnation } from "../../services/index.ts"
+import { type Collection, Incarnation, Policy } from "../../services/index.ts"
 
 /**
  * A stored total. Only one node writes its key, by compare-and-set from its last value, and the version counts these
@@ -30,9 +30,12 @@ export const firstVersion: Effect.Effect<number> = Clock.clockWith((clock) =>
 export const schema = <A>(total: Schema.Codec<A, Schema.Json>): Schema.Codec<StoredTotal<A>, Schema.Json> =>
   Schema.Struct({ total, version: Schema.Int, incarnation: Incarnation.Incarnation })
 
+/** Since every value is unique, each request may be resent, and each operation may start over after any error. */
+const untilAnswered = { schedule: Policy.resendUntilAnswered }
+
 /**
  * Writes the first total of an incarnation: `first`, or `next` applied to the total that an earlier incarnation has
- * left. After this write, no write of the earlier incarnation can be applied. Idempotent.
+ * left. After this write, no write of the earlier incarnation can be applied.
  */
 export const takeOver = Effect.fn("StoredTotal.takeOver")(function* <K, A>(
   totals: Collection<K, StoredTotal<A>>,
@@ -40,24 +43,24 @@ export const takeOver = Effect.fn("StoredTotal.takeOver")(function* <K, A>(
   first: StoredTotal<A>,
   next: (previous: A) => A
 ): Effect.fn.Return<StoredTotal<A>, RpcError> {
-  const isCreated = yield* totals.createIfNotExists(key, first).pipe(
+  const isCreated = yield* totals.createIfNotExists(key, first, untilAnswered).pipe(
     Effect.as(true),
     Effect.catchTag("KeyAlreadyExists", () => Effect.succeed(false))
   )
   if (isCreated) {
     return first
   }
-  const previous = yield* totals.read(key)
+  const previous = yield* totals.read(key, untilAnswered)
   if (previous.incarnation === first.incarnation) {
     return previous
   }
   const taken = { ...first, total: next(previous.total), version: Math.max(previous.version + 1, first.version) }
-  yield* totals.cas(key, previous, taken)
+  yield* totals.cas(key, previous, taken, untilAnswered)
   return taken
-})
+}, Effect.retry(Policy.retryUntilSuccess))
 
 /**
- * Replaces a stored total. Idempotent: a refusal is ignored if an earlier attempt was applied. If the store has lost
+ * Replaces a stored total. A refusal is ignored if an earlier attempt was applied. If the store has lost
  * this node's last writes, the new total replaces the older total that the store still has.
  */
 export const replace = <K, A>(
@@ -66,17 +69,18 @@ export const replace = <K, A>(
   from: StoredTotal<A>,
   to: StoredTotal<A>
 ): Effect.Effect<void, RpcError> =>
-  totals.cas(key, from, to).pipe(
-    Effect.catchTag("KeyDoesNotExist", () => totals.createIfNotExists(key, to)),
+  totals.cas(key, from, to, untilAnswered).pipe(
+    Effect.catchTag("KeyDoesNotExist", () => totals.createIfNotExists(key, to, untilAnswered)),
     Effect.catchTag(
       "PreconditionFailed",
       Effect.fnUntraced(function* (error) {
-        const previous = yield* totals.read(key)
+        const previous = yield* totals.read(key, untilAnswered)
         if (previous.incarnation === to.incarnation && previous.version === to.version) {
           return
         }
         // This read may be stale, but then the compare-and-set fails, because it compares with the newest value.
-        yield* previous.version < from.version ? totals.cas(key, previous, to) : error
+        yield* previous.version < from.version ? totals.cas(key, previous, to, untilAnswered) : error
       })
-    )
+    ),
+    Effect.retry(Policy.retryUntilSuccess)
   )

@@ -14,7 +14,7 @@
  */
 import { Duration, Effect, type Result, Schedule, type Scope } from "effect"
 import { type RpcError, Timeout, TxnConflict } from "../../protocol/index.ts"
-import { GroupCommit, Policy } from "../../services/index.ts"
+import { GroupCommit, Policy, Time } from "../../services/index.ts"
 import * as AbortRate from "./AbortRate.ts"
 import { inHalves } from "./inHalves.ts"
 
@@ -32,7 +32,7 @@ export interface Prepared<Completed> {
 }
 
 export interface Write {
-  /** Replaces the root that the batch has read by a root that includes the batch. */
+  /** Replaces the root that the batch has read by a root that includes the batch. It may be resent. */
   readonly compareAndSet: Effect.Effect<void, RpcError>
   /** Reads the root again, and says whether it includes the batch, and whether it has changed since the batch ran. */
   readonly check: Effect.Effect<{ readonly isApplied: boolean; readonly hasMoved: boolean }, RpcError>
@@ -55,11 +55,11 @@ export const handler = Effect.fnUntraced(function* <Txn extends Transaction, Com
   })
   // This deadline keeps a batch from blocking all later batches if the store has lost a value that it needs. It is far
   // longer than the clients' timeout, because a batch may have to catch up over a slow link.
-  const inTime = Policy.within(Duration.times(yield* Policy.DurableTimeout, 7.5), "the store has not answered")
+  const inTime = Time.within(Duration.times(yield* Policy.WaitTimeout, 7.5), "the store has not answered")
   const batches = yield* GroupCommit.bounded({
     bySize: true,
     run: (batch: ReadonlyArray<Submitted<Txn>>) =>
-      inHalves(batch, (txns) => inTime(Policy.retry(attempt(txns), afterConflict)))
+      inHalves(batch, (txns) => inTime(Effect.retry(attempt(txns), afterConflict)))
   })
   return Effect.fnUntraced(function* ({ txn }) {
     const ending = yield* AbortRate.draw(txn)
@@ -73,9 +73,9 @@ const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Ef
     const { hasMoved, isApplied } = yield* check
     return isApplied || hasMoved ? isApplied : yield* error
   })
-  const once = Policy.idempotent(compareAndSet).pipe(Effect.as(true), Effect.catch(resolve))
+  const once = compareAndSet.pipe(Effect.as(true), Effect.catch(resolve))
   return yield* Effect.mapError(
-    Policy.retry(once, yield* Policy.UpdateRetry),
+    Effect.retry(once, Policy.retryAfterConflict),
     ({ text }) => new Timeout({ text: `the transaction may have been committed: ${text}` })
   )
 })
@@ -83,7 +83,6 @@ const commit = Effect.fnUntraced(function* ({ check, compareAndSet }: Write): Ef
 /** Retries a batch after a conflict. It does not back off: the rival retries within milliseconds, and would win. */
 const afterConflict = Schedule.spaced("1 millis").pipe(
   Schedule.jittered,
-  Policy.upToDurableTimeout,
-  Schedule.setInputType<RpcError>(),
-  Schedule.while(({ input }) => input._tag === "TxnConflict")
+  Policy.upToWaitTimeout,
+  Policy.after("TxnConflict")
 )

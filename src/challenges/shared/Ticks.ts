@@ -45,7 +45,7 @@ export const make = Effect.fnUntraced(function* <State extends { readonly order:
           : decide(tick, state, log)
       })
     },
-    (attempt) => Policy.retry(attempt, whileTooEarly)
+    (attempt) => Effect.retry(attempt, whileTooEarly)
   )
 })
 

@@ -2,7 +2,7 @@
  * The phases of a node, and the queue of requests that arrive while it starts. The queue keeps the requests in order,
  * is bounded in number and size, and lets no request wait forever.
  */
-import { Chunk, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
+import { Chunk, Context, Duration, Effect, FiberSet, Ref, type Scope } from "effect"
 import { estimateLength } from "../../protocol/JsonText.ts"
 import type { Message } from "../../protocol/Message.ts"
 import type { NodeId } from "../../protocol/NodeId.ts"
@@ -26,7 +26,7 @@ export interface Lifecycle {
   beginStart(id: NodeId): Effect.Effect<void>
 
   /**
-   * Queues a request until `endStart`, or refuses it after `Policy.DurableTimeout`. When the queue first fills up, this
+   * Queues a request until `endStart`, or refuses it after `Policy.WaitTimeout`. When the queue first fills up, this
    * blocks for up to a quarter of that time, so a quick start refuses nothing. It blocks only once, because the node
    * reads no input meanwhile and its start may need a later message. Later, a full queue refuses at once.
    */
@@ -36,6 +36,11 @@ export interface Lifecycle {
   endStart(handle: Handle): Effect.Effect<void>
 }
 
+/** How long a stopping node waits for requests in progress. */
+export const ShutdownGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/ShutdownGrace", {
+  defaultValue: () => Duration.millis(50)
+})
+
 /** Makes the lifecycle of a node that is not initialised yet. */
 export const make = Effect.fnUntraced(function* (
   timers: Timers["Service"],
@@ -43,7 +48,7 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Lifecycle, never, Scope.Scope> {
   const quota = Quota.make(yield* NodeLimits, "requests", "startingRequests", "waitingCharacters")
   const leave = (request: Message) => Effect.sync(() => quota.remove(1, estimateLength(request.body)))
-  const timeout = yield* Policy.DurableTimeout
+  const timeout = yield* Policy.WaitTimeout
   const phase = yield* Ref.make<Phase>({ _tag: "Uninitialised" })
   const timeouts = yield* FiberSet.make()
   const pauseOnce = yield* Effect.cached(

@@ -6,7 +6,7 @@
  * step half performed. A defect stops the node, because the state may then be inconsistent.
  */
 import { Effect, FiberMap, Queue, type Schedule, type Scope } from "effect"
-import { nowMillis } from "../Policy.ts"
+import { nowMillis } from "../Time.ts"
 import { haltOnDefect } from "../shared/Halt.ts"
 import { Timers } from "../Timers.ts"
 

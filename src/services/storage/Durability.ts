@@ -2,6 +2,7 @@
 import { Context, Effect, Schema } from "effect"
 import type { RpcError } from "../../protocol/RpcError.ts"
 import * as Policy from "../Policy.ts"
+import * as Time from "../Time.ts"
 import { StorageError } from "./StorageError.ts"
 
 /**
@@ -28,12 +29,12 @@ export const Durability = Context.Reference<DurabilityLevel>("glomers/services/D
 
 /**
  * Returns a function that limits how long a request waits until a write has this level of durability. The wait fails
- * with `Timeout` after `Policy.DurableTimeout`, and with `Crash` if the disk fails.
+ * with `Timeout` after `Policy.WaitTimeout`, and with `Crash` if the disk fails.
  */
 export const durably = (level: DurabilityLevel) =>
   Effect.map(
-    Policy.DurableTimeout,
+    Policy.WaitTimeout,
     (duration) =>
       (wait: Effect.Effect<void, StorageError>): Effect.Effect<void, RpcError> =>
-        wait.pipe(Effect.mapError(StorageError.toCrash), Policy.within(duration, `it is not ${level} yet`))
+        wait.pipe(Effect.mapError(StorageError.toCrash), Time.within(duration, `it is not ${level} yet`))
   )

@@ -9,6 +9,8 @@
 import {
   type Array,
   type Cause,
+  Context,
+  Duration,
   Effect,
   Fiber,
   Latch,
@@ -24,7 +26,6 @@ import {
 import { estimateLength } from "../../protocol/JsonText.ts"
 import * as Line from "../../protocol/Line.ts"
 import type { Message } from "../../protocol/Message.ts"
-import * as Policy from "../Policy.ts"
 import { isLong } from "../shared/MessageBudget.ts"
 import { NodeLimits } from "../shared/NodeLimits.ts"
 import * as Quota from "../shared/Quota.ts"
@@ -40,10 +41,15 @@ export interface Output {
   readonly awaitClosed: Effect.Effect<void>
 }
 
+/** How long an exiting node waits for stdout to accept output, before it drops the remaining replies. */
+export const OutputGrace = Context.Reference<Duration.Duration>("glomers/services/Policy/OutputGrace", {
+  defaultValue: () => Duration.seconds(2)
+})
+
 /** Writes to stdout until the scope closes, and then writes the messages that are still in the queue. */
 export const make = Effect.fnUntraced(function* (stdio: Stdio.Stdio): Effect.fn.Return<Output, never, Scope.Scope> {
   const limits = yield* NodeLimits
-  const grace = yield* Policy.OutputGrace
+  const grace = yield* OutputGrace
   const queue = yield* Queue.unbounded<Piece, Cause.Done>()
   const room = yield* Latch.make(true)
   const blocked = yield* Semaphore.make(limits.blockedMessages)

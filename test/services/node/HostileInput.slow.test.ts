@@ -7,7 +7,7 @@ import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Node } from "../../../src/services/Node.ts"
 import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
-import * as Policy from "../../../src/services/Policy.ts"
+import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Transport } from "../../../src/services/transport/Transport.ts"
 import * as LogRecorder from "../../support/services/LogRecorder.ts"
 import { isError } from "../../support/services/replies.ts"
@@ -141,7 +141,7 @@ describe("a node whose handlers wait", () => {
 
       yield* Effect.andThen(Deferred.succeed(released, undefined), settle)
       assert.deepInclude(yield* node.ask({ type: "echo", echo: 3 }), { echo: 3 })
-    }).pipe(Effect.provideService(Policy.ShutdownGrace, Duration.zero))
+    }).pipe(Effect.provideService(Lifecycle.ShutdownGrace, Duration.zero))
   )
 })
 

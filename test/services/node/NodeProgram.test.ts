@@ -6,7 +6,7 @@ import { Timestamp } from "../../../src/protocol/Services.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Abort } from "../../../src/protocol/RpcError.ts"
 import { Node } from "../../../src/services/Node.ts"
-import * as Policy from "../../../src/services/Policy.ts"
+import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { answers, isError } from "../../support/services/replies.ts"
 import { echo, slow } from "../../support/services/testChallenges.ts"
 import * as TestNode from "../../support/services/TestNode.ts"
@@ -192,7 +192,7 @@ describe("NodeProgram", () => {
     it.effect("at the end of input gives requests a grace period, and answers unfinished requests with Crash", () =>
       Effect.gen(function* () {
         const node = yield* TestNode.start(slow, {
-          settings: Layer.succeed(Policy.ShutdownGrace, Duration.millis(50))
+          settings: Layer.succeed(Lifecycle.ShutdownGrace, Duration.millis(50))
         })
         yield* node.deliver("c1", "n1", { type: "slow", msg_id: 1, millis: 49 })
         yield* node.deliver("c1", "n1", { type: "slow", msg_id: 2, millis: 51 })

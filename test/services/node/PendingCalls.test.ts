@@ -76,9 +76,10 @@ describe("a call", () => {
       const wrongClock = yield* jumpingClock(millis)
       const sent: Array<number> = []
       const call = makePendingCalls()
-        .call("read", "lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())))
+        .call("read", "lin-kv", () => Effect.sync(() => void sent.push(clock.currentTimeMillisUnsafe())), {
+          schedule: Policy.resendUntilTimeout
+        })
         .pipe(
-          Policy.idempotent,
           Effect.provideService(Policy.Resend, Schedule.spaced("1500 millis")),
           Effect.provideService(Clock.Clock, wrongClock)
         )

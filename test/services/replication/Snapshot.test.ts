@@ -108,9 +108,10 @@ describe("a snapshot", () => {
 
   it.effect("is requested again if no part arrives, from another node if possible", () =>
     Effect.gen(function* () {
-      const { merged, requests, send } = yield* needing()
+      const { merged, node, requests, send } = yield* needing()
       yield* TestClock.adjust("10 seconds")
-      assert.isAbove(requests().length, 2)
+      assert.isAbove(requests().length, 1)
+      assert.isAbove(node.sent.filter(({ body }) => body.type === "glomers_probe").length, 2)
       assert.deepStrictEqual(merged, [])
       yield* send("n2", { have: [2, 0, 0], answer: "snapshot" })
       assert.strictEqual(requests().at(-1)!.dest, "n2")

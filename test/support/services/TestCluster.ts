@@ -17,7 +17,7 @@ import type { Body, Message } from "../../../src/protocol/Message.ts"
 import type { AnyRpc, Reply, Request } from "../../../src/protocol/Rpc.ts"
 import type { RpcError } from "../../../src/protocol/RpcError.ts"
 import type { NodeLayer } from "../../../src/services/node/NodeProgram.ts"
-import * as Policy from "../../../src/services/Policy.ts"
+import * as Lifecycle from "../../../src/services/node/Lifecycle.ts"
 import { Durability, type DurabilityLevel, StorageOfNode } from "../../../src/services/storage/Storage.ts"
 import type { TestBody, TestPeer } from "../../../src/services/transport/Transport.ts"
 import { pass, withTime } from "./settle.ts"
@@ -129,7 +129,7 @@ export const start = Effect.fnUntraced(function* (
       peers: Object.fromEntries([...nodeIds, ...Object.keys(services)].map((name) => [name, send])),
       settings: Layer.mergeAll(
         Logger.layer([]),
-        Layer.succeed(Policy.ShutdownGrace, Duration.zero),
+        Layer.succeed(Lifecycle.ShutdownGrace, Duration.zero),
         Layer.succeed(Durability, durability),
         Layer.succeed(StorageOfNode, () => storage),
         settings

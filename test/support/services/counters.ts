@@ -1,5 +1,5 @@
 import { Context, Effect, Option, Schema } from "effect"
-import { LinKv } from "../../../src/services/Kv.ts"
+import { LinKv } from "../../../src/services/kv/Kv.ts"
 import * as TestNode from "./TestNode.ts"
 import type { TestPeer } from "../../../src/services/transport/Transport.ts"
 

@@ -10,7 +10,7 @@ import { official } from "../../../src/challenges/Official.ts"
 import * as Poll from "../../../src/challenges/shared/Poll.ts"
 import * as Ticks from "../../../src/challenges/shared/Ticks.ts"
 import * as Limits from "../../../src/protocol/Limits.ts"
-import { DurableTimeout } from "../../../src/services/Policy.ts"
+import { WaitTimeout } from "../../../src/services/Policy.ts"
 import { maxCheapCharacters } from "../../../src/services/raft/Proposals.ts"
 import { maxCommandLength } from "../../../src/services/raft/Raft.ts"
 import * as Timing from "../../../src/services/raft/Timing.ts"
@@ -21,7 +21,7 @@ import { bounds, idleCharacters } from "../../verification/swarm/Work.ts"
 import { root } from "../support/sourceFiles.ts"
 import * as Markdown from "../support/docs/Markdown.ts"
 
-const timeout = Duration.toMillis(DurableTimeout.defaultValue())
+const timeout = Duration.toMillis(WaitTimeout.defaultValue())
 
 describe("the figures are those of the code", () => {
   it("in the table of limits", () => {

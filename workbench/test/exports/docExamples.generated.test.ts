@@ -32,31 +32,6 @@ return { layer }
   }))
 )
 
-it.live("src/services/Kv.ts", () =>
-  inNodes(() => Effect.gen(function* () {
-const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
-yield* logs.update("k", Option.match({ onNone: () => [1], onSome: (log) => [...log, 1] }))
-return { logs }
-  }))
-)
-
-it.live("src/services/Kv.ts, 2", () =>
-  inNodes((node) => Effect.gen(function* () {
-const peer = node.peers[0]!
-const totals = (yield* SeqKv).collection({ key: NodeId, value: Schema.Int })
-yield* totals.write(node.id, 42)
-const theirs = yield* totals.readOption(peer)
-return { totals, theirs }
-  }))
-)
-
-it.live("src/services/Kv.ts, 3", () =>
-  inNodes(() => Effect.gen(function* () {
-const startOfTransaction = yield* (yield* LinTso).next
-return { startOfTransaction }
-  }))
-)
-
 it.live("src/services/Node.ts", () =>
   inNodes((node) => Effect.gen(function* () {
 const Total = Rpc.make("total", { reply: { total: Schema.Int } })
@@ -76,6 +51,16 @@ return { layer }
 )
 
 it.live("src/services/Policy.ts", () =>
+  inNodes((node) => Effect.gen(function* () {
+const peer = node.peers[0]!
+const totals = (yield* SeqKv).collection({ key: NodeId, value: Schema.Int })
+const call = totals.readOption(peer, { schedule: Policy.resendUntilAnswered })
+yield* Effect.retry(call, Policy.retryUntilSuccess)
+return { totals, call }
+  }))
+)
+
+it.live("src/services/Policy.ts, 2", () =>
   inNodes(() => Effect.gen(function* () {
 Layer.succeed(Policy.RpcTimeout, Duration.millis(200))
   }))
@@ -86,6 +71,31 @@ it.live("src/services/Timers.ts", () =>
 const timers = yield* Timers
 yield* timers.recur("gossip", Schedule.jittered(Schedule.spaced("1 second")), gossip)
 return { timers }
+  }))
+)
+
+it.live("src/services/kv/Kv.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const logs = (yield* LinKv).collection({ key: Schema.String, value: Schema.Array(Schema.Int) })
+yield* logs.update("k", Option.match({ onNone: () => [1], onSome: (log) => [...log, 1] }))
+return { logs }
+  }))
+)
+
+it.live("src/services/kv/Kv.ts, 2", () =>
+  inNodes((node) => Effect.gen(function* () {
+const peer = node.peers[0]!
+const totals = (yield* SeqKv).collection({ key: NodeId, value: Schema.Int })
+yield* totals.write(node.id, 42)
+const theirs = yield* totals.readOption(peer)
+return { totals, theirs }
+  }))
+)
+
+it.live("src/services/kv/LinTso.ts", () =>
+  inNodes(() => Effect.gen(function* () {
+const startOfTransaction = yield* (yield* LinTso).next
+return { startOfTransaction }
   }))
 )
 

@@ -11,7 +11,7 @@ import * as NatsStores from "../../nats/NatsStores.ts"
 import { Echo, Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { echo } from "../../../test/support/services/testChallenges.ts"
-import { LinKv } from "../../../src/services/Kv.ts"
+import { LinKv } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import type { Transport } from "../../../src/services/transport/Transport.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
@@ -280,7 +280,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.strictEqual((yield* send(1)).offset, Math.max(...offsets) + 1)
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")
@@ -307,7 +307,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       assert.deepStrictEqual((yield* client.call(Kafka.list_committed_offsets, n0, { keys })).offsets, offsets)
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")
@@ -337,7 +337,7 @@ describe.skipIf(!NatsServer.isInstalled)("a cluster on NATS", () => {
       }
     }).pipe(
       Effect.provideService(Policy.RpcTimeout, Duration.minutes(1)),
-      Effect.provideService(Policy.DurableTimeout, Duration.minutes(1)),
+      Effect.provideService(Policy.WaitTimeout, Duration.minutes(1)),
       Effect.scoped,
       Effect.provide(NatsServer.layerConnected),
       Effect.provideService(References.MinimumLogLevel, "None")

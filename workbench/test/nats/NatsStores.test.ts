@@ -9,7 +9,7 @@ import * as Bucket from "../../nats/Bucket.ts"
 import { Json } from "../../../src/protocol/Json.ts"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Timestamp } from "../../../src/protocol/Services.ts"
-import { fromStore } from "../../../src/services/Kv.ts"
+import { fromStore } from "../../../src/services/kv/Kv.ts"
 import * as NatsServer from "../support/nats/NatsServer.ts"
 
 const cluster = ClusterName.make("test")

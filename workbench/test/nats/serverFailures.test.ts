@@ -7,7 +7,7 @@ import { type Msg, type NatsConnection, TimeoutError } from "@nats-io/transport-
 import { Array, Duration, Effect, Fiber, Layer, Queue, Schedule, Schema } from "effect"
 import { NodeId } from "../../../src/protocol/NodeId.ts"
 import { Echo } from "../../../src/protocol/WorkloadCalls.ts"
-import { LinKv } from "../../../src/services/Kv.ts"
+import { LinKv } from "../../../src/services/kv/Kv.ts"
 import * as Policy from "../../../src/services/Policy.ts"
 import * as LogRecorder from "../../../test/support/services/LogRecorder.ts"
 import * as Bucket from "../../nats/Bucket.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Layer, Option, Schema } from "effect"
 import { Broadcast } from "../../../src/protocol/WorkloadCalls.ts"
-import { LinKv } from "../../../src/services/Kv.ts"
+import { LinKv } from "../../../src/services/kv/Kv.ts"
 
 export const layer = Broadcast.toLayer(
   Effect.gen(function* () {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
-import { LwwKv } from "../../../src/services/Kv.ts"
+import { LwwKv } from "../../../src/services/kv/Kv.ts"
 import { Node } from "../../../src/services/Node.ts"
 import { increment } from "../../../test/support/services/counters.ts"
 import * as Simulation from "../../run/Simulation.ts"

@@ -3,7 +3,7 @@ import { Effect, Option, Schema } from "effect"
 import { Lock, workload as lockWorkload } from "../../../examples/lock.ts"
 import * as Rpc from "../../../src/protocol/Rpc.ts"
 import * as Rpcs from "../../../src/protocol/Rpcs.ts"
-import { LinKv, SeqKv } from "../../../src/services/Kv.ts"
+import { LinKv, SeqKv } from "../../../src/services/kv/Kv.ts"
 import * as JudgedTest from "../../run/JudgedTest.ts"
 import * as CustomWorkload from "../../workloads/CustomWorkload.ts"
 

@@ -14,7 +14,7 @@
  * second or many messages are lost.
  */
 import { Effect, type Layer, Option, Schedule, Schema } from "effect"
-import { Counter, NodeId, type RpcError, type RpcServer } from "../../../protocol/index.ts"
+import { Counter, NodeId, type RpcServer } from "../../../protocol/index.ts"
 import { GroupCommit, idGenerator, Node, Policy, SeqKv } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
@@ -23,7 +23,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | N
     Effect.gen(function* () {
       const node = yield* Node
       const kv = yield* SeqKv
-      const totals = kv.collection({ key: Schema.String, value: Total })
+      const totals = kv.collection({ key: Schema.String, value: Total, schedule: Policy.resendUntilAnswered })
       const reads = kv.collection({ key: Schema.String, value: Schema.String })
       const nextId = yield* idGenerator
 
@@ -45,15 +45,15 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, never, RpcServer | N
             yield* Option.isNone(stored) ? totals.createIfNotExists(key, next) : totals.cas(key, current, next)
             return outcome
           })
-          return yield* Effect.provideService(Policy.retryForever(attempt), Policy.RetryForever, retrySoon)
+          return yield* Effect.retry(attempt, retrySoon)
         })
       })
 
       return {
         add: ({ delta }) => additions.submit(delta).pipe(Effect.flatMap(Effect.fromResult), Effect.as({})),
         read: Effect.fnUntraced(function* () {
-          yield* Policy.idempotent(reads.write(`newest read of ${node.id}`, yield* nextId))
-          const stored = yield* totals.readOption(key)
+          yield* reads.write(`newest read of ${node.id}`, yield* nextId, { schedule: Policy.resendUntilTimeout })
+          const stored = yield* totals.readOption(key, { schedule: Policy.resendUntilTimeout })
           return { value: Option.getOrElse(stored, () => initial).total }
         })
       }
@@ -71,4 +71,4 @@ const key = "counter"
  * The delays before a refused compare-and-set is tried again. They are short, because reads may be stale and catch up
  * only gradually, so a node that backs off too long starves.
  */
-const retrySoon = Policy.backOff("1 millis", "100 millis").pipe(Schedule.jittered, Schedule.setInputType<RpcError>())
+const retrySoon = Policy.backOff("1 millis", "100 millis").pipe(Schedule.jittered, Policy.unlessInvalid)

@@ -14,21 +14,22 @@
  * it has waited. So even without a fault, a final read is occasionally wrong.
  *
  * An addition costs 4n − 2 messages, and a read two. The original has no bounds. Here, a node refuses additions while
- * `queuedRequests` of them wait for the store or for a peer, and a client waits for at most `Policy.DurableTimeout`.
+ * `queuedRequests` of them wait for the store or for a peer, and a client waits for at most `Policy.WaitTimeout`.
  */
 import { Effect, Fiber, FiberSet, type Layer, Schedule, Schema, SynchronizedRef } from "effect"
 import { Counter, Crash, type NodeId, Rpc, type RpcError, type RpcServer } from "../../../protocol/index.ts"
-import { Node, NodeLimits, Policy, Quota, SeqKv } from "../../../services/index.ts"
+import { Node, NodeLimits, Policy, Quota, SeqKv, Time } from "../../../services/index.ts"
 import * as Delta from "../Delta.ts"
 
 export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer | Node | SeqKv> =>
   Counter.toLayer(
     Effect.gen(function* () {
       const node = yield* Node
-      const timeout = yield* Policy.DurableTimeout
+      const timeout = yield* Policy.WaitTimeout
       const store = (yield* SeqKv).collection({ key: Schema.String, value: Schema.Int })
-      yield* Policy.retryForever(
-        Effect.catchTag(store.createIfNotExists(key, 0), "KeyAlreadyExists", () => Effect.void)
+      yield* store.createIfNotExists(key, 0, { schedule: Policy.resendUntilAnswered }).pipe(
+        Effect.catchTag("KeyAlreadyExists", () => Effect.void),
+        Effect.retry(Policy.retryUntilSuccess)
       )
 
       /** The sum of all additions that this node has received. */
@@ -59,7 +60,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
       yield* node.handle(Add, ({ delta }) => Effect.andThen(admit(uncounted), count(delta)))
 
       const tell = (peer: NodeId, delta: number) =>
-        Effect.ignore(Policy.retry(node.call(Add, peer, { delta }, { schedule: untilAcknowledged }), whileRefused))
+        node.call(Add, peer, { delta }, { schedule: untilAcknowledged }).pipe(Effect.retry(whileRefused), Effect.ignore)
 
       return {
         add: Effect.fnUntraced(function* ({ delta }) {
@@ -67,7 +68,7 @@ export const layer = (kind: Delta.Kind): Layer.Layer<never, RpcError, RpcServer 
           yield* Effect.andThen(admit(uncounted), admit(unacknowledged))
           const tellAll = Effect.forEach(node.peers, (peer) => tell(peer, delta), { concurrency: "unbounded" })
           yield* FiberSet.run(fibers, countedIn(unacknowledged)(tellAll), { startImmediately: false })
-          return yield* count(delta).pipe(Policy.within(timeout, "the store does not have the addition yet"))
+          return yield* count(delta).pipe(Time.within(timeout, "the store does not have the addition yet"))
         }),
         read: () => Effect.map(store.read(key), (value) => ({ value }))
       }

@@ -40,7 +40,7 @@ const handlers: Layer.Layer<never, never, RpcServer | Node | SeqKv | Timers | Ow
     yield* node.receive(Share, (shared, { src }) => (node.peers.includes(src) ? merge(src, shared.own) : Effect.void))
 
     const fetch = Effect.fnUntraced(function* (peer: NodeId) {
-      const stored = yield* Policy.idempotent(store.readOption(peer))
+      const stored = yield* store.readOption(peer, { schedule: Policy.resendUntilTimeout })
       yield* Option.isSome(stored) ? merge(peer, stored.value) : Effect.void
     })
 

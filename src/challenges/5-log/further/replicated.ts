@@ -44,8 +44,8 @@ const handlers: Layer.Layer<never, StorageError, RpcServer | Ownership | Replica
     const topics = Effect.map(shared.get, ({ state }) => state.topics)
 
     const forward = Effect.fnUntraced(function* (key: string, msg: Schema.Json) {
-      const call = node.call(Forward, ownerOf(key), { key, msg, name: yield* nextId })
-      return yield* Policy.retry(call, whileRefused).pipe(
+      const call = node.call(Forward, ownerOf(key), { key, msg, name: yield* nextId }, { schedule: Policy.sendOnce })
+      return yield* Effect.retry(call, whileRefused).pipe(
         // The error must be indefinite: the owner may still accept a duplicate of the request.
         Effect.catchTag("TemporarilyUnavailable", ({ text }) => Effect.fail(new Timeout({ text })))
       )
@@ -78,7 +78,7 @@ const makeAppend = Effect.fnUntraced(function* (shared: Replicated.Shared<OwnedT
   const limits = (yield* NodeLimits).including(format)
   const canLoseRecords = (yield* Durability) !== "synced" && peers.length > 0
   // The wait is short, so that a forwarded send is refused in time for its sender to retry, see `whileRefused`.
-  const caughtUp = yield* Startup.begin(shared.caughtUp, Duration.divideUnsafe(yield* Policy.DurableTimeout, 5))
+  const caughtUp = yield* Startup.begin(shared.caughtUp, Duration.divideUnsafe(yield* Policy.WaitTimeout, 5))
 
   return Effect.fnUntraced(function* (send: OwnedTopics.Send) {
     yield* caughtUp

@@ -11,7 +11,7 @@
  */
 import { Context, Effect, HashMap, Layer, Option, Ref, Schedule, Schema } from "effect"
 import { Abort, isLongerThan, Json, type RpcError, TemporarilyUnavailable, Timeout } from "../../../protocol/index.ts"
-import { idGenerator, LinKv, type Node, NodeLimits, Policy, Reconnections } from "../../../services/index.ts"
+import { idGenerator, LinKv, type Node, NodeLimits, Reconnections } from "../../../services/index.ts"
 import type { Entry } from "../../shared/OffsetTree.ts"
 
 export class SegmentChains extends Context.Service<
@@ -80,7 +80,7 @@ const make: Effect.Effect<SegmentChains["Service"], never, Node | LinKv> = Effec
   })
 
   return {
-    append: (key, record) => Effect.flatMap(nextId, (id) => Policy.retry(tryAppend(key, [id, record]), inOtherSegment)),
+    append: (key, record) => Effect.flatMap(nextId, (id) => Effect.retry(tryAppend(key, [id, record]), inOtherSegment)),
     read
   }
 })

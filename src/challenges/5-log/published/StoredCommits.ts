@@ -23,12 +23,18 @@ export class StoredCommits extends Context.Service<
     Effect.gen(function* () {
       const node = yield* Node
       const store = (yield* LinKv).collection({ key: CommitsOf, value: Offsets })
+      const own = ["committed", node.id] as const
+      const untilAnswered = { schedule: Policy.resendUntilAnswered }
       const batches = yield* GroupCommit.bounded({
         bySize: true,
-        run: (batch: ReadonlyArray<Offsets>) =>
-          store
-            .update(["committed", node.id], (current) => Topics.highest([...Option.toArray(current), ...batch]))
-            .pipe(Policy.retryForever, Effect.as(batch))
+        run: Effect.fnUntraced(function* (batch: ReadonlyArray<Offsets>) {
+          const current = yield* store.readOption(own, untilAnswered)
+          const next = Topics.highest([...Option.toArray(current), ...batch])
+          yield* Option.isSome(current)
+            ? store.cas(own, current.value, next, untilAnswered)
+            : store.createIfNotExists(own, next, untilAnswered)
+          return batch
+        }, Effect.retry(Policy.retryUntilSuccess))
       })
 
       return StoredCommits.of({

@@ -54,7 +54,9 @@ const leader: Layer.Layer<never, never, RpcServer | Node | Timers> = Kafka.toLay
         const { history } = yield* Ref.get(state)
         const missing = OffsetTree.slice(history, first, Infinity, limits.fetchedRecords).map(([, change]) => change)
         const changes = MessageBudget.firstPart(missing, MessageBudget.of(limits, "fetchedRecords"))
-        const { count } = yield* Policy.retryForever(node.call(Update, replica, { first, changes }))
+        const { count } = yield* node
+          .call(Update, replica, { first, changes }, { schedule: Policy.resendUntilAnswered })
+          .pipe(Effect.retry(Policy.retryUntilSuccess))
         yield* Ref.set(acknowledged, count)
       })
       yield* timers.recur(`update ${replica}`, Schedule.spaced("100 millis"), update)

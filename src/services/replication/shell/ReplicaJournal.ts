@@ -2,7 +2,7 @@
 import { Effect, Ref, Schema, type Scope } from "effect"
 import { Json } from "../../../protocol/Json.ts"
 import { NodeId } from "../../../protocol/NodeId.ts"
-import { nowMillis } from "../../Policy.ts"
+import { nowMillis } from "../../Time.ts"
 import { Incarnation } from "../../shared/Incarnation.ts"
 import * as MessageBudget from "../../shared/MessageBudget.ts"
 import type { Storage } from "../../storage/Storage.ts"

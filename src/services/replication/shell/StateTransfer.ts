@@ -11,6 +11,7 @@ import { Incarnation } from "../../shared/Incarnation.ts"
 import * as MessageBudget from "../../shared/MessageBudget.ts"
 import { Node } from "../../Node.ts"
 import * as Policy from "../../Policy.ts"
+import * as Time from "../../Time.ts"
 import { logged, makeAlarms } from "../../Timers.ts"
 import { budgetOf, type Common, ownLog } from "../replica/Common.ts"
 import { isReadable, LogName, Unchecked } from "../replica/Gossip.ts"
@@ -28,9 +29,10 @@ export interface Options {
   readonly dispatch: (event: Of<"Fetched" | "SnapshotServed">) => Effect.Effect<void>
 }
 
-/** The RPC for one part of the snapshot `number`, or of a recent snapshot by default. A probe gets no elements. */
+/** The RPC for one part of the snapshot `number`, or of a recent snapshot by default. */
 const fetchPart = (name: string) =>
   Rpc.make(`snapshot of ${name}`, {
+    // A node of 0.6.0 sends its probes with `isProbe`, and gets no elements for them.
     request: { number: Schema.optionalKey(Count), part: Count, isProbe: Schema.optionalKey(Schema.Boolean) },
     reply: {
       /** Each incarnation numbers its snapshots from 1, so only `number` and `from` together identify a snapshot. */
@@ -130,13 +132,11 @@ export const fetcher = Effect.fnUntraced(function* ({ application, dispatch, nam
   const fiber = yield* FiberHandle.make()
   const running = yield* Ref.make<Running | undefined>(undefined)
   const rpc = fetchPart(name)
+  const schedule = Time.endingAfter(Policy.resendUntilAnswered, Duration.millis(replica.settings.millis.partTimeout))
 
   const fetchOne = Effect.fnUntraced(function* (peer: NodeId, request: Rpc.Request<typeof rpc>) {
-    const probe = node.call(rpc, peer, { ...request, isProbe: true })
-    const reply = yield* node
-      .call(rpc, peer, request)
-      .pipe(Policy.withProbe(probe, { hasLongReply: true }), Policy.idempotent)
-    const progressAt = yield* Policy.nowMillis
+    const reply = yield* node.call(rpc, peer, request, { schedule, hasLongReply: true })
+    const progressAt = yield* Time.nowMillis
     yield* Ref.update(running, (fetch) => fetch && { ...fetch, progressAt })
     return reply
   })
@@ -169,14 +169,13 @@ export const fetcher = Effect.fnUntraced(function* ({ application, dispatch, nam
 
   const fetch = (peer: NodeId): Effect.Effect<void> =>
     fetchAndMerge(peer).pipe(
-      Effect.provideService(Policy.RpcTimeout, Duration.millis(replica.settings.millis.partTimeout)),
       Effect.catch(({ text }) => Effect.logWarning(`Could not fetch a snapshot of ${peer}`, text)),
       logged("a snapshot"),
       Effect.andThen(Ref.set(running, undefined))
     )
 
   return Effect.fnUntraced(function* (peer: NodeId) {
-    const now = yield* Policy.nowMillis
+    const now = yield* Time.nowMillis
     const last = yield* Ref.get(running)
     if (last === undefined || (last.peer !== peer && now - last.progressAt >= last.timeoutMillis)) {
       // Each fetch that replaces a stalled fetch gets twice the timeout, because this node's own link may be slow.

@@ -29,7 +29,7 @@ describe("the shell of a replica", () => {
       const send: Node["Service"]["send"] = (_oneWay, _dest, payload) =>
         Effect.suspend(() => (isBlocked ? Effect.never : Effect.sync(() => void sent.push(payload as never))))
       const node = Layer.succeed(Node, { ...(yield* leaf), send })
-      const { append } = yield* Effect.provide(Replication.make(options), [node, Storage.layerNone])
+      const { append } = yield* Effect.provide(Replication.make(options), [node, Timers.layer, Storage.layerNone])
       isBlocked = true
       const appending = yield* Effect.forkChild(append(7))
       yield* settle

@@ -4,6 +4,7 @@ import { TestClock } from "effect/testing"
 import { maxJsonDepth } from "../../../../src/protocol/Limits.ts"
 import { Node } from "../../../../src/services/Node.ts"
 import { Storage } from "../../../../src/services/storage/Storage.ts"
+import { Timers } from "../../../../src/services/Timers.ts"
 import * as Flush from "../../../../src/services/replication/Flush.ts"
 import * as Replication from "../../../../src/services/replication/Replication.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
@@ -36,7 +37,7 @@ export const start = Effect.fnUntraced(function* (topology: Topology.Topology = 
     deliver: (item, origin) => void delivered.push([origin.node, item]),
     snapshots: { element: Schema.Int, take: () => [7], merge: (elements) => void merged.push(...elements) }
   }).pipe(
-    Effect.provide([Layer.succeed(Node, Context.get(context, Node)), Storage.layerNone, recorder.layer]),
+    Effect.provide([Layer.succeed(Node, Context.get(context, Node)), Storage.layerNone, Timers.layer, recorder.layer]),
     // A replica asks a random peer when it starts, and does not ask the same peer again at once.
     Random.withSeed("one replica")
   )

@@ -5,7 +5,7 @@ import type { Node } from "../../../../src/services/Node.ts"
 import { type CommandFold, replicate, type ReplicatedState } from "../../../../src/services/raft/Raft.ts"
 import type { Storage } from "../../../../src/services/storage/Storage.ts"
 import type { StorageError } from "../../../../src/services/storage/StorageError.ts"
-import { withAnyTimers } from "../../../../src/services/Timers.ts"
+import { withAnyTimers } from "../../namespaces/withAnyTimers.ts"
 
 /**
  * An application that keeps its own state. It must be deterministic: no clock, no randomness, no identity.

@@ -2,7 +2,7 @@
 import { Effect, Layer, Option, Schedule, Schema, Semaphore } from "effect"
 import * as perNode from "../../../../src/challenges/4-counter/perNode.ts"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import { SeqKv } from "../../../../src/services/Kv.ts"
+import { SeqKv } from "../../../../src/services/kv/Kv.ts"
 import { Node } from "../../../../src/services/Node.ts"
 import { Timers } from "../../../../src/services/Timers.ts"
 import * as Correct from "../reference/counter.ts"

@@ -3,7 +3,7 @@ import { Clock, Effect, Layer, Random } from "effect"
 import * as snowflake from "../../../../src/challenges/2-unique-ids/published/snowflake.ts"
 import { TemporarilyUnavailable } from "../../../../src/protocol/RpcError.ts"
 import { UniqueIds } from "../../../../src/protocol/WorkloadCalls.ts"
-import { LinTso } from "../../../../src/services/Kv.ts"
+import { LinTso } from "../../../../src/services/kv/LinTso.ts"
 import { Node } from "../../../../src/services/Node.ts"
 import type { Trial } from "./BrokenNode.ts"
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema } from "effect"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import { LinKv } from "../../../../src/services/Kv.ts"
+import { LinKv } from "../../../../src/services/kv/Kv.ts"
 import { bugs } from "../broken/planted.ts"
 import { findAll, planOf, problems, rightNode } from "./run.ts"
 

@@ -4,7 +4,7 @@
  */
 import { Effect, Layer, Option, Schema, Semaphore } from "effect"
 import { Counter } from "../../../../src/protocol/WorkloadCalls.ts"
-import { type Kv, LinKv } from "../../../../src/services/Kv.ts"
+import { type Kv, LinKv } from "../../../../src/services/kv/Kv.ts"
 import { Node } from "../../../../src/services/Node.ts"
 
 export const layer = Layer.unwrap(LinKv.use((store) => make(store)))

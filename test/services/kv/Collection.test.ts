@@ -1,13 +1,19 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Layer, Option, Schedule, Schema } from "effect"
+import { Clock, Context, Effect, Fiber, Layer, Option, Result, Schedule, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import type { RpcError } from "../../src/protocol/RpcError.ts"
-import { LinKv } from "../../src/services/Kv.ts"
-import * as Policy from "../../src/services/Policy.ts"
-import { counters, increment, sentOf } from "../support/services/counters.ts"
-import * as TestStore from "../support/services/TestStore.ts"
-import type { TestPeer } from "../../src/services/transport/Transport.ts"
-import { settle } from "../support/services/settle.ts"
+import type { RpcError } from "../../../src/protocol/RpcError.ts"
+import { NodeId } from "../../../src/protocol/NodeId.ts"
+import { KeyValue } from "../../../src/protocol/Services.ts"
+import * as Deprecated from "../../../src/services/deprecated/InheritedRetries.ts"
+import type { Collection, Scheduled } from "../../../src/services/kv/Collection.ts"
+import { fromStore, type Kv, LinKv } from "../../../src/services/kv/Kv.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import { counters, increment, sentOf } from "../../support/services/counters.ts"
+import * as TestNode from "../../support/services/TestNode.ts"
+import * as TestStore from "../../support/services/TestStore.ts"
+import type { TestPeer } from "../../../src/services/transport/Transport.ts"
+import { settle, withTime } from "../../support/services/settle.ts"
 
 describe("Kv.update", () => {
   it.effect("stores the next value and returns it", () =>
@@ -158,6 +164,107 @@ describe("a stored value with a field that the schema does not know", () => {
       yield* counts.cas("k", read, { n: 2 })
       assert.strictEqual((yield* Effect.flip(counts.cas("k", read, { n: 3 })))._tag, "PreconditionFailed")
       assert.deepStrictEqual(yield* counts.read("k"), { n: 2 })
+    })
+  )
+})
+
+const add5 = (current: Option.Option<number>) => Option.getOrElse(current, () => 0) + 5
+
+describe("an update whose first reply is lost", () => {
+  const schemas = { key: Schema.String, value: Schema.Int }
+
+  /** A store that has 0 under the key "a", and applies the first compare-and-set without a reply. */
+  const setUp = Effect.gen(function* () {
+    const store = TestStore.make()
+    store.values.set('"a"', 0)
+    let count = 0
+    const peer: TestPeer = (message) =>
+      Effect.map(store.peer(message), (reply) => (message.body.type === "cas" && count++ === 0 ? undefined : reply))
+    const { context } = yield* TestNode.services({ peers: { "lin-kv": peer } })
+    return { kv: Context.get(context, LinKv), stored: () => store.values.get('"a"') }
+  })
+
+  it.effect.each<{ under: string; run: (kv: Kv) => Effect.Effect<number, RpcError> }>([
+    { under: "Policy.idempotent", run: (kv) => Deprecated.idempotent(kv.collection(schemas).update("a", add5)) },
+    { under: "Policy.retryForever", run: (kv) => Deprecated.retryForever(kv.collection(schemas).update("a", add5)) },
+    {
+      under: "the schedule of its collection",
+      run: (kv) => kv.collection({ ...schemas, schedule: Policy.resendUntilAnswered }).update("a", add5)
+    },
+    { under: "its own retries", run: (kv) => kv.collection(schemas).update("a", add5, Schedule.recurs(3)) },
+    {
+      under: "the retries of a layer",
+      run: (kv) => Effect.provideService(kv.collection(schemas).update("a", add5), Policy.UpdateRetry, Schedule.forever)
+    }
+  ])("is applied once and times out under $under", ({ run }) =>
+    Effect.gen(function* () {
+      const { kv, stored } = yield* setUp
+      const result = yield* withTime(Effect.result(run(kv)), "1 minute")
+      assert.strictEqual(stored(), 5)
+      assert.strictEqual(Result.isFailure(result) && result.failure._tag, "Timeout")
+    })
+  )
+
+  it.effect("still succeeds under Policy.retryForever if repeating it changes nothing", () =>
+    Effect.gen(function* () {
+      const { kv, stored } = yield* setUp
+      const raise = kv.collection(schemas).update("a", (current) => Math.max(7, ...Option.toArray(current)))
+      assert.strictEqual(yield* withTime(Deprecated.retryForever(raise), "1 minute"), 7)
+      assert.strictEqual(stored(), 7)
+    })
+  )
+})
+
+/** A store that a released program might have: it calls Maelstrom's service, and knows no options. */
+const withoutOptions = (node: Node["Service"]) => {
+  const service = NodeId.make("lin-kv")
+  return fromStore("mine", {
+    read: (key) => Effect.map(node.call(KeyValue.read, service, { key }), ({ value }) => value),
+    write: (key, value) => node.call(KeyValue.write, service, { key, value }),
+    cas: (key, { from, to }) => node.call(KeyValue.cas, service, { key, from, to })
+  })
+}
+
+describe("the schedule of an operation", () => {
+  const operations = {
+    read: (kv: Counts, options?: Scheduled) => kv.read("a", options),
+    readOption: (kv: Counts, options?: Scheduled) => kv.readOption("a", options),
+    write: (kv: Counts, options?: Scheduled) => kv.write("a", 1, options),
+    cas: (kv: Counts, options?: Scheduled) => kv.cas("a", 1, 2, options),
+    createIfNotExists: (kv: Counts, options?: Scheduled) => kv.createIfNotExists("a", 1, options)
+  }
+  type Counts = Collection<string, number>
+  const schemas = { key: Schema.String, value: Schema.Int, schedule: Schedule.duration("200 millis") }
+  const thrice = { schedule: Schedule.spaced("100 millis").pipe(Schedule.upTo({ times: 3 })) }
+
+  describe.each(Object.entries(operations))("%s", (_name, operation) => {
+    it.effect.each([
+      { store: "lin-kv", options: thrice, sent: [0, 100, 200], ended: 300 },
+      { store: "lin-kv", options: undefined, sent: [0], ended: 200 },
+      { store: "a store without options", options: thrice, sent: [0, 100, 200], ended: 300 }
+    ])("is its own, or else its collection's: $store gets it at $sent", ({ ended, options, sent, store }) =>
+      Effect.gen(function* () {
+        const times: Array<number> = []
+        const peer: TestPeer = () => Effect.map(Clock.currentTimeMillis, (now) => void times.push(now))
+        const { context } = yield* TestNode.services({ peers: { "lin-kv": peer } })
+        const kv = store === "lin-kv" ? Context.get(context, LinKv) : withoutOptions(Context.get(context, Node))
+        const failing = Effect.flip<unknown, RpcError, never>(operation(kv.collection(schemas), options))
+        const [error, at] = yield* withTime(Effect.zip(failing, Clock.currentTimeMillis))
+        assert.deepStrictEqual([error._tag, times, at], ["Timeout", sent, ended])
+      })
+    )
+  })
+
+  it.effect("ends an operation of a store that makes no calls", () =>
+    Effect.gen(function* () {
+      const hanging = fromStore("mine", {
+        read: () => Effect.never,
+        write: () => Effect.never,
+        cas: () => Effect.never
+      })
+      const failing = Effect.flip(hanging.collection(schemas).write("a", 1))
+      const [error, at] = yield* withTime(Effect.zip(failing, Clock.currentTimeMillis))
+      assert.deepStrictEqual([error._tag, at], ["Timeout", 200])
     })
   )
 })

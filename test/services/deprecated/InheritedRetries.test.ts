@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, Random, Schedule } from "effect"
 import { TestClock } from "effect/testing"
-import { Crash, Timeout } from "../../src/protocol/RpcError.ts"
-import * as Policy from "../../src/services/Policy.ts"
-import { counters, sentOf } from "../support/services/counters.ts"
-import { settle } from "../support/services/settle.ts"
+import { Crash, Timeout } from "../../../src/protocol/RpcError.ts"
+import * as Policy from "../../../src/services/Policy.ts"
+import * as Deprecated from "../../../src/services/deprecated/InheritedRetries.ts"
+import { counters, sentOf } from "../../support/services/counters.ts"
+import { settle } from "../../support/services/settle.ts"
 
 describe("Policy.retryForever", () => {
   it.effect("retries a call after any error until it succeeds, at most half a second plus jitter apart", () =>
@@ -16,7 +17,7 @@ describe("Policy.retryForever", () => {
           ? yield* times.length % 2 === 0 ? new Timeout({ text: "no reply" }) : new Crash({ text: "a bug" })
           : times.length
       })
-      const fiber = yield* Effect.forkChild(Policy.retryForever(call), { startImmediately: true })
+      const fiber = yield* Effect.forkChild(Deprecated.retryForever(call), { startImmediately: true })
       yield* TestClock.adjust("1 minute")
       assert.strictEqual(yield* Fiber.join(fiber), 21)
       const delays = times.slice(1).map((time, i) => time - times[i]!)
@@ -30,7 +31,7 @@ describe("Policy.retryForever", () => {
     Effect.gen(function* () {
       let calls = 0
       const call = Effect.suspend(() => Effect.fail(new Timeout({ text: `call ${++calls}` })))
-      const error = yield* Effect.flip(Policy.retryForever(call))
+      const error = yield* Effect.flip(Deprecated.retryForever(call))
       assert.strictEqual(error.text, "call 4")
     }).pipe(Effect.provideService(Policy.RetryForever, Schedule.recurs(3)))
   )
@@ -38,7 +39,7 @@ describe("Policy.retryForever", () => {
   it.effect("waits indefinitely for a reply, and resends the request meanwhile", () =>
     Effect.gen(function* () {
       const kv = yield* counters(() => Effect.delay(Effect.succeed({ type: "write_ok" }), "1 minute"))
-      const write = yield* Effect.forkChild(Policy.retryForever(kv.write("a", 1)), { startImmediately: true })
+      const write = yield* Effect.forkChild(Deprecated.retryForever(kv.write("a", 1)), { startImmediately: true })
       yield* settle
       yield* TestClock.adjust("59 seconds")
       yield* settle
@@ -55,7 +56,7 @@ describe("Policy.retryForever", () => {
   it.effect("does not affect later calls, which are sent once", () =>
     Effect.gen(function* () {
       const kv = yield* counters(({ body }) => Effect.succeed(body.type === "write" ? { type: "write_ok" } : undefined))
-      yield* Policy.retryForever(kv.write("a", 1))
+      yield* Deprecated.retryForever(kv.write("a", 1))
       const cas = yield* Effect.forkChild(Effect.flip(kv.cas("a", 1, 2)), { startImmediately: true })
       yield* settle
       yield* TestClock.adjust("10 seconds")
@@ -69,7 +70,7 @@ describe("Policy.idempotent", () => {
   it.effect("resends a request on the schedule of a layer until the call times out", () =>
     Effect.gen(function* () {
       const kv = yield* counters(() => Effect.succeed(undefined))
-      const write = yield* Effect.forkChild(Effect.flip(Policy.idempotent(kv.write("a", 1))), {
+      const write = yield* Effect.forkChild(Effect.flip(Deprecated.idempotent(kv.write("a", 1))), {
         startImmediately: true
       })
       yield* settle
@@ -88,7 +89,9 @@ describe("Policy.idempotent", () => {
       const kv = yield* counters(() =>
         Effect.sync(() => (++asked < 2 ? undefined : { type: "error", code: 22, text: "not 1" }))
       )
-      const cas = yield* Effect.forkChild(Effect.flip(Policy.idempotent(kv.cas("a", 1, 2))), { startImmediately: true })
+      const cas = yield* Effect.forkChild(Effect.flip(Deprecated.idempotent(kv.cas("a", 1, 2))), {
+        startImmediately: true
+      })
       yield* settle
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(cas))._tag, "PreconditionFailed")

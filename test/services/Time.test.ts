@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Schema } from "effect"
 import { PreconditionFailed } from "../../src/protocol/RpcError.ts"
-import * as Kv from "../../src/services/Kv.ts"
+import * as Kv from "../../src/services/kv/Kv.ts"
 import { increment } from "../support/services/counters.ts"
 import { jumpingClock } from "../support/services/jumpingClock.ts"
 import { withTime } from "../support/services/settle.ts"

@@ -1,13 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option, Schema } from "effect"
-import { parseJson } from "../../src/protocol/Json.ts"
-import * as Rpc from "../../src/protocol/Rpc.ts"
-import { LinKv, LinTso } from "../../src/services/Kv.ts"
-import { Node } from "../../src/services/Node.ts"
-import * as NodeProgram from "../../src/services/node/NodeProgram.ts"
-import { TestTransport, Transport } from "../../src/services/transport/Transport.ts"
-import * as TestCluster from "../support/services/TestCluster.ts"
-import { increment } from "../support/services/counters.ts"
+import { parseJson } from "../../../src/protocol/Json.ts"
+import * as Rpc from "../../../src/protocol/Rpc.ts"
+import { LinKv } from "../../../src/services/kv/Kv.ts"
+import { LinTso } from "../../../src/services/kv/LinTso.ts"
+import { Node } from "../../../src/services/Node.ts"
+import * as NodeProgram from "../../../src/services/node/NodeProgram.ts"
+import { TestTransport, Transport } from "../../../src/services/transport/Transport.ts"
+import * as TestCluster from "../../support/services/TestCluster.ts"
+import { increment } from "../../support/services/counters.ts"
 
 const Count = Rpc.make("count", { reply: { count: Schema.Int } })
 

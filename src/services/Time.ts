@@ -1,0 +1,53 @@
+/** Elapsed time, deadlines and schedules on the monotonic clock. Unlike the wall clock, it is never set back. */
+import { Cause, Clock, Duration, Effect, Schedule } from "effect"
+import { Timeout } from "../protocol/RpcError.ts"
+
+/** Reads the monotonic clock in milliseconds. */
+export const nowMillis: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(nowMillisUnsafe(clock)))
+
+export const nowMillisUnsafe = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+
+/** Gives an effect a deadline. It is then interrupted, and fails with a `Timeout` that has this text. */
+export const within =
+  (duration: Duration.Input, text: string) =>
+  <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E | Timeout, R> =>
+    Effect.timeoutOrElse(effect, { duration, orElse: () => Effect.fail(new Timeout({ text })) })
+
+/** Makes a schedule follow the monotonic clock. `Schedule.fixed` and `Schedule.upTo` otherwise use the wall clock. */
+export const monotonic = <Output, Input>(
+  schedule: Schedule.Schedule<Output, Input>
+): Schedule.Schedule<Output, Input> =>
+  Schedule.fromStep(
+    Effect.map(
+      Schedule.toStep(schedule),
+      (step) => (_wallMillis: number, input: Input) => Effect.flatMap(nowMillis, (now) => step(now, input))
+    )
+  )
+
+/** Like `Effect.retry`, with a {@link monotonic} schedule. */
+export const retry = <A, E, R>(
+  effect: Effect.Effect<A, E, R>,
+  schedule: Schedule.Schedule<unknown, E>
+): Effect.Effect<A, E, R> => Effect.retry(effect, monotonic(schedule))
+
+/** The steps of a schedule that begin before a timeout. The last step lasts exactly until the timeout. */
+export const endingAfter = (
+  schedule: Schedule.Schedule<unknown>,
+  timeout: Duration.Duration
+): Schedule.Schedule<unknown> =>
+  Schedule.fromStep(
+    Effect.map(Schedule.toStep(schedule), (step) => {
+      // Each run of the schedule has its own state, as in Effect's schedules.
+      let end: number | undefined
+      let isLast = false
+      return Effect.fnUntraced(function* (now: number, input: unknown) {
+        const left = (end ??= now + Duration.toMillis(timeout)) - now
+        if (isLast || left < 0) {
+          return yield* Cause.done()
+        }
+        const [, delay] = yield* Effect.orElseSucceed(step(now, input), () => [undefined, timeout] as const)
+        isLast = Duration.toMillis(delay) >= left
+        return [undefined, isLast ? Duration.millis(left) : delay] as [unknown, Duration.Duration]
+      })
+    })
+  )
