@@ -56,7 +56,7 @@ const sendEntries = (server: Server, leader: Leader, peer: NodeId, progress: Pro
     return false
   }
   const previous = flow._tag === "Snapshot" ? RaftLog.origin : RaftLog.positionAt(log, next - 1)
-  Rounds.announceIfLong(server, leader, peer, entries)
+  Rounds.announceIfLong(server, peer, entries)
   send(server, peer, { _tag: "AppendEntries", term, previous, entries, commit, round: leader.round })
   if (flow._tag === "Replicate") {
     Progress.onSent(progress, entries)

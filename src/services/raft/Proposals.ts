@@ -11,6 +11,7 @@ import type { NodeId } from "../../protocol/NodeId.ts"
 import * as MessageBudget from "../shared/MessageBudget.ts"
 import * as RaftLog from "./RaftLog.ts"
 import type * as RaftMessage from "./RaftMessage.ts"
+import * as Rounds from "./Rounds.ts"
 import { budgetOf, type PendingCommand, send, type Server, storeEntries } from "./ServerState.ts"
 import * as Sessions from "./Sessions.ts"
 
@@ -41,6 +42,7 @@ export const sendQueued = (server: Server): void => {
     return onPropose(server, proposals)
   }
   for (const commands of MessageBudget.partsOf(proposals, budgetOf(server))) {
+    Rounds.announceIfLong(server, leader, commands)
     send(server, leader, { _tag: "Propose", commands })
   }
 }

@@ -95,7 +95,7 @@ const payloads = {
 
   /**
    * Tells a waiting node that the entry at `commit` is committed, without waiting for the next entries. The message may
-   * also answer a `ReadIndex`, or announce that the leader's next message is long.
+   * also answer a `ReadIndex`, or announce that the next message is long. A follower sends it for that alone.
    */
   Committed: tagged("Committed", {
     commit: Position,

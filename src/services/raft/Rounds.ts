@@ -77,10 +77,13 @@ export const postponeHeartbeat = (server: Server, leader: Leader): void => {
   }
 }
 
-/** Warns a peer before an oversized entry or snapshot element, since it is never split and delays the heartbeats. */
-export const announceIfLong = (server: Server, leader: Leader, peer: NodeId, items: ReadonlyArray<unknown>): void => {
+/**
+ * Warns a peer before an oversized command or snapshot element. It is never split, so it delays a leader's heartbeats,
+ * or a follower's answers to them.
+ */
+export const announceIfLong = (server: Server, peer: NodeId, items: ReadonlyArray<unknown>): void => {
   if (items.length === 1 && estimateLength(items[0]) > budgetOf(server).characters) {
-    leader.longArrivesBy = longArrivesBy(server)
+    expectSilence(server)
     send(server, peer, { _tag: "Committed", commit: RaftLog.positionAt(server.log, server.commit), isNextLong: true })
   }
 }
@@ -88,6 +91,14 @@ export const announceIfLong = (server: Server, leader: Leader, peer: NodeId, ite
 /** After such a warning, a follower counts its leader as alive until `longArrivesBy`, or until its next message. */
 export const onAnnounced = (server: Server, from: NodeId): void => {
   server.leaderSeenAt = from === server.leader ? longArrivesBy(server) : server.leaderSeenAt
+  expectSilence(server)
+}
+
+/** A leader does not step down while a long item crosses one of its links, in either direction. */
+const expectSilence = (server: Server): void => {
+  if (server.role._tag === "Leader") {
+    server.role.longArrivesBy = longArrivesBy(server)
+  }
 }
 
 /** When an announced long item is due. A client gives up by then too, so a slower command is not proposed again. */

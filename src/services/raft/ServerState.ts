@@ -102,7 +102,7 @@ export interface Leader {
   confirmedAt: number
   /** The time at which a majority last confirmed a round or an entry. */
   answeredAt: number
-  /** Until this time, the peers may be silent because a long item is on its way to them. */
+  /** Until this time, the peers may be silent because a long item is on its way to or from them. */
   longArrivesBy: number
   /** Answers to reads that are held back until a majority has answered their round. */
   heldReads: ReadonlyArray<{ readonly from: NodeId; readonly answer: ReadAnswer; readonly round: number }>

@@ -98,7 +98,7 @@ export const sendParts = (server: Server, leader: Leader, peer: NodeId, progress
 
   const sendFrom = (first: number): Progress.Part => {
     const elements = MessageBudget.firstPart(of.elements.slice(first, first + settings.maxItems), budgetOf(server))
-    Rounds.announceIfLong(server, leader, peer, elements)
+    Rounds.announceIfLong(server, peer, elements)
     send(server, peer, { _tag: "InstallSnapshot", term, first, size, snapshot: { ...of, elements }, round })
     progress.sentRound = round
     return { end: first + elements.length, characters: estimateLength(elements), sentIn: round }

@@ -126,6 +126,19 @@ describe("a command that takes longer than an election timeout to cross a link",
     })
   )
 
+  it.effect.each([2_500_000, 3_800_000])(
+    "does not depose a leader that needs the answers of the follower which proposes it, with %i characters",
+    (length) =>
+      Effect.gen(function* () {
+        const { cluster, logged, write } = yield* start("each link")
+        yield* cluster.crash("n2")
+        yield* withTime(write("n1", 1, length))
+        yield* withTime(Effect.sleep("8 seconds"))
+        assert.strictEqual(yield* withTime(write("n1", 2, 1)), "write_ok")
+        assert.deepStrictEqual(logged, [["leads in term 1"]])
+      })
+  )
+
   it.effect("causes only one election if it is too slow for its client", () =>
     Effect.gen(function* () {
       const { logged, write } = yield* start("each link")
