@@ -23,8 +23,8 @@ import * as Reports from "./Reports.ts"
 import * as Truncation from "./Truncation.ts"
 
 export interface Replica extends Reports.Replica, Truncation.Replica {
-  /** The last offer that this node accepted: its sender, the sender's counts, and when it last brought new items. */
-  transfer: { readonly from: Peer; readonly upTo: Logs.Counts; progressAt: number } | undefined
+  /** The last accepted offer: its sender, the sender's log and counts at that time, and when it last brought items. */
+  transfer: { from: Peer; log: Logs.Position; upTo: Logs.Counts; progressAt: number } | undefined
 }
 
 // The sender's side
@@ -63,7 +63,8 @@ export const onOffer = (replica: Replica, peer: Peer, number: number, reason: Re
   }
   const missing = Logs.missing(logs, peer.have, settings.maxItems)
   if (missing.length > 0) {
-    replica.transfer = { from: peer, upTo: peer.have, progressAt: running?.from === peer ? running.progressAt : now }
+    const progressAt = running?.from === peer ? running.progressAt : now
+    replica.transfer = { from: peer, log: logs.newest[peer.index]!, upTo: peer.have, progressAt }
     Reports.ask(replica, peer, { _tag: "Accept", number, missing }, reason)
   }
 }
@@ -75,6 +76,6 @@ export const onNewItems = ({ now, transfer }: Replica, peer: Peer): void => {
   }
 }
 
-/** The last transfer, if this node still lacks some of its items. */
+/** The last transfer, if this node still lacks some of its items. It ends if its sender restarts, and may lose them. */
 export const runningTransfer = ({ logs, transfer }: Replica): Replica["transfer"] =>
-  transfer !== undefined && Logs.isBehind(logs, transfer.upTo) ? transfer : undefined
+  transfer && !Logs.isClosed(logs, transfer.log) && Logs.isBehind(logs, transfer.upTo) ? transfer : undefined

@@ -2,6 +2,9 @@
  * Lets a node answer its clients while it catches up. A step cannot be interrupted, and a request has to wait for all
  * input before it. So the messages of a transfer (see `Offers`) wait in a queue, and their items are applied in slices,
  * between which the node reads further input. Later messages wait behind them, because no offer may overtake items.
+ *
+ * Only items are sliced. A snapshot is merged in one call, like an item that releases many others in `CausalOrder`,
+ * because the state must match the counts after every step. Either pauses the node once, and loses nothing.
  */
 import { Array, Effect, type Scope, Struct } from "effect"
 import * as GroupCommit from "../../shared/GroupCommit.ts"

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ownLog } from "../../../../src/services/replication/replica/Common.ts"
 import * as Logs from "../../../../src/services/replication/replica/Logs.ts"
+import * as Offers from "../../../../src/services/replication/replica/Offers.ts"
 import * as Truncation from "../../../../src/services/replication/replica/Truncation.ts"
 import * as Topology from "../../../../src/services/replication/Topology.ts"
 import { deliversEverything, dropsEverything, Fate } from "../../../support/services/replication/fates.ts"
@@ -89,6 +90,22 @@ describe("step", () => {
     cluster.append(1)
     cluster.settle(40)
     Machines.isWhole(cluster)
+  })
+
+  it("ends a transfer whose source has restarted, and has lost the offered items", () => {
+    const cluster = Machines.make({ size: 2, topology: Topology.direct, maxItems: 3 })
+    const { machines, network } = cluster
+    cluster.settle(2)
+    Array.from({ length: 10 }, () => cluster.append(1))
+    cluster.fire(1, "flush")
+    network.length = 0
+    cluster.fire(0, "quiet")
+    cluster.deliver(0)
+    cluster.deliver(0)
+    assert.strictEqual(Offers.runningTransfer(machines[0]!.replica)?.from.id, "n1")
+    cluster.restart(1, 1_010)
+    cluster.settle(10)
+    assert.isUndefined(Offers.runningTransfer(machines[0]!.replica))
   })
 
   it("recovers if a restarted node had announced items that it never sent", () => {
