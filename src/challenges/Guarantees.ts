@@ -61,7 +61,7 @@ export const faults = {
   reorder: "delayed messages",
   pause: "a paused node",
   restart: "a restart",
-  overlappingRestarts: "a restart before another node has recovered from its own",
+  overlappingRestarts: "a restart before another node has recovered from its own restart or first start",
   clockSkew: "a wrong clock",
   diskFailure: "a disk that fails or hangs",
   diskFull: "a full disk",

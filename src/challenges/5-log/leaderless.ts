@@ -16,7 +16,8 @@
  * - New records in polls while any node is down or cut off. Sends stay available at a node that has caught up with a
  *   majority. If nodes can disappear permanently, logs with owners (`replicated`) are better.
  * - With `memory`, the records and commits that a node had not sent when it crashed: those of the last 50 ms, or of the
- *   whole time in which it was cut off. If all reachable nodes have crashed too, logs start again at 0.
+ *   whole time in which it was cut off. If all reachable nodes have crashed too, or have not run before, logs start
+ *   again at 0.
  */
 import { Effect, Layer, Option, Result } from "effect"
 import { Kafka, type RpcServer } from "../../protocol/index.ts"

@@ -7,7 +7,8 @@
  *
  * Not guaranteed: unique ticks after a crash if a wall clock was set back, or is more than a second ahead of the
  * others. Such a clock does not stop the cluster. Ticks also start again at 0 if all reachable nodes have crashed too,
- * because none of them knows `since`.
+ * or are starting for the first time. None of them knows `since` then, and only waiting for every node could tell that
+ * from the first start of the cluster.
  */
 import { Clock, Effect, Result, Schedule } from "effect"
 import { type RpcError, TemporarilyUnavailable } from "../../protocol/index.ts"

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Array, Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { layer } from "../../../src/challenges/5-log/leaderless.ts"
+import { faults, reusesPositions } from "../../../src/challenges/Guarantees.ts"
 import { Kafka } from "../../../src/protocol/WorkloadCalls.ts"
 import { isError } from "../../support/services/replies.ts"
 import { pass, withTime } from "../../support/services/settle.ts"
@@ -44,6 +45,22 @@ describe("leaderless logs", () => {
         assert.deepStrictEqual(offsets, { k: first[0] })
       }
     })
+  )
+
+  it.effect(
+    "start without a node, and declare that its late first start can let a restarted node reuse an offset",
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* TestCluster.start(layer, { nodes: 3, late: ["n2"] })
+        const [offset] = yield* send(cluster, "n0", "before")
+        yield* pass("1 second")
+        // Without n1, neither n0 nor n2 can tell this from the first start of the cluster above.
+        yield* cluster.isolate("n1")
+        yield* cluster.restart("n0")
+        yield* cluster.restart("n2")
+        assert.deepStrictEqual(yield* send(cluster, "n0", "after"), [offset, "after"])
+        assert.match(reusesPositions.faults.map((fault) => faults[fault]).join(), /first start/)
+      })
   )
 
   it.effect("show a record at all nodes after two flushes", () =>

@@ -58,6 +58,8 @@ export interface TestCluster {
 export interface Options extends Pick<NodeOptions, "onFailure"> {
   /** The number of nodes, 2 by default. */
   readonly nodes?: number
+  /** Nodes that do not start with the others. `restart` starts them. */
+  readonly late?: ReadonlyArray<string>
   readonly durability?: DurabilityLevel
   /** The time that a message takes, none by default. */
   readonly latency?: Duration.Input
@@ -72,8 +74,17 @@ export interface Options extends Pick<NodeOptions, "onFailure"> {
 /** Starts and initialises the nodes, with one layer or a layer for each. Dies if a node cannot start. */
 export const start = Effect.fnUntraced(function* (
   layer: NodeLayer<unknown> | ((id: string) => NodeLayer<unknown>),
-  { durability = "memory", latency = 0, nodes = 2, onFailure, peers = {}, settings = Layer.empty, speed }: Options = {}
+  { late = [], ...options }: Options = {}
 ): Effect.fn.Return<TestCluster, never, Scope.Scope> {
+  const {
+    durability = "memory",
+    latency = 0,
+    nodes = 2,
+    onFailure,
+    peers = {},
+    settings = Layer.empty,
+    speed
+  } = options
   const scope = yield* Effect.scope
   const nodeIds = Array.from({ length: nodes }, (_, index) => `n${index}`)
   const disks = new Map(nodeIds.map((id) => [id, TestDisk.make()]))
@@ -148,7 +159,10 @@ export const start = Effect.fnUntraced(function* (
     yield* incarnation === undefined ? Effect.void : withTime(Scope.close(incarnation.scope, Exit.void))
   })
 
-  const started = yield* Effect.forEach(nodeIds, (id) => run(id))
+  const started = yield* Effect.forEach(
+    nodeIds.filter((id) => !late.includes(id)),
+    (id) => run(id)
+  )
   const replies = yield* withTime(Effect.forEach(started, ({ init }) => init, { concurrency: "unbounded" }))
   const refusal = replies.find(({ type }) => type === "error")
   if (refusal !== undefined) {
