@@ -39,10 +39,12 @@ export const ofWrites = (run: Run, calls: ReadonlyArray<Call>): ReadonlyArray<Sp
     run.calls.filter(({ completion }) => completion?.type === "ok" && Array.isArray(completion.value)),
     run.nodeOf
   )
+  // A history that names no nodes has a node for each process.
+  const nodes = [...new Set([...run.nodes, ...writes.map(run.nodeOf), ...reads.keys()])]
   return writes.map((write): Spread => {
     const [value, began] = [valueOf(run, write), write.invocation.time]
     const shows = ({ completion }: Call) => (completion!.value as ReadonlyArray<unknown>).includes(value)
-    const had = run.nodes.flatMap((node) => {
+    const had = nodes.flatMap((node) => {
       const later = reads.get(node)?.filter((read) => endOf(read) >= began) ?? []
       const first = later.findIndex(shows)
       if (node === run.nodeOf(write) || first < 0) {
@@ -60,7 +62,7 @@ export const ofWrites = (run: Run, calls: ReadonlyArray<Call>): ReadonlyArray<Sp
       write,
       value,
       had,
-      lacked: run.nodes.filter((node) => reads.has(node) && !shows(reads.get(node)!.at(-1)!))
+      lacked: nodes.filter((node) => reads.has(node) && !shows(reads.get(node)!.at(-1)!))
     }
   })
 }

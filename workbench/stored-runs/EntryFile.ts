@@ -47,8 +47,8 @@ export interface Consumer {
   readonly kind: string
   readonly sourceOf: SourceOf
   readonly maxDepth: number
-  /** Parses a line in a format of the consumer's own. Returns undefined for JSON and EDN. */
-  readonly parseLine?: (text: string) => Result.Result<unknown, string> | undefined
+  /** Parses a line in the consumer's own format, perhaps to no entry. Returns undefined for JSON and EDN. */
+  readonly parseLine?: (text: string) => Result.Result<object | undefined, string> | undefined
   /** Takes an entry, see `LineFile.Take`. `length` is that of its text, unless the file is one list. */
   readonly add: (entry: unknown, repeated?: Prefix, length?: number) => Added
 }
@@ -71,18 +71,15 @@ export const read = Effect.fnUntraced(
     /** The text so far of an entry that continues in the next line, and the problem if it does not. */
     let open: { readonly from: number; readonly problem: string; text: string; depth: number } | undefined
 
+    const accept = (entry: unknown, from: number, length: number, repeated?: Prefix): ReturnType<Take<Misfit>> => {
+      lines.push(from)
+      return Result.mapError(add(entry, repeated, length), (problem) => ({ line: from, problem }))
+    }
+
     const takeEntry = (text: string, from: number, repeated?: Prefix): ReturnType<Take<Misfit>> => {
-      const own = parseLine?.(text)
-      if (own !== undefined && Result.isFailure(own)) {
-        return Result.fail({ line: from, problem: own.failure })
-      }
-      const entry =
-        own !== undefined
-          ? Result.succeed(own.success)
-          : parseText(text, maxDepth, `an entry of ${kind}, as`, "EDN of Jepsen", "a JSON object on one line")
+      const entry = parseText(text, maxDepth, `an entry of ${kind}, as`, "EDN of Jepsen", "a JSON object on one line")
       if (Result.isSuccess(entry)) {
-        lines.push(from)
-        return Result.mapError(add(entry.success, repeated, text.length), (problem) => ({ line: from, problem }))
+        return accept(entry.success, from, text.length, repeated)
       }
       const { problem } = entry.failure
       const depth = repeated === undefined ? openBrackets(text) : 0
@@ -90,8 +87,16 @@ export const read = Effect.fnUntraced(
       return open === undefined ? Result.fail({ line: from, problem }) : nothing
     }
 
-    const take: Take<Misfit> = (text, repeated) => {
-      if (list !== undefined) {
+    const take: Take<Misfit> = (given, repeated) => {
+      const text = codeFence.test(given) ? "" : given
+      const own = list === undefined && open === undefined ? parseLine?.(text) : undefined
+      if (own !== undefined) {
+        return Result.isFailure(own)
+          ? Result.fail({ line, problem: own.failure })
+          : own.success === undefined
+            ? nothing
+            : accept(own.success, line, text.length)
+      } else if (list !== undefined) {
         list.text += `\n${text}`
       } else if (open !== undefined) {
         const begun = open
@@ -155,6 +160,9 @@ export const read = Effect.fnUntraced(
 type Misfit = Pick<EntryFileError, "line" | "problem">
 
 const nothing = Result.succeed(undefined)
+
+/** A line that Markdown puts around a pasted text. */
+const codeFence = /^\s*(```|~~~)[`~]*\s*\w*\s*$/
 
 /** The number of brackets that a text opens, less those that it closes. Strings and comments do not count. */
 const openBrackets = (text: string): number =>

@@ -37,6 +37,8 @@ export interface Loaded {
   readonly lines: Int32Array
   /** Whether the file has the lines of `history.txt`. */
   readonly isText: boolean
+  /** Whether such a file ends without a line break, or its last entry has no value. */
+  readonly mayBeCut: boolean
 }
 
 /** Like {@link load}, for a caller that reports the lines of entries. */
@@ -45,16 +47,9 @@ export const loadWithLines = Effect.fn("HistoryFile.load")(function* (
   options: Options
 ): Effect.fn.Return<Loaded, EntryFileError, FileSystem.FileSystem> {
   const { add, history } = builder(options)
-  let isText = false
-  const parseLine = (text: string) => {
-    if (!HistoryText.isLine(text)) {
-      return undefined
-    }
-    isText = true
-    return HistoryText.parse(text)
-  }
+  const { finish, parseLine } = HistoryText.reader((error) => Object.assign(history.at(-1)!, { error }))
   const lines = yield* EntryFile.read(file, { kind: "a history", sourceOf: processOfValue, maxDepth, parseLine, add })
-  return { history, lines, isText }
+  return { history, lines, ...finish() }
 })
 
 /** Writes a history to a `.jsonl`, `.jsonl.gz` or `.jsonl.zst` file, and replaces an existing file. */

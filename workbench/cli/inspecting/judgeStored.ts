@@ -16,6 +16,7 @@ import * as MaelstromResults from "../../stored-runs/MaelstromResults.ts"
 import * as StoredRun from "../../stored-runs/StoredRun.ts"
 import type { AnyWorkload } from "../../workloads/Workload.ts"
 import { type WorkloadName, workloadNames, workloads } from "../../workloads/Workloads.ts"
+import { remark } from "../output/Output.ts"
 import * as Computation from "../process/Computation.ts"
 
 /** Flags that replace the settings of a run. */
@@ -40,7 +41,14 @@ export const judgeStored = Effect.fn("judgeStored")(function* (run: StoredRun.St
   const settings = yield* StoredRun.settings(run)
   const name = yield* known(run.path, Option.getOrUndefined(given.workload ?? Option.none()), settings)
   const workload: AnyWorkload = workloads[name]
-  const { history, isText } = yield* HistoryOfWorkload.load(file, name, { isExcerpt: settings.key !== undefined })
+  const { cutLine, history, isText } = yield* HistoryOfWorkload.load(file, name, {
+    isExcerpt: settings.key !== undefined
+  })
+  if (cutLine !== undefined) {
+    yield* remark([
+      `${file}:${cutLine}: this last entry lacks its value or its line break, so it may have been cut. The verdict takes it as it is`
+    ])
+  }
   const options = optionsOf(stored?.options, settings, given)
   const strict = Option.getOrElse(given.strict ?? Option.none(), () => settings.strict)
   const net = yield* trafficOf(run, name)

@@ -329,7 +329,7 @@ it.layer(NodeFileSystem.layer)("HistoryFile", (it) => {
     {
       wrong: "comes from a binary file",
       line: "\u0000\u0001JEPSEN",
-      problem: "as a JSON object on one line, got ??JEPSEN"
+      problem: "expected an entry of a history, got ??JEPSEN"
     },
     {
       wrong: "is nested too deeply to be printed",

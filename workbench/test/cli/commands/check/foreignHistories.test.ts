@@ -23,6 +23,8 @@ const counter = (...operations: ReadonlyArray<string>): string =>
     ])
     .join("\n")
 
+const sum = "0\t:invoke\t:add\t125\n0\t:ok\t:add\t125\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t125\n"
+
 const strictly = (text: string, ...args: ReadonlyArray<string>) =>
   check("counter.edn", text, "-w", "g-counter", "--strict", ...args)
 
@@ -102,6 +104,57 @@ layer(NodeServices.layer, { excludeTestServices: true })("glomers check", (it) =
       const { code, stderr } = yield* check("history.txt", lines, "-w", "g-counter")
       assert.strictEqual(code, 1)
       assert.include(stderr, "does not mark final reads")
+    })
+  )
+
+  it.effect("reads an error of several lines whole, and takes no damaged entry for a part of it", () =>
+    Effect.gen(function* () {
+      const file = `${yield* temporaryDirectory}/history.txt`
+      const stack = 'boom\n\n{:type "add", :delta 2}\n\tat add (node.js:3:9)'
+      const lines = `0\t:invoke\t:add\t2\n0\t:info\t:add\t2\t[:crash ${stack}]\n`
+      const fault = ":nemesis\t:info\t:kill\t#error {\n :cause nil}\n"
+      yield* (yield* FileSystem.FileSystem).writeFileString(file, `${lines}${fault}${sum}`)
+      const errors = (yield* HistoryFile.load(file)).map(({ error }) => error)
+      assert.deepStrictEqual(errors, [undefined, ["crash", stack], ...Array.from({ length: 5 })])
+      for (const damaged of ["1\t:invok\t:read\tnil", ":invoke\t:read\tnil", "> 1\t:invoke\t:read\tnil"]) {
+        const { code, stderr } = yield* check("history.txt", `${lines}${damaged}\n`, "-w", "g-counter")
+        assert.deepStrictEqual([code, stderr.includes("history.txt:6: ")], [2, true], stderr)
+      }
+    })
+  )
+
+  it.effect("names the last line of history.txt wherever that line is cut, and only then", () =>
+    Effect.gen(function* () {
+      assert.notInclude((yield* check("history.txt", sum, "-w", "g-counter")).stderr, "cut")
+      const cuts = Array.from("1\t:ok\t:read\t125", (_, index) => sum.slice(0, -1 - index))
+      for (const text of [...cuts, `${sum.slice(0, -4)}\n`]) {
+        const { stderr } = yield* check("history.txt", text, "-w", "g-counter")
+        assert.match(stderr, /history\.txt:4: |line 4 may have been cut/, text)
+      }
+    })
+  )
+
+  it.effect("skips a code fence, and names a title or the prefix of a log, in text and in EDN", () =>
+    Effect.gen(function* () {
+      for (const text of [sum, counter("0 ok add 1", "0 ok read 1 true")]) {
+        const checked = (pasted: string) => check("pasted", pasted, "-w", "g-counter")
+        const fenced = yield* checked(`\`\`\`clojure\n${text}\n\`\`\``)
+        assert.deepStrictEqual([fenced.code, fenced.stderr.includes("cut")], [0, false])
+        assert.match((yield* checked(`# Run 3\n${text}`)).stderr, /pasted:1: .* got # Run 3: .* a title/)
+        for (const prefix of ["INFO [10:00:00,123] jepsen worker 0 - jepsen.util", "[10:00]"]) {
+          const { stderr } = yield* checked(text.replaceAll(/^(?=.)/gm, `${prefix} `))
+          assert.include(stderr, `pasted:1: this entry has a prefix, as in a log: remove "${prefix}"`)
+        }
+      }
+    })
+  )
+
+  it.effect("does not say that a lost value is everywhere if the nodes are unknown", () =>
+    Effect.gen(function* () {
+      const lines =
+        "0 :invoke :broadcast 7\n0 :ok :broadcast 7\n0 :invoke :read nil\n0 :ok :read [7]\n1 :invoke :read nil\n1 :ok :read []\n"
+      const { stdout } = yield* check("history.txt", lines, "-w", "broadcast", "--json")
+      assert.deepNestedInclude(JSON.parse(stdout).anomalies[0], { name: "lost", "life.fate": "partial" })
     })
   )
 
