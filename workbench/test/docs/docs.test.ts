@@ -155,6 +155,33 @@ layer(Workplace.layer, { excludeTestServices: true })("the documentation's", (it
     )
   }
 
+  it.effect("repairs of Raft make both failing tests valid, and adopt the term of a refused candidate", () =>
+    Effect.gen(function* () {
+      const { folder, replace, run } = yield* Workplace
+      const page = read("workbench/docs/course/raft.md")
+      const [init, ...commands] = Markdown.commands(page)
+      const cwd = yield* folder(new Map())
+      yield* run(cwd, init!.line)
+      yield* replace(cwd, Markdown.programs(page))
+      for (const [index, { line }] of commands.entries()) {
+        if (line.startsWith("sed ")) {
+          const { code, stdout } = yield* run(cwd, `${line} && ${commands[index - 1]!.line}`)
+          assert.strictEqual(code, 0, stdout)
+        }
+      }
+      const messages = [
+        { type: "init", node_id: "n0", node_ids: ["n0", "n1", "n2"] },
+        { type: "append", term: 1, at: 1, before: 0, entries: [{ term: 1 }], committed: 0 },
+        { type: "vote", term: 70, lastTerm: 0, length: 1 }
+      ].map((body, index) => `'${JSON.stringify({ src: "n1", dest: "n0", body: { ...body, msg_id: index + 1 } })}'`)
+      const { stdout } = yield* run(
+        cwd,
+        `printf '%s\\n' ${messages.join(" ")} | node raft/node.mjs | grep -m 1 vote_ok`
+      )
+      assert.include(JSON.parse(stdout).body, { term: 70, granted: false })
+    }).pipe(Effect.scoped)
+  )
+
   it.effect(
     "table of topologies has the figures that their runs print",
     () =>
