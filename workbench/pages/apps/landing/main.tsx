@@ -105,10 +105,7 @@ const Landing = () => {
           </a>
           <Player.PlayButton player={player} />
         </div>
-        <h1>
-          Gossip Glomers in your browser: write the program that five computers run, cut their links, and see what is
-          lost and why.
-        </h1>
+        <p class="intro">Write the program that five computers run, cut their links, and see what is lost and why.</p>
       </div>
       <div class="cluster">
         <ClusterView wiring={Wiring.grid(nodes)} moment={isOver ? Moment.ending(nodes, knowing) : moment} />
