@@ -117,6 +117,7 @@ const fateNotes = (run: Run, { delay, isArrival, node, order, time, traced }: Ev
     setup !== undefined && `arrives while ${node} starts, before its ${setup.message.body.type}`,
     delay !== undefined && `DELAYED: takes ${Number(delay.toFixed(1))} ms`,
     newer !== undefined && `OUT OF DATE: the store has ${newer}`,
+    Stores.isIdleWrite(run, traced) && "NO CHANGE: the key has this value already",
     isArrival === true && isClient(traced.message.src) && run.trace.replyTo(traced) === undefined && unanswered
   ].filter((note) => note !== false)
 }

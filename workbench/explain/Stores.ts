@@ -94,6 +94,17 @@ export const newerThan = (run: Run, reply: Traced): string | undefined => {
   return access?.answer === reply && isStale(access) ? shortText(access.last!.value) : undefined
 }
 
+/** Whether a request wrote the value that a key of `seq-kv` had already, which makes no later read fresher. */
+export const isIdleWrite = (run: Run, request: Traced): boolean => {
+  const access = byMessage(run).get(request)
+  return (
+    access?.asked === request &&
+    !access.isRead &&
+    access.place.store === "seq-kv" &&
+    same(access.last?.value, access.value)
+  )
+}
+
 /** A read or a successful write. `value` is undefined if the key did not exist. `last` is the previous write. */
 interface Access {
   readonly asked: Traced

@@ -162,7 +162,7 @@ const marksOf = ({ message }: Step, nodes: ReadonlyArray<string>, watch: Watch):
   return [
     ...(sender ? [{ ...sender, kind: "sent", note: sent } as const] : []),
     ...(handler && fate === "arrived" && nodes.includes(dest)
-      ? [{ ...handler, kind: "handled", note: `${dest} handles it here` } as const]
+      ? [{ ...handler, kind: "handled", note: `${dest} handles the ${type} here` } as const]
       : [])
   ]
 }

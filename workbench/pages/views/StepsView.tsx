@@ -171,12 +171,15 @@ const Label = ({ lanes, row }: Pick<PictureProps, "lanes" | "row">) => {
     <span class={classes({ label: true, [kind]: true, "is-wrong": row.isWrong })}>
       {row.text.split(/ +(?=⇒)/).map((part) => (
         <>
-          <span>{part}</span>{" "}
+          <span>{breakable(part)}</span>{" "}
         </>
       ))}
     </span>
   )
 }
+
+/** Lets a field with a long name break after its equals sign, rather than within its value. */
+const breakable = (text: string) => text.split(/(?<=\w{12}=)/).map((part, index) => [index > 0 && <wbr />, part])
 
 interface CaptionProps extends Pick<Strip, "rows"> {
   readonly index: number

@@ -164,12 +164,14 @@ describe("the strip of the smallest run", () => {
     })
   )
 
-  it.effect("shows no change for a write of the value that the key has, and the old value that is read after it", () =>
-    Effect.gen(function* () {
-      const flags = { seed: "13", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
-      const { lines } = yield* smallest("4", fixture("4-same-sync"), flags)
-      assert.match(lines.join("\n"), /^n\d → seq-kv write key="sync" value=1 ⇒ ok$[^]*OUT OF DATE/m)
-    })
+  it.effect(
+    "says that a write of the value that the key has changes nothing, and shows the old value that is read after it",
+    () =>
+      Effect.gen(function* () {
+        const flags = { seed: "13", nemesis: "", "time-limit": "0.1", operations: atOnce([1, "add", 2]) }
+        const { lines } = yield* smallest("4", fixture("4-same-sync"), flags)
+        assert.match(lines.join("\n"), /^n\d → seq-kv write key="sync" value=1 ⇒ ok\W+NO CHANGE: .*$[^]*OUT OF DATE/m)
+      })
   )
 
   it.effect("quotes the handler of the additions at a wrong read, since the read itself may be right", () =>
@@ -191,6 +193,7 @@ describe("the strip of the smallest run", () => {
         ["add", "read"]
       )
       assert.match(handlers[0]!.note, /^n0 handled the add of step \d here$/)
+      assert.strictEqual(handlers[1]!.note, "n0 handles the read here")
     })
   )
 

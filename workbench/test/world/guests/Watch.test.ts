@@ -86,4 +86,13 @@ describe("the variables of a watched run", () => {
       assert.doesNotHaveAnyKeys(watch.turns.at(-1)!.variables, ["y", "q"])
     })
   )
+
+  it.effect("show every entry of a Map whose keys are objects, as a pair", () =>
+    Effect.gen(function* () {
+      const code = `${source()}\nconst waiting = new Map([[{ term: 1 }, "a"], [{ term: 1 }, "b"]])\n`
+      const watch = Watch.make()
+      yield* run(BrowserScript.program({ "node.mjs": code, "maelstrom.mjs": library }), watch)
+      assert.deepInclude(watch.turns.at(-1)!.variables, { waiting: ["a", "b"].map((value) => [{ term: 1 }, value]) })
+    })
+  )
 })
