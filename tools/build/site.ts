@@ -9,7 +9,7 @@ import { classHighlighter, highlightCode } from "@lezer/highlight"
 import { Effect, Result } from "effect"
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { dirname, join, posix, relative, resolve } from "node:path"
-import { deflateRawSync } from "node:zlib"
+import { deflateSync } from "node:zlib"
 import { Marked, Renderer, type Tokens } from "marked"
 import { gfmHeadingId } from "marked-gfm-heading-id"
 import { build } from "rolldown"
@@ -172,7 +172,7 @@ const toTry = (page: string, code: string, written: ReadonlyArray<Written>): str
       "Change it in the workshop",
       written.map(({ challenge, flags: { interventions }, program }) => {
         // As the workshop itself writes its links, see `Saved.toHash`.
-        const code = deflateRawSync(program).toString("base64url")
+        const code = deflateSync(program).toString("base64url")
         const parameters = new URLSearchParams({ ...(interventions !== undefined && { interventions }), code })
         return [`challenge ${challenge}`, `${to("workshop.html")}#${challenge}&${parameters.toString()}`]
       })

@@ -76,7 +76,7 @@ export const route = (): string => {
           `<li data-id="${id}"><a class="station" href="workshop.html#${id}" aria-label="Challenge ${id}">${id}</a></li>`
       )
       .join("")
-    return `<li style="--stations:${Math.max(ids.length, 1.6)}"><span class="group">${name}</span><ol>${stations}</ol></li>`
+    return `<li style="--stations:${ids.length + 0.6}"><span class="group">${name}</span><ol>${stations}</ol></li>`
   })
   return `<ol class="route" aria-label="The fourteen challenges">${parts.join("")}</ol>`
 }

@@ -1,6 +1,9 @@
 /**
- * The stored state of the workshop. The address holds the challenge, its test and a shared program. The browser's
- * storage holds the visitor's own programs and the challenges that were passed.
+ * The stored state of the workshop. The address holds the challenge, its test, and a shared program or the name of a
+ * draft. The browser's storage holds the visitor's programs and the challenges that were passed.
+ *
+ * For each challenge, the visitor has one own program, and any number of drafts beside it. A link and a solution are
+ * only shown, and their first edit makes a draft. A program that is replaced as a whole becomes a draft too.
  */
 import { signal } from "@preact/signals"
 import type { Entry, Flags, Scenario } from "../../../plan/Scenario.ts"
@@ -32,7 +35,7 @@ export const filesOf = (code: string): Readonly<Record<string, string>> => ({
 export const wholeOf = (code: string): string =>
   `#!/usr/bin/env node\n${code.replace(/^import .* from "\.\/maelstrom\.mjs"$/m, () => library)}`
 
-export const wayOf = (id: string): string => programs[tasks[id]!.way]!
+const wayOf = (id: string): string => programs[tasks[id]!.way]!
 
 /** Texts that the browser refused to store. Other texts are never cached, because other tabs may change them. */
 const session = new Map<string, string>()
@@ -58,10 +61,39 @@ const kept = (key: string): string | undefined => {
   }
 }
 
-export const keepCode = (id: string, code: string): void => keep(`workshop ${id}`, code)
+const keyOf = ({ draft, id }: Place): string => (draft === undefined ? `workshop ${id}` : `workshop ${id} ${draft}`)
 
-/** The visitor's program for a challenge, or the one that the challenge begins with. */
-export const codeOf = (id: string): string => kept(`workshop ${id}`) ?? startOf(id)
+export const keepCode = (place: Place, code: string): void => keep(keyOf(place), code)
+
+/** The solution or the draft that a place names, or else the visitor's own program. A link's program is not read. */
+export const codeOf = (place: Place): string =>
+  !Object.hasOwn(tasks, place.id)
+    ? ""
+    : place.draft === solution
+      ? wayOf(place.id)
+      : (kept(keyOf(place)) ?? startOf(place.id))
+
+/** Stands in a place for the unchanged solution, instead of the name of a draft. */
+export const solution = "solution"
+
+const origins = ["changed link", "changed solution", "earlier program"] as const
+
+/** The names of a challenge's drafts. The drafts of each origin are numbered from 1. */
+export const draftsOf = (id: string, among: ReadonlyArray<string> = origins): ReadonlyArray<string> =>
+  among.flatMap((origin) => {
+    const names: Array<string> = []
+    while (kept(`workshop ${id} ${origin} ${names.length + 1}`) !== undefined) {
+      names.push(`${origin} ${names.length + 1}`)
+    }
+    return names
+  })
+
+/** Stores a program as a new draft, and returns the place of that draft. */
+export const addDraft = ({ flags, id }: Place, origin: (typeof origins)[number], code: string): Place => {
+  const place = { id, flags, draft: `${origin} ${draftsOf(id, [origin]).length + 1}` }
+  keepCode(place, code)
+  return place
+}
 
 /** The first program of a challenge. Without one of its own, it continues the program that passed the previous one. */
 export const startOf = (id: string): string => {
@@ -91,30 +123,41 @@ export interface Place {
   readonly id: string
   /** The flags that the visitor has set. With a `strategy`, our own nodes run, and these are all flags of the test. */
   readonly flags: Flags
+  /** The name of the draft in the editor, or {@link solution}. */
+  readonly draft?: string | undefined
   /** A program that came with the link, as {@link pack} returns it. */
   readonly code?: string | undefined
   /** How the run of that program ended, packed as well. */
   readonly seen?: string | undefined
 }
 
-/** Reads the address, which may be an old link to a scenario of the playground. */
+/**
+ * Reads the address, which may be an old link to a scenario of the playground. While the address shows a link that the
+ * visitor has made, the state of the history's entry has the visitor's own address.
+ */
 export const readPlace = (): Place => {
-  const parameters = new URLSearchParams(location.hash.slice(1))
+  const parameters = new URLSearchParams((history.state ?? location.hash).slice(1))
   const scenario = parameters.get("challenge")
   const id = scenario ?? [...parameters.keys()][0] ?? ""
   const entry = entryOf(id)
   if (entry === undefined) {
     return { id: ids.find((each) => !passed.peek().has(each)) ?? "1", flags: {} }
   }
-  const { [id]: _id, challenge: _challenge, code, seen, step: _step, ...flags } = Object.fromEntries(parameters)
+  const { [id]: _id, challenge: _challenge, code, draft, seen, step: _step, ...flags } = Object.fromEntries(parameters)
   const isOurs = scenario !== null || !Object.hasOwn(tasks, id)
-  return { id, flags: { ...(isOurs && { strategy: entry.strategies[0]!.name }), ...flags }, code, seen }
+  return {
+    id,
+    flags: { ...(isOurs && { strategy: entry.strategies[0]!.name }), ...flags },
+    // Another browser does not have the draft.
+    draft: [solution, ...draftsOf(id)].find((name) => name === draft),
+    code,
+    seen
+  }
 }
 
-export const toHash = ({ code, flags, id, seen }: Place): string => {
-  const shared = { ...(code !== undefined && { code }), ...(seen !== undefined && { seen }) }
-  const parameters = new URLSearchParams({ ...flags, ...shared }).toString()
-  return parameters === "" ? `#${id}` : `#${id}&${parameters}`
+export const toHash = ({ flags, id, ...program }: Place): string => {
+  const given = Object.entries({ ...flags, ...program }).filter(([, value]) => value !== undefined)
+  return given.length === 0 ? `#${id}` : `#${id}&${new URLSearchParams(given as Array<[string, string]>).toString()}`
 }
 
 /** The flags with which a visitor's program is tested: official, strict, and perhaps shorter. */
@@ -169,12 +212,14 @@ export const withInterventions = ({ flags, id }: Place, done: ReadonlyArray<stri
   }
 }
 
-/** Compresses a text for the address. */
+/** Compresses a text for the address, in the format of zlib, whose checksum reveals a damaged link. */
 export const pack = async (text: string): Promise<string> => {
-  const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate-raw"))
+  const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate"))
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer())
   const base64 = btoa(Array.from(bytes, (byte) => String.fromCodePoint(byte)).join(""))
   return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")
 }
 
-export const unpack = (packed: string): Promise<string> => unpackText(packed, "deflate-raw")
+/** Undefined if the text is damaged. Links up to 0.6.0 lack zlib's checksum, and its first byte 0x78. */
+export const unpack = (packed: string): Promise<string | undefined> =>
+  unpackText(packed, /^e[A-P]/.test(packed) ? "deflate" : "deflate-raw").catch(() => undefined)

@@ -46,7 +46,7 @@ export const Searched = ({ run }: { readonly run: Judged }) => {
 /** Replays slowly from just before the moment, which may last only a millisecond. */
 const replayFrom = (run: Judged, { from }: TurningPoint): void => {
   Playback.speed.value = 0.05
-  Session.view.value = { kind: "replay", run, from: Math.max(from / 1000 - 20_000, 0) }
+  Session.replay(run, Math.max(from / 1000 - 20_000, 0))
 }
 
 const inWords = (point: TurningPoint | undefined): string => {

@@ -4,7 +4,7 @@
  * Every run starts here: the visitor's program, one of our strategies or a stored run, with links cut and nodes crashed
  * by a click. The address holds the whole test, so Back undoes a change, and a link repeats a run.
  */
-import { batch, signal } from "@preact/signals"
+import { batch, computed, signal } from "@preact/signals"
 import { type Flags, type Scenario, toLink } from "../../../plan/Scenario.ts"
 import * as Finding from "../../../checkers/findings/Finding.ts"
 import { notStarted, type Progress } from "../../../run/TestProgram.ts"
@@ -50,47 +50,71 @@ export let tested = ""
 /** A program in WebAssembly that was dropped on the page, in place of the editor's. */
 export const dropped = signal<{ readonly name: string; readonly wasm: ArrayBuffer } | undefined>(undefined)
 
-/** Whether the editor shows a way to solve the challenge, and not the visitor's program. */
-export const isWay = signal(false)
+/** Whether the editor shows a way to solve the challenge, and not a program of the visitor. */
+export const isWay = computed(() => place.value.draft === Saved.solution)
 
-/** The visitor's edits of suggested solutions, by challenge. */
-const ways = new Map<string, string>()
+/** The names of the challenge's drafts. */
+export const drafts = signal<ReadonlyArray<string>>([])
 
-/** Saves the editor's text. A program from a link is saved in the address, so it never replaces the visitor's own. */
+/** Whether a part of the link that the visitor has opened could not be read. */
+export const isDamaged = signal(false)
+
+/** Saves an edit, and makes the address lead to it. The first edit of a link or a solution makes a draft. */
 const keep = (): void => {
   const now = place.peek()
-  const text = editor.text()
-  if (isWay.peek()) {
-    ways.set(now.id, text)
-  } else if (now.code !== undefined) {
-    void share()
-  } else if (text !== Saved.codeOf(now.id)) {
-    Saved.keepCode(now.id, text)
+  if (now.code === undefined && !isWay.peek()) {
+    Saved.keepCode(now, editor.text())
+  } else {
+    place.value = Saved.addDraft(now, isWay.peek() ? "changed solution" : "changed link", editor.text())
+    drafts.value = Saved.draftsOf(now.id)
+    ending.value = undefined
+  }
+  isDamaged.value = false
+  // Browsers limit how often the address may change.
+  if (location.hash !== Saved.toHash(place.peek())) {
+    history.replaceState(undefined, "", Saved.toHash(place.peek()))
   }
 }
 
 export const editor = Editor.make({ onChange: keep, onRun: () => runProgram() })
 
-// Another tab has changed the program. Without this, the next keystroke here would overwrite that work.
-addEventListener("storage", () => {
-  const { code, id } = place.peek()
-  if (code === undefined && !isWay.peek() && ownCode(id) !== editor.text()) {
-    editor.write(ownCode(id))
+/** Replaces the whole program, which can be undone. The undo history ends with the page, so a draft keeps the old text. */
+export const replaceProgram = (text: string): void => {
+  const { flags, id } = place.peek()
+  if (!Object.hasOwn(tasks, id)) {
+    return
   }
-})
+  const others = drafts.peek().filter((draft) => draft !== place.peek().draft)
+  const known = [text, Saved.startOf(id), ...others.map((draft) => Saved.codeOf({ id, flags, draft }))]
+  if (!known.includes(editor.text())) {
+    Saved.addDraft(place.peek(), "earlier program", editor.text())
+    drafts.value = Saved.draftsOf(id)
+  }
+  dropped.value = undefined
+  editor.write(text)
+}
+
+/** Shows the work of other tabs, which the next keystroke here would otherwise overwrite. */
+const catchUp = (): void => {
+  const now = place.peek()
+  drafts.value = Saved.draftsOf(now.id)
+  if (now.code === undefined && Saved.codeOf(now) !== editor.text()) {
+    void showProgram()
+  }
+}
+
+addEventListener("storage", catchUp)
+// A page that comes back from the browser's cache has missed those events.
+addEventListener("pageshow", catchUp)
 
 /** Puts the program into the address, with the picture of its verdict if it has one. */
 export const share = async (): Promise<void> => {
-  const { seen: _seen, ...now } = place.peek()
-  const before = place.peek()
+  const now = place.peek()
   const text = editor.text()
-  const code = await Saved.pack(text)
   const ending = endingOf(text)
-  const shared = { ...now, code, ...(ending !== undefined && { seen: await Saved.pack(JSON.stringify(ending)) }) }
-  if (place.peek() === before && editor.text() === text) {
-    // Sharing does not turn the visitor's own program into a program from a link.
-    place.value = before.code === undefined ? before : shared
-    history.replaceState(undefined, "", Saved.toHash(shared))
+  const [code, seen] = [await Saved.pack(text), ending && (await Saved.pack(JSON.stringify(ending)))]
+  if (place.peek() === now && editor.text() === text) {
+    history.replaceState(Saved.toHash(now), "", Saved.toHash({ id: now.id, flags: now.flags, code, seen }))
   }
 }
 
@@ -107,31 +131,32 @@ const endingOf = (text: string): SharedResult | undefined => {
     : undefined
 }
 
-/** Shows the program that came with the link, or else the visitor's own. */
+/** Shows the program of the address. If the program of a link is damaged, shows the visitor's own. */
 export const showProgram = async (): Promise<void> => {
   const now = place.peek()
-  const text = now.code === undefined ? ownCode(now.id) : await Saved.unpack(now.code)
-  // The end of a link may have been cut off.
-  const seen =
-    now.seen &&
-    (await Saved.unpack(now.seen)
-      .then<SharedResult>(JSON.parse)
-      .catch(() => {}))
-  if (place.peek() === now) {
-    isWay.value = false
-    ending.value = seen || undefined
-    editor.show(now.code === undefined ? now.id : "link", text)
+  const linked = now.code === undefined ? undefined : await Saved.unpack(now.code)
+  const seen = now.seen === undefined ? undefined : await Saved.unpack(now.seen)
+  if (place.peek() !== now) {
+    return
   }
+  const isLost = now.code !== undefined && linked === undefined
+  batch(() => {
+    place.value = isLost ? { id: now.id, flags: now.flags } : now
+    isDamaged.value = isLost || (now.seen !== undefined && seen === undefined)
+    ending.value = seen === undefined || isLost ? undefined : JSON.parse(seen)
+    drafts.value = Saved.draftsOf(now.id)
+  })
+  const name = linked === undefined ? `${now.id} ${now.draft}` : "link"
+  const own = Saved.codeOf({ id: now.id, flags: now.flags })
+  editor.show(name, linked ?? Saved.codeOf(place.peek()), isWay.peek() ? own : undefined)
 }
 
-const ownCode = (id: string): string => (Object.hasOwn(tasks, id) ? Saved.codeOf(id) : "")
-
-/** Shows a way to solve the challenge, for visitors who ask for it. Their own program is kept. */
-export const showWay = (): void => {
-  const { id } = place.peek()
-  const own = editor.text()
-  isWay.value = true
-  editor.show("way", ways.get(id) ?? Saved.wayOf(id), own)
+/** Shows a draft or the solution, or else the visitor's own program. The run stays on the stage. */
+export const choose = (draft?: string): void => {
+  const { flags, id } = place.peek()
+  place.value = { id, flags, draft }
+  history.pushState(undefined, "", Saved.toHash(place.peek()))
+  void showProgram()
 }
 
 /** Runs the program. A changed program gets the whole test: the few operations that broke the old one prove nothing. */
@@ -278,6 +303,12 @@ export const change = (flags: Flags, from?: number): void => {
   run(from)
 }
 
+/** Plays the film of a run from a time on, in microseconds. */
+export const replay = (run: Judged, from: number): void => {
+  view.value = { kind: "replay", run, from }
+  reveal(".watch")
+}
+
 /** Scrolls to a part of the page, on screens where the parts are stacked. */
 export const reveal = (selector: string): void =>
   document.querySelector(selector)!.scrollIntoView({ behavior: isCalm ? "auto" : "smooth" })
@@ -286,7 +317,7 @@ export const reveal = (selector: string): void =>
 const arrive = (isAsked = false): void => {
   const before = place.peek()
   const next = Saved.readPlace()
-  const isSame = next.id === before.id && next.code === before.code
+  const isSame = next.id === before.id && next.draft === before.draft && next.code === before.code
   stop()
   batch(() => {
     place.value = next
@@ -309,6 +340,8 @@ addEventListener("hashchange", () => arrive())
 
 /** Runs a scenario, which may belong to another challenge. */
 export const open = (scenario: Scenario): void => {
-  history.pushState(undefined, "", Saved.toHash({ ...place.peek(), ...Saved.placeOf(scenario) }))
+  const now = place.peek()
+  const draft = scenario.challenge === now.id ? now.draft : undefined
+  history.pushState(undefined, "", Saved.toHash({ ...now, ...Saved.placeOf(scenario), draft }))
   arrive(true)
 }

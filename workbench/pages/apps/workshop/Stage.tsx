@@ -257,6 +257,9 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
   }, [data])
   const isPassed = isValid && isTask && Session.isOfficial()
   const pending = Session.search.value?.isOver === false ? " More tests are running, and may still find a mistake." : ""
+  const healed = flags["interventions"]?.includes("cut")
+    ? " Every cut heals when the clients stop, so the nodes can catch up before any final read."
+    : ""
   const isBreakable = flags["interventions"] === undefined && data.nodeCount > 1
   const isPartial = isTask && !Session.isOfficial()
   const invitation = isPartial
@@ -271,7 +274,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
       moment={moment}
       reason={
         isValid ? (
-          <Reason text={`${conclusion.lead}${official(run)}${pending}`} question={invitation} />
+          <Reason text={`${conclusion.lead}${healed}${official(run)}${pending}`} question={invitation} />
         ) : (
           <Reason text={conclusion.lead} question={Session.isWay.value ? undefined : question} />
         )
@@ -291,7 +294,7 @@ const JudgedRun = ({ run }: { readonly run: Judged }) => {
           {typeof watched === "object" && "operations" in watched.scenario.flags && !("operations" in flags) && (
             <button onClick={() => Session.adopt(watched)}>Change the smallest run</button>
           )}
-          <button onClick={() => (Session.view.value = { kind: "replay", run, from: 0 })}>The whole run</button>
+          <button onClick={() => Session.replay(run, 0)}>The whole run</button>
           <button onClick={() => openReport(data)}>Its report</button>
           {isTask && isSettled && Session.search.value?.kind !== "moment" && (
             <button onClick={Session.pinpoint}>When did it go wrong?</button>
@@ -350,7 +353,7 @@ const Help = () => {
     if (hasHint) {
       Session.hints.value = count + 1
     } else {
-      void (Session.isWay.peek() ? Session.showProgram() : Session.showWay())
+      Session.choose(Session.isWay.peek() ? undefined : Saved.solution)
     }
     Session.reveal(hasHint ? ".watch" : ".write")
   }

@@ -4,10 +4,12 @@ import { render } from "preact"
 import { useEffect, useRef } from "preact/hooks"
 import { ScenarioForm } from "../../views/ScenarioForm.tsx"
 import { inWords } from "../../data/Numbers.ts"
-import { dropped, editor, open, openStored, place, run, runner, runProgram, share, showProgram } from "./Session.ts"
+import * as Session from "./Session.ts"
 import { nodesOf, Stage } from "./Stage.tsx"
 import * as Saved from "./Saved.ts"
 import { tasks } from "./tasks.ts"
+
+const { dropped, editor, place } = Session
 
 /** The lesson and the reference of each challenge, as HTML. */
 const reference = Saved.read("reference") as { readonly [challenge: string]: string }
@@ -36,7 +38,7 @@ const App = () => {
               choices={Saved.choices}
               scenario={Saved.scenarioOf(place.value)}
               program={task && "your program"}
-              onSubmit={open}
+              onSubmit={Session.open}
             />
           </details>
         </div>
@@ -48,7 +50,7 @@ const App = () => {
         )}
         <Program isHidden={strategy !== undefined} />
         <div class="acts">
-          <button class="main" id="run" onClick={runProgram}>
+          <button class="main" id="run" onClick={Session.runProgram}>
             Run on {nodes.length === 1 ? "one node" : `${inWords(nodes.length).toLowerCase()} nodes`}
           </button>
           <span class="quiet keys">Ctrl + Enter</span>
@@ -67,17 +69,19 @@ const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
   const host = useRef<HTMLDivElement>(null)
   useEffect(() => {
     host.current!.append(editor.dom)
-    void showProgram()
+    void Session.showProgram()
   }, [])
   const file = dropped.value
+  const { code } = place.value
   return (
     <>
-      {place.value.code !== undefined && (
-        <p class="note">
-          This program came with the link. It runs only when you say so.{" "}
-          <a href={`#${place.value.id}`}>Back to your own</a>
+      {Session.isDamaged.value && (
+        <p class="note" role="alert">
+          <b>This link is damaged</b>, perhaps cut short. Ask for it again. Your own program is unchanged.
         </p>
       )}
+      {code !== undefined && <p class="note">This program came with the link. It runs only when you say so.</p>}
+      {!isHidden && file === undefined && <Drafts />}
       {file !== undefined && (
         <p class="note">
           The file <b>{file.name}</b> is used instead of the editor.{" "}
@@ -91,19 +95,40 @@ const Program = ({ isHidden }: { readonly isHidden: boolean }) => {
   )
 }
 
+/** Names the program in the editor and offers the others, if the visitor has more than one. */
+const Drafts = () => {
+  const { code, draft, id } = place.value
+  const shown = code === undefined ? (draft ?? "") : "link"
+  const names = [...new Set(["", ...Session.drafts.value, shown])]
+  return names.length === 1 ? null : (
+    <p class="note drafts">
+      <label>
+        In the editor:{" "}
+        <select value={shown} onChange={({ currentTarget }) => Session.choose(currentTarget.value || undefined)}>
+          {names.map((name) => (
+            <option key={name} value={name}>
+              {name || "your own program"}
+            </option>
+          ))}
+        </select>
+      </label>{" "}
+      {shown !== "" && <a href={`#${id}`}>Back to your own</a>}
+    </p>
+  )
+}
+
 /** Opens a script in the editor, and runs any other file: a program in WebAssembly, or the results of a stored run. */
 const openFile = async (file: File): Promise<void> => {
   if (file.name.endsWith(".json")) {
-    openStored(await file.text())
+    Session.openStored(await file.text())
     return
   }
   const bytes = await file.arrayBuffer()
   if (file.name.endsWith(".wasm") || new Uint8Array(bytes).includes(0)) {
     dropped.value = { name: file.name, wasm: bytes }
-    run()
+    Session.run()
   } else {
-    dropped.value = undefined
-    editor.write(new TextDecoder().decode(bytes))
+    Session.replaceProgram(new TextDecoder().decode(bytes))
   }
 }
 
@@ -122,7 +147,7 @@ const download = (): void => {
 const More = () => {
   const copied = useSignal("")
   const makeLink = async () => {
-    await share()
+    await Session.share()
     copied.value = "The address of this page now has your program."
     await navigator.clipboard?.writeText(location.href)
   }
@@ -143,7 +168,7 @@ const More = () => {
           <span role="status">{copied}</span>
         </p>
         <p>
-          <button class="small" onClick={() => editor.write(Saved.startOf(place.value.id))}>
+          <button class="small" onClick={() => Session.replaceProgram(Saved.startOf(place.value.id))}>
             Begin again
           </button>{" "}
           with the first program
@@ -178,6 +203,12 @@ effect(() => {
   }
 })
 
+// The address names the challenge, so this link must not change it.
+document.querySelector(".skip")!.addEventListener("click", (event) => {
+  event.preventDefault()
+  editor.dom.querySelector<HTMLElement>(".cm-content")!.focus()
+})
+
 addEventListener("dragover", (event) => event.preventDefault())
 addEventListener("drop", (event) => {
   const file = event.dataTransfer?.files[0]
@@ -192,7 +223,7 @@ main.replaceChildren()
 render(<App />, main)
 // A program that came with a link runs only when the visitor says so. Our own strategies run at once.
 if (place.value.flags["strategy"] !== undefined) {
-  run()
+  Session.run()
 }
 // The worker is most of the page's code, so it is loaded once the page can be used.
-setTimeout(() => void runner.prepare(), 200)
+setTimeout(() => void Session.runner.prepare(), 200)

@@ -383,6 +383,23 @@ async function later() {
       }).pipe(Effect.scoped)
     )
 
+    it.effect("says why a cut did no harm, and shows the film of that run on a phone", () =>
+      Effect.gen(function* () {
+        const { page } = yield* openWorkshop("3c&interventions=5+cut+n1+n2")
+        yield* Effect.promise(() => page.setViewportSize({ width: 390, height: 760 }))
+        yield* write(page, readFileSync("workbench/pages/apps/workshop/nodes/gossip.mjs", "utf8"))
+        assert.strictEqual(yield* run(page), "All five know.")
+        assert.include(yield* textOf(page, ".reason"), "Every cut heals")
+        yield* Effect.promise(() => page.getByText("The whole run").click())
+        yield* Effect.promise(() => page.getByLabel("Next message").waitFor())
+        yield* Effect.promise(() =>
+          page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))")
+        )
+        const { height, y } = (yield* Effect.promise(() => page.locator(".cluster").boundingBox()))!
+        assert.isTrue(y >= 0 && y + height <= 760)
+      }).pipe(Effect.scoped)
+    )
+
     it.effect("keeps the visitor's programs while it shows other programs, and tests the program on screen", () =>
       Effect.gen(function* () {
         const { page } = yield* openWorkshop("3b")
@@ -415,8 +432,7 @@ async function later() {
         // A program in a link is unpacked after the page is drawn.
         yield* Effect.promise(() => page.locator(".cm-content", { hasText: "// My own." }).waitFor())
         yield* write(page, "// Theirs, changed.")
-        // The address has the changed program, too.
-        yield* Effect.promise(() => page.waitForFunction(`location.hash.slice(1) !== "${link}"`))
+        yield* Effect.promise(() => page.waitForURL(/draft=/))
         yield* Effect.promise(() => page.reload())
         yield* Effect.promise(() => page.locator(".cm-content", { hasText: "//" }).waitFor())
         assert.strictEqual(yield* shown, "// Theirs, changed.")

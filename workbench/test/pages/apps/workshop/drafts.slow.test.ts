@@ -1,0 +1,171 @@
+/** No edit is lost or hidden, whichever way its program came into the editor. */
+// oxlint-disable no-await-in-loop -- A visitor takes one step after another.
+import { assert, describe, layer } from "@effect/vitest"
+import { Effect } from "effect"
+import { deflateRawSync } from "node:zlib"
+import type { Page } from "playwright-core"
+import { browserPath, open } from "../../Browser.ts"
+import { Site, siteInBrowser } from "../../Site.ts"
+
+/** A link as releases up to 0.6.0 made it. */
+const theirs = `3b&code=${deflateRawSync("// Theirs.").toString("base64url")}`
+
+const visitor = (page: Page, site: string) => {
+  const shown = async () => {
+    await page.locator(".cm-content", { hasText: /\S/ }).waitFor()
+    return (await page.locator(".cm-line").allTextContents()).join("\n")
+  }
+  const click = (name: string | RegExp) => page.getByRole("button", { name }).click()
+  const more = (name: string) => page.locator(".more button", { hasText: name }).dispatchEvent("click")
+  return {
+    page,
+    shown,
+    more,
+    visit: async (hash: string) => {
+      await page.goto("about:blank")
+      await page.goto(`file://${site}/workshop.html#${hash}`)
+      return shown()
+    },
+    // A reload from outside the page could overtake the page's last change of its address.
+    reload: () =>
+      Promise.all([page.waitForEvent("load"), page.evaluate("setTimeout(() => location.reload())")]).then(shown),
+    type: async (text: string) => {
+      await page.locator(".cm-content").press("Control+a")
+      await page.keyboard.insertText(text)
+    },
+    makeLink: async () => {
+      await more("Make a link")
+      await page.waitForURL(/code=/)
+      return new URL(page.url()).hash.slice(1)
+    },
+    showSolution: async () => {
+      for (const name of [/^Run on/, "A hint for the task", "A stronger hint", "Show me a way"]) {
+        await click(name)
+      }
+    },
+    /** The texts of all programs that the page offers. */
+    offered: async () => {
+      const texts: Array<string> = []
+      for (let index = 0; index < (await page.locator(".drafts option").count()); index++) {
+        await page.locator(".drafts select").selectOption({ index })
+        texts.push(await shown())
+      }
+      return texts
+    }
+  }
+}
+
+type Visitor = ReturnType<typeof visitor>
+
+/** Plays a story in two tabs of a browser in which 0.6.0 has saved a program for 3b. */
+const story = (play: (tab: Visitor, otherTab: Visitor) => Promise<void>) => () =>
+  Effect.gen(function* () {
+    const [site, { page: blank }] = [yield* Site, yield* open("about:blank")]
+    yield* Effect.promise(async () => {
+      const context = await blank.context().browser()!.newContext()
+      const errors: Array<string> = []
+      context.setDefaultTimeout(300_000)
+      context.on("weberror", (error) => errors.push(error.error().message))
+      const [tab, otherTab] = [visitor(await context.newPage(), site), visitor(await context.newPage(), site)]
+      await tab.page.goto(`file://${site}/workshop.html#3b`)
+      await tab.page.evaluate(`localStorage.setItem("workshop 3b", "// Mine.")`)
+      assert.strictEqual(await tab.reload(), "// Mine.")
+      await play(tab, otherTab)
+      assert.deepStrictEqual(errors, [])
+    })
+  }).pipe(Effect.scoped)
+
+describe.skipIf(browserPath === undefined)("the workshop's editor", () => {
+  layer(siteInBrowser, { excludeTestServices: true, timeout: "5 minutes" })((it) => {
+    it.effect(
+      "goes on with the visitor's own program after it was shared",
+      story(async ({ makeLink, reload, type, visit }) => {
+        const link = await makeLink()
+        await type("// After the link.")
+        assert.strictEqual(await reload(), "// After the link.")
+        await makeLink()
+        await reload()
+        await type("// After a reload.")
+        assert.strictEqual(await visit("3b"), "// After a reload.")
+        assert.strictEqual(await visit(link), "// Mine.")
+      })
+    )
+
+    it.effect(
+      "keeps each edited link beside the visitor's own program",
+      story(async ({ offered, reload, type, visit }) => {
+        for (const edit of ["// One edit.", "// Another edit."]) {
+          assert.strictEqual(await visit(theirs), "// Theirs.")
+          await type(edit)
+          assert.strictEqual(await reload(), edit)
+        }
+        assert.strictEqual(await visit("3b"), "// Mine.")
+        assert.deepStrictEqual(await offered(), ["// Mine.", "// One edit.", "// Another edit."])
+      })
+    )
+
+    it.effect(
+      "keeps an edited solution beside the visitor's own program",
+      story(async ({ offered, reload, showSolution, type, visit }) => {
+        await showSolution()
+        await type("// The solution, changed.")
+        assert.strictEqual(await reload(), "// The solution, changed.")
+        await visit("3b")
+        assert.deepStrictEqual(await offered(), ["// Mine.", "// The solution, changed."])
+      })
+    )
+
+    it.effect(
+      "keeps the programs that a file and Begin again replace, each once",
+      story(async ({ more, offered, page, reload, shown }) => {
+        const file = { name: "node.mjs", mimeType: "text/javascript", buffer: Buffer.from("// A file.") }
+        await page.locator("input[type=file]").setInputFiles(file)
+        await page.getByText("// A file.").waitFor()
+        assert.strictEqual(await reload(), "// A file.")
+        await more("Begin again")
+        await page.locator(".cm-content").press("Control+z")
+        assert.strictEqual(await shown(), "// A file.")
+        await more("Begin again")
+        const first = await reload()
+        assert.match(first, /^import/)
+        assert.deepStrictEqual(await offered(), [first, "// Mine.", "// A file."])
+      })
+    )
+
+    it.effect(
+      "does not undo the work of another tab",
+      story(async ({ page, reload }, other) => {
+        await other.visit("3b")
+        await other.type("// The other tab.")
+        await page.getByText("// The other tab.").waitFor()
+        await page.locator(".cm-content").press("Control+z")
+        assert.strictEqual(await reload(), "// The other tab.")
+      })
+    )
+
+    it.effect(
+      "says that a link is damaged, and shows the visitor's own program",
+      story(async ({ makeLink, page, type, visit }) => {
+        await type("// A program with enough different words to fill a link: 0123456789.")
+        const link = await makeLink()
+        await type("// Mine again.")
+        const mistyped = `${link.slice(0, 40)}${link[40] === "A" ? "B" : "A"}${link.slice(41)}`
+        for (const damaged of [mistyped, link.slice(0, -20), `${link}).`, theirs.slice(0, -3), "3b&code="]) {
+          assert.strictEqual(await visit(damaged), "// Mine again.", damaged)
+          assert.match(await page.innerText(".write"), /This link is damaged(?![^]*came with the link)/, damaged)
+        }
+        assert.strictEqual(await visit(`${theirs}&seen=q1bK`), "// Theirs.")
+        assert.include(await page.innerText(".write"), "This link is damaged")
+      })
+    )
+
+    it.effect(
+      "gets the focus from the link that skips to it",
+      story(async ({ page }) => {
+        await page.keyboard.press("Tab")
+        await page.keyboard.press("Enter")
+        assert.deepStrictEqual([await page.locator(".cm-content:focus").count(), new URL(page.url()).hash], [1, "#3b"])
+      })
+    )
+  })
+})
